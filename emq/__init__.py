@@ -56,7 +56,7 @@ if TYPE_CHECKING:
     from .queue.flows import Child, Flow
     from .worker.tasks import task, tasks
 
-__version__ = "0.1.0"  # of the game, too: both are built from here
+__version__ = "0.2.0"  # also the version of the game
 
 __all__ = [
     "DONE",
