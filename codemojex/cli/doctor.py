@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import stat
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass
 from datetime import UTC, datetime
-from enum import StrEnum
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -15,6 +13,8 @@ from telegram.error import InvalidToken, TelegramError
 
 import emq
 from codemojex.cli import echo
+from codemojex.cli.findings import Finding, Level
+from codemojex.cli.support_checks import check_queue_version, check_support
 from codemojex.process import connections
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import BadSettings, Settings, UnknownName, misspelt_names, unread_names
@@ -29,28 +29,11 @@ _NAMED = 5
 _POSTED_TO = {443, 80, 88, 8443}  # the ports of webhooks, says the Bot API
 
 
-class Level(StrEnum):
-    """How bad a finding is; anything FAILED makes the command's exit code 1."""
-
-    OK = "ok"
-    NOTE = "note"
-    FAILED = "failed"
-
-
-@dataclass(frozen=True, slots=True)
-class Finding:
-    """One thing that was looked at, what was seen, and the cure where one is needed."""
-
-    what: str
-    level: Level
-    seen: str
-    cure: str = ""
-
-
 async def examine(settings: Settings) -> list[Finding]:
     """Look at everything; one part that is broken hides no other."""
     findings: list[Finding] = []
     checks: list[Callable[[Settings], Awaitable[list[Finding]]]] = [
+        check_support,
         _env_file,
         _database,
         _queue,
@@ -132,8 +115,9 @@ async def _queue(settings: Settings) -> list[Finding]:
         return [Finding("queue", Level.OK, f"embedded, not started yet: {program.path}")]
     try:
         async with connections.open_queue_server(settings) as (conn, server):
-            where = "embedded, " if server else ""
-            findings = [Finding("queue", Level.OK, where + await _server_name(conn))]
+            findings = [await check_queue_version(conn, embedded=server is not None)]
+            if findings[0].level is Level.FAILED:
+                return findings
             lanes = await GuessLanes.of(conn, settings)
             others = map(conn.queue, (settings.notify_queue, settings.coach_queue))
             findings += [await _one_queue(queue) for queue in (*lanes.queues, *others)]
@@ -142,17 +126,6 @@ async def _queue(settings: Settings) -> list[Finding]:
             return findings
     except (BadSettings, emq.EmqError) as error:
         return [Finding("queue", Level.FAILED, str(error))]
-
-
-async def _server_name(conn: emq.Connector) -> str:
-    try:
-        info = await conn.command("INFO", "server")
-    except emq.ServerRefused:
-        return "answers; this account may not ask for its version"
-    text = info.decode() if isinstance(info, bytes) else str(info)
-    fields = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
-    version = fields.get("valkey_version") or fields.get("redis_version", "?")
-    return f"{fields.get('server_name', 'redis')} {version}"
 
 
 async def _one_queue(queue: emq.Queue) -> Finding:

@@ -401,7 +401,8 @@ def doctor(as_json: Json = False) -> None:
     Exit code 1 when a check failed.
     """
     settings = _settings()
-    from codemojex.cli.doctor import Level, examine, say
+    from codemojex.cli.doctor import examine, say
+    from codemojex.cli.findings import Level
     from emq.cli.shell import say_json
 
     findings = background.run(lambda: examine(settings))

@@ -1,0 +1,23 @@
+"""Entry point of the `codemojex` command and of `python -m codemojex`."""
+
+from __future__ import annotations
+
+import platform
+import sys
+
+from codemojex.installation import installation_problem
+from codemojex.support import system_problem
+
+
+def main() -> None:
+    """Run the command line, or exit with one sentence where importing it would fail."""
+    if problem := system_problem(platform.system()) or installation_problem():
+        sys.exit(f"codemojex: {problem}")
+
+    from codemojex.cli.main import main as run
+
+    run()
+
+
+if __name__ == "__main__":
+    main()

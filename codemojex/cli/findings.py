@@ -1,0 +1,24 @@
+"""The result of one check of `codemojex doctor`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+
+class Level(StrEnum):
+    """The severity of a finding. The command exits with 1 if any finding is FAILED."""
+
+    OK = "ok"
+    NOTE = "note"
+    FAILED = "failed"
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """What was checked, the result, and the fix if one is needed. The field names are keys of `--json`."""
+
+    what: str
+    level: Level
+    seen: str
+    cure: str = ""

@@ -1,0 +1,65 @@
+"""Checks of `codemojex doctor`: are this system, this installation and the servers' versions supported?"""
+
+from __future__ import annotations
+
+import platform
+
+import emq
+from codemojex.cli.findings import Finding, Level
+from codemojex.installation import REINSTALL, installed_version
+from codemojex.process.connections import open_database
+from codemojex.settings import Settings
+from codemojex.store.errors import StoreError
+from codemojex.support import SYSTEMS, version_problem
+
+
+async def check_support(settings: Settings) -> list[Finding]:
+    """Check the operating system, the installed distributions and the database version."""
+    return [_system(), *_standalone_emq(), *await _database_version(settings)]
+
+
+async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding:
+    """Check the version of the queue server, if it reports one."""
+    prefix = "embedded, " if embedded else ""
+    try:
+        info = await conn.command("INFO", "server")
+    except emq.ServerRefused:
+        return Finding("queue", Level.OK, f"{prefix}reachable; version not checked because INFO was refused")
+    text = info.decode() if isinstance(info, bytes) else str(info)
+    fields = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
+    # Valkey also reports a redis_version, which stays at 7.2.4.
+    product = "Valkey" if "valkey_version" in fields else "Redis"
+    return _version("queue", product, fields.get(f"{product.lower()}_version", "(version unknown)"), prefix)
+
+
+def _system() -> Finding:
+    system = platform.system()
+    seen = f"{SYSTEMS.get(system, system)} {platform.machine()}, Python {platform.python_version()}"
+    if system in SYSTEMS:
+        return Finding("system", Level.OK, seen)
+    return Finding("system", Level.NOTE, seen, f"only {' and '.join(SYSTEMS.values())} are supported")
+
+
+def _standalone_emq() -> list[Finding]:
+    version = installed_version("emq")
+    if version is None:
+        return []
+    seen = f"standalone emq {version} is also installed and shares its files with the game"
+    return [Finding("installation", Level.NOTE, seen, f"if you change or uninstall it, {REINSTALL}")]
+
+
+async def _database_version(settings: Settings) -> list[Finding]:
+    try:
+        async with open_database(settings, any_revision=True) as store:
+            if store.file is not None and not store.file.exists():
+                return []  # connecting would create it
+            numbers = await store.read(lambda tx: tx.dialect.server_version_info or ())
+    except StoreError:
+        return []  # the database check reports it
+    return [_version("database version", store.kind, ".".join(map(str, numbers)))]
+
+
+def _version(what: str, product: str, version: str, prefix: str = "") -> Finding:
+    if problem := version_problem(product, version):
+        return Finding(what, Level.FAILED, problem, f"upgrade {product}; see docs/operating/install.md")
+    return Finding(what, Level.OK, f"{prefix}{product} {version}")

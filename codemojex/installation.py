@@ -1,0 +1,41 @@
+"""Detect damage to the ``emq`` package, which both the game's distribution and standalone emq install.
+
+Installers do not track shared files: uninstalling standalone emq deletes the package, and installing another version
+overwrites it. This module must be importable in both cases.
+"""
+
+from __future__ import annotations
+
+from importlib import metadata
+from importlib.util import find_spec
+
+from codemojex.support import is_older
+
+REINSTALL = (
+    "reinstall the game with `make install`, or `pip install --force-reinstall --no-deps SOURCE`, "
+    "where SOURCE is its checkout, wheel or Git URL"
+)
+
+
+def installed_version(distribution: str) -> str | None:
+    """Return the version of an installed distribution, or None."""
+    try:
+        return metadata.version(distribution)
+    except metadata.PackageNotFoundError:
+        return None
+
+
+def installation_problem() -> str | None:
+    """Return why the installed ``emq`` package cannot run the game, or None."""
+    spec = find_spec("emq")
+    if spec is None or spec.origin is None:  # a leftover directory is found as a namespace package
+        return f"The emq package is missing, probably because standalone emq was uninstalled: {REINSTALL}."
+
+    standalone, game = installed_version("emq"), installed_version("codemojex")
+    if standalone and game and is_older(standalone, game):
+        import emq
+
+        # Upgrading a two-package installation leaves the old metadata beside the new files, which is harmless.
+        if emq.__version__ == standalone:
+            return f"Standalone emq {standalone} has overwritten the game's emq {game}: {REINSTALL}."
+    return None
