@@ -1,7 +1,7 @@
 # Everything a person or CI runs here. A fresh machine needs Python 3.11 and make, nothing else.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all faults soak lint types reference bench bench-peers bench-growth audit-deps clean pins
+.PHONY: help install play test test-all faults soak lint types reference bench bench-peers bench-growth audit-deps clean picture freeze-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -17,7 +17,7 @@ PIP := $(BIN)/python $(PIP_INSTALL) --no-compile
 CORES := $(shell getconf _NPROCESSORS_ONLN)
 
 help: ## Say what can be run here.
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
 
 HAVE_PYTHON = test -n "$(PYTHON)" || { echo "No Python 3.11 or newer with venv was found. Install one (on Debian: python3.11 python3.11-venv), or name yours: make PYTHON=/path/to/python3.11" >&2; exit 1; }
 
@@ -28,10 +28,9 @@ $(VENV)/made:
 	@touch $@
 
 # Installs are quiet and go to stderr: what a person pipes out of `make play` is the game alone.
-$(VENV)/runs: requirements.txt pyproject.toml packaging/emq/pyproject.toml $(VENV)/made
+$(VENV)/runs: requirements.txt pyproject.toml $(VENV)/made
 	@echo "Installing what the game needs (once) ..." >&2
-	@$(PIP) -r requirements.txt >&2
-	@$(PIP) --no-deps --no-build-isolation -e packaging/emq -e . >&2
+	@$(BIN)/python packaging/install.py --editable >&2
 	@touch $@
 
 $(VENV)/tests: requirements-dev.txt $(VENV)/runs
@@ -48,8 +47,7 @@ install: ## Install the command codemojex under PREFIX=~/.local, or bring it up 
 	@echo "Installing codemojex in $(INSTALLED); it takes a minute or two ..."
 	@$(PYTHON) -m venv $(INSTALLED)
 	@$(call NEW_PIP,$(INSTALLED)/bin/python)
-	@$(INSTALLED)/bin/python $(PIP_INSTALL) -r requirements.txt
-	@$(INSTALLED)/bin/python $(PIP_INSTALL) --no-deps --no-build-isolation ./packaging/emq .
+	@$(INSTALLED)/bin/python packaging/install.py
 	@mkdir -p $(PREFIX)/bin && ln -sf $(INSTALLED)/bin/codemojex $(PREFIX)/bin/codemojex
 	@test "$$(command -v codemojex)" = $(PREFIX)/bin/codemojex || echo "$(PREFIX)/bin is not on your PATH (or behind another codemojex): add it, or call $(PREFIX)/bin/codemojex"
 	@echo "Next, in a folder for the bot's settings: codemojex init"
@@ -91,6 +89,9 @@ reference: $(VENV)/tests ## Write emq's API reference to build/reference/index.h
 
 audit-deps: $(VENV)/tests ## Ask the package registry for known vulnerabilities of what is pinned.
 	@$(BIN)/python .ci/audit_deps.py requirements.txt requirements-dev.txt
+
+freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
+	@$(BIN)/python -m tests.compat.freeze $(REF)
 
 picture: $(VENV)/tests ## Take the pictures of README and docs anew, in three minutes; needs Chromium.
 	@$(BIN)/python -m tests.web.picture $(ARGS)
