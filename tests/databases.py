@@ -119,7 +119,7 @@ def _postgres(request: pytest.FixtureRequest) -> _Postgres:
     """The server with this run's databases on it; making one takes half a second, so most tests share."""
     stash = request.config.stash
     if _POSTGRES not in stash:
-        server = _server()
+        server = postgres_server()
         stash[_POSTGRES] = None if server is None else _prepared(server, request.config)
     found = stash[_POSTGRES]
     if found is None:
@@ -127,7 +127,8 @@ def _postgres(request: pytest.FixtureRequest) -> _Postgres:
     return found
 
 
-def _server() -> URL | None:
+def postgres_server() -> URL | None:
+    """Return the PostgreSQL server for tests, or None if none is configured and the default is unavailable."""
     url = make_url(os.environ.get(SERVER, _DEFAULT_SERVER))
     try:
         psycopg.connect(conninfo(url), connect_timeout=3).close()
