@@ -1,0 +1,82 @@
+"""Dump a queue server as JSON and load it again.
+
+RDB files and DUMP payloads are not portable between Valkey and Redis, so keys are stored by type and value.
+"""
+
+from __future__ import annotations
+
+import json
+from datetime import timedelta
+from pathlib import Path
+from typing import Any
+
+import redis
+
+# A sorted-set score above this is a server time in milliseconds: a due time or a lease deadline.
+_FIRST_TIMESTAMP_MS = 10**12
+
+
+def dump(url: str, file: Path) -> None:
+    """Write every key to ``file``, except node id leases, which name the recording process."""
+    with _connect(url) as client:
+        keys = {
+            key: {"type": client.type(key), "ttl_ms": client.pttl(key), "value": _read(client, key)}
+            for key in sorted(client.scan_iter())
+            if not key.startswith("{emq}:node:")
+        }
+        file.write_text(json.dumps({"at_ms": _now_ms(client), "keys": keys}, indent=1) + "\n", "utf-8")
+
+
+def load(file: Path, url: str, *, age: timedelta) -> None:
+    """Load ``file`` as if it had been dumped ``age`` ago, whatever today's date is."""
+    dumped = json.loads(file.read_text("utf-8"))
+    age_ms = age // timedelta(milliseconds=1)
+    with _connect(url) as client:
+        shift_ms = _now_ms(client) - age_ms - dumped["at_ms"]
+        for key, entry in dumped["keys"].items():
+            _write(client, key, entry["type"], entry["value"], shift_ms)
+            if entry["ttl_ms"] >= 0:
+                client.pexpire(key, entry["ttl_ms"] - age_ms)
+
+
+def _connect(url: str) -> redis.Redis:
+    # Latin-1 maps every byte to one character, so binary payloads survive JSON.
+    return redis.Redis.from_url(url, decode_responses=True, encoding="latin-1")
+
+
+def _now_ms(client: redis.Redis) -> int:
+    seconds, microseconds = client.time()
+    return seconds * 1_000 + microseconds // 1_000
+
+
+def _read(client: redis.Redis, key: str) -> Any:
+    match client.type(key):
+        case "string":
+            return client.get(key)
+        case "hash":
+            return client.hgetall(key)
+        case "list":
+            return client.lrange(key, 0, -1)
+        case "set":
+            return sorted(client.smembers(key))
+        case "zset":
+            return dict(client.zrange(key, 0, -1, withscores=True))
+        case other:
+            raise ValueError(f"cannot dump {key}: unsupported type {other}")
+
+
+def _write(client: redis.Redis, key: str, kind: str, value: Any, shift_ms: int) -> None:
+    match kind:
+        case "string":
+            client.set(key, value)
+        case "hash":
+            client.hset(key, mapping=value)
+        case "list":
+            client.rpush(key, *value)
+        case "set":
+            client.sadd(key, *value)
+        case "zset":
+            for member, score in value.items():
+                client.zadd(key, {member: score + shift_ms if score > _FIRST_TIMESTAMP_MS else score})
+        case other:
+            raise ValueError(f"cannot load {key}: unsupported type {other}")
