@@ -35,7 +35,7 @@ from codemojex.play.upkeep import sweep
 from codemojex.play.upkeep.audit import audit
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import notices
-from codemojex.upkeep.sweeper import Retention, RetentionTimes
+from codemojex.upkeep.retention import Retention, RetentionTimes
 
 PLAYERS, GUESSES, DAYS = 400, 8, 32  # each plays one game a day
 _KEPT_DAYS = 7

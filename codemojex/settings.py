@@ -162,8 +162,9 @@ class Settings(BaseSettings):
     acts_per_second: float = Field(1.0, ge=0)
     sweep_seconds: float = Field(5.0, gt=0)
     sweep_after_seconds: float = Field(20.0, gt=0)
-    notices_kept_days: int = Field(14, ge=0, le=36_500)
-    games_kept_days: int = Field(90, ge=0, le=36_500)
+    notices_kept_days: int = Field(0, ge=0, le=36_500)
+    games_kept_days: int = Field(0, ge=0, le=36_500)
+    poison_kept_days: int = Field(0, ge=0, le=36_500)
 
     ops_listen: Annotated[OptionalText, AfterValidator(_is_address_if_any)] = None
     console_token: Annotated[SecretStr | None, AfterValidator(_is_long_enough)] = None

@@ -21,8 +21,6 @@ _RENAMED = {"easy": "normal", "normal": "hard", "hard": "expert"}
 def upgrade() -> None:
     _rename(_RENAMED)
     _index("exact = length(symbols)")
-    # Nobody learns anything in a blind game alone.
-    op.execute("UPDATE players SET mode = NULL WHERE mode = 'blind'")
 
 
 def downgrade() -> None:

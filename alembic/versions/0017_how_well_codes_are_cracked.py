@@ -46,6 +46,8 @@ def upgrade() -> None:
     )
     op.add_column("finishes", sa.Column("moved", sa.Integer))
     op.execute(_CRACKED)
+    # Migration 0025 moves this copy into `points`. Both run in one transaction.
+    op.execute("CREATE TABLE seasons_before_ratings AS SELECT * FROM seasons")
     # Of groups, months and all time stay: they say who was first.
     op.execute("DELETE FROM seasons WHERE scope = 0 OR length(period) NOT IN (3, 7)")
     op.drop_index("ix_seasons_board", "seasons")
@@ -106,5 +108,4 @@ def _history(games: Iterator[Any]) -> tuple[list[dict[str, Any]], list[dict[str,
 
 
 def downgrade() -> None:
-    """Not possible: sums of points by day and week are gone."""
-    raise NotImplementedError("the boards before would be lost: restore a copy of the database")
+    raise NotImplementedError("Migration 0017 cannot be reversed. Restore a backup instead.")

@@ -29,7 +29,7 @@ from sqlalchemy import Table as SqlTable
 from codemojex.game.keyboards import DEFAULT_THEME, Level, Mode, keyboard
 from codemojex.game.rating import START
 from codemojex.game.scoring import commitment, score
-from codemojex.play.results.seasons import EVER, EVERYBODY, month_of
+from codemojex.play.results.periods import EVER, EVERYBODY, month_of
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema

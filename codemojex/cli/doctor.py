@@ -14,6 +14,7 @@ from telegram.error import InvalidToken, TelegramError
 import emq
 from codemojex.cli import echo
 from codemojex.cli.findings import Finding, Level
+from codemojex.cli.storage_checks import storage_findings
 from codemojex.cli.support_checks import check_queue_version, check_support
 from codemojex.process import connections
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -62,10 +63,11 @@ async def _database(settings: Settings) -> list[Finding]:
             owner = await store.read(deployment.known_owner)
             since = await store.read(deployment.maintenance_at)
             free = await store.read(deployment.free_connections)
+            storage = await store.read(lambda tx: storage_findings(tx, settings, datetime.now(UTC)))
             report = await connections.examine(store, settings, (await SharedClock.of(store))())
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))]
-    findings = [Finding("database", Level.OK, f"{store.name}, schema {revision.head()}")]
+    findings = [Finding("database", Level.OK, f"{store.name}, schema {revision.head()}"), *storage]
     if missing:
         findings.append(
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", revision.INDEX_CURE)

@@ -336,8 +336,23 @@ def db_upgrade() -> None:
 
     if settings.database_url is None:
         settings.make_home()
-    before_after = revision.upgrade(settings.store_url)
-    echo(before_after)
+    echo(revision.upgrade(settings.store_url, settings.daily_tz))
+
+
+@db.command("downgrade")
+def db_downgrade(
+    force: Annotated[
+        bool, typer.Option("--force", help="Proceed even if points of deleted games are lost.")
+    ] = False,
+) -> None:
+    """Return the schema to the previous release, keeping every game. Stop this version's processes first."""
+    settings = _settings()
+    from codemojex.store import revision
+
+    echo(revision.downgrade(settings.store_url, force=force))
+    echo(
+        "That release deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0."
+    )
 
 
 @db.command("check")
@@ -392,6 +407,10 @@ def restore(
     echo(f"the database is what it was when {file} was written")
     if found != revision.head():
         echo(f"it is at revision {found}: `codemojex db upgrade` brings it to {revision.head()}")
+    if days := settings.games_kept_days:
+        echo(
+            f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
+        )
 
 
 @app.command()

@@ -23,6 +23,7 @@ T = TypeVar("T")
 
 _FILE = Path(".env")
 _TOKEN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
+_RETENTION = {"NOTICES_KEPT_DAYS": "14", "GAMES_KEPT_DAYS": "90", "POISON_KEPT_DAYS": "14"}
 
 _HEAD = """\
 # Settings of codemojex in this folder; `codemojex settings` explains every one.
@@ -56,7 +57,7 @@ def init(
     """Set a bot up in this folder: write `.env`, make the database, check everything.
 
     What the environment says of other settings is written down as well, so that every later command finds the same
-    servers. What `.env` says already stays as it is.
+    servers. What `.env` says already stays as it is. For a new database, retention periods are written too.
     """
     given = {name: value for name in _names() if (value := os.environ.get(name))}
     had = {name: value for name, value in dotenv_values(_FILE, encoding="utf-8").items() if value}
@@ -191,10 +192,23 @@ def _prepare() -> None:
     start_logs(settings)
     if settings.database_url is None:
         settings.make_home()
-    echo(revision.upgrade(settings.store_url))
+    is_new = revision.is_new(settings.store_url)
+    echo(revision.upgrade(settings.store_url, settings.daily_tz))
+    if is_new:
+        _enable_retention()
+        settings = read_settings()
     if not say(background.run(lambda: examine(settings))):
         raise SystemExit(1)
     echo("\nNext, in this folder: codemojex up")
+
+
+def _enable_retention() -> None:
+    """Write a retention period for each setting that the operator has not named, not even with an empty value."""
+    named = {name.upper() for name in (*os.environ, *dotenv_values(_FILE, encoding="utf-8"))}
+    if new := {name: days for name, days in _RETENTION.items() if name not in named}:
+        _write(new)
+        echo(f"New database: wrote {', '.join(f'{name}={days}' for name, days in new.items())} to {_FILE}.")
+        echo("Older data will be deleted. Set these to 0 to keep everything.")
 
 
 webhook = typer.Typer(help="Where Telegram posts updates.", no_args_is_help=True)

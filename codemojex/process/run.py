@@ -84,7 +84,8 @@ async def run(
             listener = await stack.enter_async_context(listening(settings, settings.ops_on, stopping))
         if upgrade:
             log.info(
-                "looked at the schema", found=await asyncio.to_thread(revision.upgrade, settings.store_url)
+                "looked at the schema",
+                found=await asyncio.to_thread(revision.upgrade, settings.store_url, settings.daily_tz),
             )
         opening = asyncio.create_task(open_parts(stack, settings, roles, overrides or Overrides()))
         if not await _before_stop(opening, stopping):

@@ -10,7 +10,7 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import TYPE_CHECKING
 
 import emq
@@ -30,7 +30,8 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.settings import Settings
 from codemojex.store.clock import SharedClock
 from codemojex.upkeep.mender import Mender
-from codemojex.upkeep.sweeper import RetentionTimes, Sweeper, SweepPace
+from codemojex.upkeep.retention import RetentionTimes
+from codemojex.upkeep.sweeper import Sweeper, SweepPace
 
 if TYPE_CHECKING:
     from codemojex.outbound.notifier import Notifier
@@ -130,7 +131,7 @@ class App:
         settings = self.settings
         wakeups = self.queue.queue(settings.notify_queue)
         mender = Mender(self.store, self.guess_lanes, wakeups, self.announce)
-        kept = RetentionTimes(_days(settings.notices_kept_days), _days(settings.games_kept_days))
+        kept = RetentionTimes.of(settings)
         pace = SweepPace(settings.sweep_seconds, settings.sweep_after_seconds, settings.daily_tz, kept)
         opening = Opening(self.overrides.usual, self.limits, self.overrides.dice)
         self.sweeper = Sweeper(self.store, self.guess_lanes, self.announce, pace, mender, self.clock, opening)
@@ -147,8 +148,3 @@ class App:
             guard = ServerGuard(self._server)
             parts.append(Part("server guard", guard.run, guard.stop))
         return parts
-
-
-def _days(count: int) -> timedelta | None:
-    """How long that is; 0 is for ever."""
-    return timedelta(days=count) if count else None

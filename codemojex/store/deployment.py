@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from sqlalchemy import Connection, case, func, select, text
+from sqlalchemy import Connection, case, exists, func, select, text
 
 from codemojex.store.schema import deployment
 from codemojex.store.statements import upsert
@@ -71,6 +71,14 @@ def note_gone(
     }
     more = {name: old[name] + new[name] for name in ("games_folded", "guesses_folded")}
     tx.execute(insert.on_conflict_do_update(index_elements=["id"], set_={**later, **more}))
+
+
+HAS_DELETED_GAMES = exists().where(deployment.c.days_since.is_not(None))
+
+
+def has_deleted_games(tx: Connection) -> bool:
+    """Return whether retention has ever deleted a game, or part of one."""
+    return bool(tx.execute(select(HAS_DELETED_GAMES)).scalar_one())
 
 
 def maintenance_at(tx: Connection) -> datetime | None:

@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import io
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from sqlalchemy import (
     URL,
@@ -35,6 +35,7 @@ from sqlalchemy.exc import DBAPIError, IntegrityError
 from sqlalchemy.schema import AddConstraint, DropIndex
 from sqlalchemy.sql import column
 
+from codemojex.store.deployment import has_deleted_games
 from codemojex.store.engine import Store, outage
 from codemojex.store.errors import (
     SchemaAhead,
@@ -53,6 +54,7 @@ if TYPE_CHECKING:
     from alembic.config import Config
     from alembic.script import ScriptDirectory
 
+T = TypeVar("T")
 
 INDEX_CURE = "`codemojex db upgrade` makes them"
 
@@ -148,14 +150,18 @@ __all__ = [
     "check_tables",
     "current",
     "differences",
+    "downgrade",
     "head",
     "is_missing",
+    "is_new",
     "must_know",
     "upgrade",
 ]
 
 # The newest migration, said here so that a start need not load them all.
-_HEAD = "0024"
+_HEAD = "0025"
+# The revision of the previous release, which `downgrade` returns to.
+_PREVIOUS = "0024"
 
 _CURE = "Run `codemojex db upgrade`"
 _AGAIN = " Run it again once the version before has ended: it removes what only that one needs."
@@ -267,11 +273,20 @@ def is_missing(url: URL) -> bool:
     return not Path(url.database).exists()
 
 
-def upgrade(url: str) -> str:
+def is_new(url: str) -> bool:
+    """Return whether the database has no schema yet. Blocks, and raises as `upgrade` does."""
+    target = database_url(url)
+    return is_missing(target) or _exclusively(target, _revision) is None
+
+
+def upgrade(url: str, tz: str = "UTC") -> str:
     """Bring the tables of ``url`` to this program's revision, in one transaction.
 
     Does nothing to a database that is there already. Two that run at once wait for each other. What a SQLite file was
     before is kept beside it. Blocks: from a coroutine, call it through `asyncio.to_thread`.
+
+    Args:
+        tz: DAILY_TZ, for migrations that group games by day.
 
     Returns:
         One sentence: what was done.
@@ -282,12 +297,55 @@ def upgrade(url: str) -> str:
         SchemaAhead: a newer version of the program has migrated it.
     """
     target = database_url(url)
+    return _exclusively(target, lambda connection: _upgrade(connection, target, tz))
+
+
+def downgrade(url: str, *, force: bool = False) -> str:
+    """Return the schema to the previous release's revision, keeping every game, and describe the result.
+
+    Args:
+        force: proceed even if a later upgrade could not rebuild the dropped points exactly.
+
+    Raises:
+        SchemaError: the database is not at this version's revision, or ``force`` is required.
+        StoreDown: the database does not answer.
+    """
+    target = database_url(url)
+    if is_missing(target):
+        raise SchemaMissing(f"The database at {shown(target)} does not exist. Check DATABASE_URL.")
+    return _exclusively(target, lambda connection: _downgrade(connection, target, force))
+
+
+def _downgrade(connection: Connection, target: URL, force: bool) -> str:
+    from alembic import command
+
+    found = _revision(connection)
+    if found == _PREVIOUS:
+        return f"The database at {shown(target)} is at revision {found} already."
+    if found != head():
+        raise SchemaError(
+            f"The database at {shown(target)} must be at revision {head()} to downgrade, found {found or 'no tables'}."
+        )
+    if not force and has_deleted_games(connection):
+        raise SchemaError(
+            "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
+            "them. Run `codemojex backup FILE`, then add --force."
+        )
+    kept = _keep(target, found)
+    command.downgrade(_config(connection=connection), _PREVIOUS)
+    return f"The database at {shown(target)} went from {found} to revision {_PREVIOUS}.{kept}"
+
+
+def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
+    """Run ``work`` in one transaction under the migration lock, retrying while other locks are in the way."""
     engine = _engine(target)
     until = time.monotonic() + _WAIT_MS / 1_000
     try:
         while True:
             try:
-                return _upgrade(engine, target)
+                with engine.begin() as connection:
+                    _alone(connection)
+                    return work(connection)
             except DBAPIError as error:
                 known = outage(error, target)
                 if isinstance(known, TryAgain):
@@ -304,16 +362,20 @@ def upgrade(url: str) -> str:
         engine.dispose()
 
 
-def _upgrade(engine: Engine, target: URL) -> str:
-    with engine.begin() as connection:
-        _alone(connection)
-        kept = _keep(connection, target)
-        found = _migrate(connection, target)
-        is_current = _revision(connection) == head()
-        made = mend_indexes(connection) if is_current else []
-        if is_current and found in (None, head()):
-            drop_outlived_indexes(connection)
-        again = _AGAIN if has_outlived_indexes(connection) else ""
+def _upgrade(connection: Connection, target: URL, tz: str) -> str:
+    found, kept = _revision(connection), ""
+    if found is None and connection.dialect.name == "sqlite":
+        _make_tables(connection)
+    elif found != head():
+        if found is not None:
+            must_know(target, found)
+            kept = _keep(target, found)
+        _run_migrations(connection, tz)
+    is_current = _revision(connection) == head()
+    made = mend_indexes(connection) if is_current else []
+    if is_current and found in (None, head()):
+        drop_outlived_indexes(connection)
+    again = _AGAIN if has_outlived_indexes(connection) else ""
     more = f"{kept}{again}"
     mended = f" Indexes that were missing are made: {', '.join(made)}." if made else ""
     if found == head():
@@ -321,29 +383,13 @@ def _upgrade(engine: Engine, target: URL) -> str:
     return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{mended}{more}"
 
 
-def _keep(connection: Connection, target: URL) -> str:
-    """Copy a SQLite file that is about to be changed, since nobody was asked to; a sentence that says where."""
-    found = _revision(connection)
-    if target.get_backend_name() != "sqlite" or found is None or found == head():
+def _keep(target: URL, found: str) -> str:
+    """Copy a SQLite file before its schema changes, and return a sentence that names the copy."""
+    if target.get_backend_name() != "sqlite":
         return ""
-    must_know(target, found)
     path = f"{target.database}.{found}"
     copy(str(target.database), path)
     return f" What it was before is kept in {path}."
-
-
-def _migrate(connection: Connection, target: URL) -> str | None:
-    """Run the migrations; the revision found before."""
-    found = _revision(connection)
-    if found == head():
-        return found
-    if found is None and connection.dialect.name == "sqlite":
-        _make_tables(connection)
-        return None
-    if found is not None:
-        must_know(target, found)
-    _run_migrations(connection)
-    return found
 
 
 def _make_tables(connection: Connection) -> None:
@@ -359,12 +405,10 @@ def _make_tables(connection: Connection) -> None:
     connection.execute(_VERSION.insert(), {"version_num": head()})
 
 
-def _run_migrations(connection: Connection) -> None:
+def _run_migrations(connection: Connection, tz: str = "UTC") -> None:
     from alembic import command
 
-    config = _config()
-    config.attributes["connection"] = connection
-    command.upgrade(config, "head")
+    command.upgrade(_config(connection=connection, tz=tz), "head")
     _check_references(connection)
 
 
@@ -449,10 +493,10 @@ def _folder() -> Path:
     return installed if installed.is_dir() else here.parents[1] / "alembic"
 
 
-def _config() -> Config:
+def _config(**attributes: object) -> Config:
     from alembic.config import Config
 
-    config = Config(stdout=io.StringIO())
+    config = Config(stdout=io.StringIO(), attributes=attributes)
     # A percent sign in a path would be read as an interpolation.
     config.set_main_option("script_location", str(_folder()).replace("%", "%%"))
     return config

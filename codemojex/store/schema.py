@@ -365,7 +365,7 @@ finishes = Table(
     metadata,
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
-    Column("points", Integer, nullable=False),  # the best total less hints, at least 0; 0 in a game given up
+    Column("points", Integer, nullable=False),  # the best total less hints, at least 0
     Column("rank", Integer),  # null without points
     Column("guesses", Integer, nullable=False),
     Column("hints", Integer, nullable=False),
@@ -373,6 +373,8 @@ finishes = Table(
     Column("cracked", Boolean, nullable=False, default=False, server_default=text("false")),  # first or not
     Column("moved", Integer),  # their rating, by so much; null: the game does not count for it
     Column("closed_at", UtcDateTime, nullable=False),
+    # Added to `points` and `totals`. Release 2272a5b leaves it false; see play/results/points.py.
+    Column("counted", Boolean, nullable=False, default=False, server_default=text("false")),
     Index(None, "player_id", "closed_at"),
 )
 
@@ -439,6 +441,42 @@ sums = Table(
     Column("wins", Integer, nullable=False),  # as in `seasons`
     Column("moved", Integer, nullable=False),  # their rating, by so much in all; 0 in groups
     Index(None, "player_id"),
+)
+
+# The points leaderboards. Unlike `seasons`, they count every game; see play/results/points.py.
+points = Table(
+    "points",
+    metadata,
+    Column("scope", TelegramId, primary_key=True, autoincrement=False),  # as in `seasons`
+    Column("period", String(12), primary_key=True),  # 2026-11-30, 2026-W49, 2026-11, all
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("points", BigInteger, nullable=False),
+    Column("wins", Integer, nullable=False),
+    Column("games", Integer, nullable=False),
+    Index(None, "player_id"),
+)
+
+# Each player's lifetime totals, including unrated games and games that retention has deleted.
+totals = Table(
+    "totals",
+    metadata,
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("games", Integer, nullable=False),
+    Column("wins", Integer, nullable=False),  # codes cracked before any other player
+    Column("cracks", Integer, nullable=False),
+    Column("guesses", Integer, nullable=False),
+    Column("points", BigInteger, nullable=False),
+    Column("best", Integer, nullable=False),  # the most points in one game
+)
+
+# Each player's latest rating changes from deleted games; see play/results/trend.py.
+rating_changes = Table(
+    "rating_changes",
+    metadata,
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("closed_at", UtcDateTime, primary_key=True),
+    Column("game_id", BigInteger, primary_key=True, autoincrement=False),
+    Column("moved", Integer, nullable=False),
 )
 
 # What is said to somebody only once, like that edited messages do not count.
@@ -568,6 +606,9 @@ Index(
     seasons.c.rating.desc(),
     seasons.c.player_id,
 )
+Index("ix_points_board", points.c.scope, points.c.period, points.c.points.desc(), points.c.player_id)
+UNCOUNTED = text("NOT counted")
+_partial("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.text)
 _partial("ix_players_banned", players.c.id, "banned_at IS NOT NULL")
 _partial("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
 _partial("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")

@@ -174,7 +174,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
         await asyncio.to_thread(_make_tables, python, settings)
         database = connections.open_database(settings, any_revision=options.older is not None)
         store = await stack.enter_async_context(database)
-        migrate = partial(revision.upgrade, settings.store_url)
+        migrate = partial(revision.upgrade, settings.store_url, settings.daily_tz)
         system = System(telegram, Monitor(store, queue, settings), pids, migrate)
         stack.push_async_callback(_stop, system)
         lifted = () if options.limits else ("--lifted",)

@@ -8,13 +8,24 @@ from typing import Any
 from codemojex.game.keyboards import Level
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
-from codemojex.play.views.stats import RANKED, Leader, LeaderBoard, LevelStats, Period, PlayedGame, StatsView
+from codemojex.play.views.points import PointsBoard, PointsRow
+from codemojex.play.views.stats import (
+    RANKED,
+    Leader,
+    LeaderBoard,
+    LevelStats,
+    Period,
+    PlayedGame,
+    StatsView,
+    Totals,
+)
 from codemojex.texts import cards, daily, options
 from codemojex.texts.greetings import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html
 
 _DOT = " · "
+_NO_POINTS = PointsBoard(())
 _BAR, _WIDEST = "█", 12  # so that a row fits a phone's narrowest screen
 
 
@@ -34,14 +45,14 @@ class PeopleTexts(Topic):
         head = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
         going = [daily.streak(self._language, streak.days, streak.best)] if streak.best else []
-        if not view.games and not view.together:
+        if not (view.games or view.together or view.totals.games):
             return rows(head, self._say("stats-none"), *going)
         said = [*self._rating(view), *self._cracked(view)]
         if view.together:
             said.append(self._say("stats-together", view.together, first=view.first))
         shown = _chosen(view, level)
         guesses = [] if shown is None else [_guesses(self._language, shown, bars=bars)]
-        return blocks(rows(head, *said, *going), *guesses)
+        return blocks(rows(head, *said, *going), *self._totals(view.totals), *guesses)
 
     def stats_buttons(self, view: StatsView, level: Level | None = None) -> dict[str, Any]:
         """Other levels, the last games, and the board of the best."""
@@ -88,23 +99,24 @@ class PeopleTexts(Topic):
         """The reader has not played this game, or it is not over."""
         return self._say("replay-none")
 
-    def top(self, board: LeaderBoard, group: str | None, period: Period, *, months: bool = False) -> Html:
-        """The best of a period.
+    def top(
+        self, ratings: LeaderBoard, group: str | None, period: Period, points: PointsBoard = _NO_POINTS
+    ) -> Html:
+        """Return a period's leaderboards: by rating where the period has one, then by points.
 
         Args:
             group: the title of the chat whose players these are; None: everybody.
-            months: they had asked for a day or a week.
         """
         scope = self._say("top-global") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
-        note = [self._say("top-months")] if months else []
-        if not board.rows:
-            return blocks(rows(title, *note), self._say("top-none" if group is None else "top-none-here"))
-        said = [_row(self._language, row) for row in board.rows]
-        if board.mine is not None:
-            said += [Html(""), self._say("top-mine", place=_row(self._language, board.mine))]
-        open_ = any(row.provisional or row.rating is None for row in board.rows)
-        return blocks(rows(title, *note, *said), self._say("top-how") if open_ else "")
+        by_points = self._ranking(points)
+        if not period.has_ratings:
+            return rows(title, *by_points or [self._say("top-no-points")])
+        below = rows(self._say("top-by-points"), *by_points) if by_points else ""
+        if not ratings.rows:
+            return blocks(title, self._say("top-none" if group is None else "top-none-here"), below)
+        open_ = any(row.provisional or row.rating is None for row in ratings.rows)
+        return blocks(rows(title, *self._ranking(ratings)), self._say("top-how") if open_ else "", below)
 
     def top_buttons(self, period: Period, *, grouped: bool, here: bool) -> dict[str, Any]:
         """The other periods, and in a group the other board.
@@ -114,11 +126,13 @@ class PeopleTexts(Topic):
         """
         scope = "" if here or not grouped else " global"
         scopes = [(self._say("top-here"), here, ""), (self._say("top-global"), not here, " global")]
+        periods = {
+            each: (_marked(_capital(self._say(f"top-{each}")), each is period), f"/top {each}{scope}")
+            for each in Period
+        }
         return menu(
-            [
-                (_marked(_capital(self._say(f"top-{each}")), each is period), f"/top {each}{scope}")
-                for each in Period
-            ],
+            [button for each, button in periods.items() if not each.has_ratings],
+            [button for each, button in periods.items() if each.has_ratings],
             [(_marked(label, on), f"/top {period}{word}") for label, on, word in scopes] if grouped else [],
         )
 
@@ -129,6 +143,23 @@ class PeopleTexts(Topic):
     def ranked_buttons(self) -> dict[str, Any]:
         """To be named there, or not."""
         return menu([(self._say("ranked-yes"), "/top shown")], [(self._say("ranked-no"), "/top hidden")])
+
+    def _ranking(self, board: LeaderBoard | PointsBoard) -> list[Html]:
+        lines = [_row(self._language, row) for row in board.rows]
+        if board.mine is not None:
+            lines += [Html(""), self._say("top-mine", place=_row(self._language, board.mine))]
+        return lines
+
+    def _totals(self, totals: Totals) -> list[Html]:
+        if not totals.games:
+            return []
+        pairs = (
+            (self._say("stats-games", totals.games), self._say("stats-wins", totals.wins)),
+            (self._say("stats-guesses", totals.guesses), self._say("stats-cracks", totals.cracks)),
+            (self._say("stats-best", best=totals.best), self._say("stats-average", average=totals.average)),
+        )
+        head = self._say("stats-totals", points=self._say("top-points", totals.points))
+        return [rows(head, *(Html(_DOT.join(pair)) for pair in pairs))]
 
     def _rating(self, view: StatsView) -> list[Html]:
         if view.rating is None:
@@ -188,13 +219,15 @@ def _played(language: Language, number: int, game: PlayedGame) -> Html:
     return Html(f"{language.say('board-rank', rank=number)} {_DOT.join(said)}")
 
 
-def _row(language: Language, row: Leader) -> Html:
+def _row(language: Language, row: Leader | PointsRow) -> Html:
     name = language.say("top-unnamed") if row.name is None else language.name(row.name, row.player_id)
     rank = language.say("board-rank", rank=row.rank)
     if row.rank > RANKED:
         rank = language.say("board-rank-far", rank=RANKED)
     said = [Html(f"{rank} {name}")]
-    if row.rating is not None:
+    if isinstance(row, PointsRow):
+        said.append(language.say("top-points", row.points))
+    elif row.rating is not None:
         said.append(Html(f"<b>{row.rating}</b>{'?' if row.provisional else ''}"))
     if row.wins:
         said.append(language.say("top-wins", row.wins))

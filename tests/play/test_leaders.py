@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from sqlalchemy import insert
 
-from codemojex.play.results.seasons import EVER, EVERYBODY
+from codemojex.play.results.periods import EVER, EVERYBODY
 from codemojex.play.rooms import players
 from codemojex.play.rooms.players import Person, seen
 from codemojex.play.views import stats

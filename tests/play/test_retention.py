@@ -18,7 +18,7 @@ from codemojex.play.upkeep import retention
 from codemojex.play.upkeep.audit import audit
 from codemojex.play.views import stats
 from codemojex.store import schema
-from codemojex.upkeep.sweeper import Retention, RetentionTimes
+from codemojex.upkeep.retention import Retention, RetentionTimes
 from tests.play.makers import (
     ADA,
     BO,

@@ -10,7 +10,7 @@ from sqlalchemy import insert, update
 
 from codemojex.game.rating import PROVISIONAL, START
 from codemojex.play.admission.guesses import Limits
-from codemojex.play.results.seasons import EVER, EVERYBODY
+from codemojex.play.results.periods import EVER, EVERYBODY
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.players import seen
 from codemojex.play.rooms.rooms import ChatRef

@@ -12,16 +12,17 @@ from codemojex.bot.filters import IN_DISGUISE, PERSON, Handler, command, command
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import Level
 from codemojex.game.refusals import UnknownArgument
+from codemojex.play.results.periods import EVERYBODY
 from codemojex.play.rooms import preferences
 from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.play.views import stats as stats_
-from codemojex.play.views.stats import Period
+from codemojex.play.views.points import points_board
+from codemojex.play.views.stats import LeaderBoard, Period
 from codemojex.store.clock import local_day
 from codemojex.texts import options
 from codemojex.texts.markup import Html
 
 _HERE, _EVERYWHERE = "chat", "global"
-_OLD = ("today", "week")  # boards that there were before ratings
 _NUMBER = re.compile(r"[1-9][0-9]{0,17}")
 _LAST_PAGE = 1_000
 
@@ -85,12 +86,15 @@ def top(update: Update, turn: Turn) -> None:
         turn.player(user)
         preferences.choose(turn.tx, user.id, PERSONAL["name"], asked.named)
     about = asked.period, message.date, turn.rules.tz, user.id
-    board = (
-        stats_.board_of_group(turn.tx, chat.id, *about)
-        if asked.here
-        else stats_.board_of_everybody(turn.tx, *about)
-    )
-    said = turn.texts.top(board, chat.title if asked.here else None, asked.period, months=asked.old)
+    if not asked.period.has_ratings:
+        ratings = LeaderBoard(())
+    elif asked.here:
+        ratings = stats_.board_of_group(turn.tx, chat.id, *about)
+    else:
+        ratings = stats_.board_of_everybody(turn.tx, *about)
+    today = local_day(message.date, turn.rules.tz)
+    points = points_board(turn.tx, chat.id if asked.here else EVERYBODY, asked.period, today, user.id)
+    said = turn.texts.top(ratings, chat.title if asked.here else None, asked.period, points)
     buttons = turn.texts.top_buttons(asked.period, grouped=chat.type != Chat.PRIVATE, here=asked.here)
     turn.show(message, said, buttons)
 
@@ -101,13 +105,11 @@ class BoardRequest:
 
     Attributes:
         here: the board of this chat, not everybody's.
-        old: a period that has no board any more.
         named: `shown` or `hidden`, what becomes of the name of whoever asks; None: it stays as it is.
     """
 
     here: bool
     period: Period = Period.MONTH
-    old: bool = False
     named: str | None = None
 
 
@@ -127,8 +129,6 @@ def read_top(name: str, words: Sequence[str], *, grouped: bool) -> BoardRequest:
             asked = replace(asked, here=grouped and low == _HERE)
         elif low in {each.value for each in Period}:
             asked = replace(asked, period=Period(low))
-        elif low in _OLD:
-            asked = replace(asked, old=True)
         elif low in PERSONAL["name"].words:
             asked = replace(asked, here=False, named=low)
         else:

@@ -20,6 +20,7 @@ from sqlalchemy import (
     and_,
     case,
     exists,
+    func,
     literal,
     or_,
     select,
@@ -44,12 +45,15 @@ from codemojex.store.schema import (
     notices,
     pins,
     players,
+    points,
     poison,
+    rating_changes,
     reminders,
     rooms,
     seasons,
     sums,
     told_once,
+    totals,
     updates,
     votes,
 )
@@ -140,7 +144,7 @@ def _simply(
 
 
 def _mine(table: Any, *order: ColumnElement[Any]) -> _Subject:
-    columns = [column for column in table.c if column.name != "player_id"]
+    columns = [column for column in table.c if column.name not in ("player_id", "counted")]
     key = order or [column for column in table.primary_key.columns if column.name != "player_id"]
     return _Subject(table.name, key, _simply(select(*columns), table.c.player_id))
 
@@ -186,8 +190,30 @@ _BY_GAME = (guesses.c.game_id, guesses.c.number)
 _UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
 _MESSAGES = select(notices.c.kind, notices.c.created_at, notices.c.sent_at)
 _OF_NO_GUESS = (notices.c.chat_id == notices.c.player_id, notices.c.guess_id.is_(None))
+_OWN_DAYS = days.c.player_id == players.c.id
+_LAST_STREAK = select(days.c.streak).where(_OWN_DAYS).order_by(days.c.day.desc()).limit(1)
+_PLAYER = select(
+    players,
+    func.coalesce(_LAST_STREAK.scalar_subquery(), 0).label("streak"),
+    select(func.coalesce(func.max(days.c.streak), 0)).where(_OWN_DAYS).label("best_streak"),
+    select(func.max(days.c.day)).where(_OWN_DAYS).label("streak_day"),
+)
+_SEASONS = select(
+    *(column for column in seasons.c if column.name != "player_id"),
+    func.coalesce(points.c.points, 0).label("points"),
+).outerjoin_from(seasons, points, and_(*(points.c[key.name] == key for key in seasons.primary_key)))
+# A player whose guesses all arrived after the winning one has no row in `finishes`.
+_ONLY_LATE = guesses.c.late, ~exists().where(_THEIR_END)
+
+
+def _joined_too_late(player_id: int) -> AnySelect:
+    late = select(guesses.c.game_id).where(guesses.c.player_id == player_id, *_ONLY_LATE)
+    return _games(player_id).where(games.c.id.in_(late), games.c.opened_by != player_id)
+
+
+# Append new subjects: an export in progress stores its position in this tuple.
 _SUBJECTS = (
-    _Subject("player", [players.c.id], _simply(select(players), players.c.id)),
+    _Subject("player", [players.c.id], _simply(_PLAYER, players.c.id)),
     _Subject(
         "rooms",
         [members.c.room_id],
@@ -220,7 +246,9 @@ _SUBJECTS = (
     _Subject("guesses", _BY_GAME, _simply(_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_ALL_OPEN))),
     *map(_mine, (challenges, pins, hints, coachings, votes, drafts)),
     _mine(finishes, *_BY_END),
-    *map(_mine, (entrants, seasons, sums, days)),
+    _mine(entrants),
+    _Subject("seasons", [seasons.c.scope, seasons.c.period], _simply(_SEASONS, seasons.c.player_id)),
+    *map(_mine, (sums, days)),
     _Subject("reminders", [reminders.c.player_id], _simply(select(reminders), reminders.c.player_id)),
     # Those that tell a guess are told of with it.
     _Subject(
@@ -245,4 +273,8 @@ _SUBJECTS = (
         [updates.c.update_id],
         _simply(_UPDATES, updates.c.chat_id, updates.c.message_id.is_(None)),
     ),
+    *map(_mine, (points, rating_changes)),
+    _mine(totals, totals.c.player_id),
+    _Subject("games", [games.c.id], _joined_too_late),
+    _Subject("guesses", _BY_GAME, _simply(_GUESSES, guesses.c.player_id, *_ONLY_LATE)),
 )

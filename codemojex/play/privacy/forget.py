@@ -184,7 +184,7 @@ _KEPT: tuple[Column[int | None] | Column[int], ...] = (
     challenges.c.player_id,  # who has had the code must not get it again
     drafts.c.player_id,  # emptied: a composed guess is known by its draft's number, never to be given again
 )
-# What goes.
+# Deleted explicitly. Rows of `sums`, `points`, `totals` and `rating_changes` cascade from `players`.
 _GONE: tuple[Table, ...] = (pins, members, entrants, seasons, requests, days, reminders)
 
 

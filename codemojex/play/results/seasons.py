@@ -19,21 +19,14 @@ from sqlalchemy import Connection, bindparam, case, func, select
 from codemojex.game.keyboards import Mode
 from codemojex.game.rating import PROVISIONAL, START, Attempt, Puzzle, change
 from codemojex.play.outbox.outbox import Draft
+from codemojex.play.results import points
+from codemojex.play.results.periods import EVER, EVERYBODY, SHARED, month_of
 from codemojex.play.results.standings import Place, Standings
+from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.clock import local_day
 from codemojex.store.schema import AnyRow, coachings, finishes, players, seasons
 from codemojex.store.statements import listed, upsert
-
-EVERYBODY = 0
-EVER = "all"
-SHARED = (RoomKind.GROUP, RoomKind.TOPIC)
-"""Where players see each other's guesses."""
-
-
-def month_of(day: str) -> str:
-    """How the month of a day is stored: 2026-11."""
-    return day[:7]
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +45,7 @@ class Ended:
     over_at: datetime
     closed_at: datetime
     table: Standings
+    reason: EndReason
 
 
 @dataclass(slots=True)
@@ -70,9 +64,9 @@ class _Rated:
 
 
 def record(tx: Connection, ended: Sequence[Ended], tz: str) -> list[Draft]:
-    """Write down how each player ended these games, and what that makes of their ratings and seasons.
+    """Write down how each player ended these games, and what that makes of their ratings, seasons and points.
 
-    Somebody who was forgotten gets neither.
+    Somebody who was forgotten gets none of these.
 
     Args:
         tz: DAILY_TZ, a name of the tz database.
@@ -102,6 +96,7 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> list[Draft]:
     if sums:
         # In one order for all transactions, so that none waits for another's rows.
         tx.execute(_sum(tx.dialect.name), [sums[key] for key in sorted(sums)])
+    points.record(tx, (_result(each, place) for each in ended for place in _present(each)), tz)
     return asked
 
 
@@ -149,7 +144,21 @@ def _finish(each: Ended, place: Place, moved: int | None) -> dict[str, Any]:
         "cracked": place.cracked,
         "moved": moved,
         "closed_at": each.closed_at,
+        "counted": True,
     }
+
+
+def _result(each: Ended, place: Place) -> points.Result:
+    return points.Result(
+        player_id=place.player_id,
+        group_id=each.game.chat_id if each.game.kind in SHARED else None,
+        closed_at=each.closed_at,
+        reason=each.reason,
+        score=place.net,
+        guesses=place.guesses,
+        won=place.player_id == each.winner_id,
+        cracked=place.cracked,
+    )
 
 
 def _add(

@@ -351,7 +351,7 @@ def settle_all(
         last = latest.get(game.id, now)
         over_at = _over_at(game, causes[game.id], last, now)
         winner_id = None if crack is None else crack.player_id
-        ended.append(Ended(game, winner_id, over_at, max(now, last), tables[game.id]))
+        ended.append(Ended(game, winner_id, over_at, max(now, last), tables[game.id], causes[game.id]))
     drafts += seasons.record(tx, ended, tz)
     refs = cards.retire(tx, mint, now, causes)  # before the endings, which stand below the cards
     refs += outbox.write_many(tx, mint, now, drafts)

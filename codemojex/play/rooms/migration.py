@@ -12,7 +12,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, Table, bindparam, delete, func, select, update
+from sqlalchemy import Connection, Table, bindparam, delete, exists, func, select, update
 
 from codemojex.play.outbox import cards as cards_
 from codemojex.play.outbox.outbox import WAITS, Mint, NoticeRef
@@ -20,7 +20,18 @@ from codemojex.play.results import settlement
 from codemojex.play.rooms import rooms as rooms_
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, Room, as_room
-from codemojex.store.schema import cards, chats, games, notices, rooms, schedules, seasons, sums, told_once
+from codemojex.store.schema import (
+    cards,
+    chats,
+    games,
+    notices,
+    points,
+    rooms,
+    schedules,
+    seasons,
+    sums,
+    told_once,
+)
 from codemojex.store.statements import IS_OPEN, upsert
 
 _KIND = "supergroup"
@@ -61,7 +72,8 @@ def move_chat(
         settled = other and settlement.settle(tx, other, now, mint, EndReason.MOVED, tz)
         told += settled.notices if settled else []
         _merge(tx, there, place)
-    moved += [_move_seasons(tx, old, new), _move_told(tx, old, new)]
+    moved += [_move_scope(tx, table, old, new) for table in (seasons, points, sums)]
+    moved.append(_move_told(tx, old, new))
     told += _move_notices(tx, old, new)
     shown = _move_cards(tx, old, new)
     told += [ref for card in shown if (ref := cards_.refresh(tx, mint, now, card)) is not None]
@@ -106,11 +118,17 @@ def _move_settings(tx: Connection, old: int, new: int) -> bool:
     return True
 
 
-def _move_seasons(tx: Connection, old: int, new: int) -> bool:
-    for table in (seasons, sums):
-        tx.execute(_take_sums(tx.dialect.name, table), {"old": old, "new": new})
-    tx.execute(delete(sums).where(sums.c.scope == old))
-    return tx.execute(delete(seasons).where(seasons.c.scope == old)).rowcount > 0
+def move_stranded_points(tx: Connection) -> None:
+    """Move points left under a group's old id by release 2272a5b, which migrates a chat without them."""
+    stranded = chats.c.moved_to.is_not(None), exists().where(points.c.scope == chats.c.id)
+    query = select(chats.c.id, chats.c.moved_to).where(*stranded).with_for_update(skip_locked=True)
+    for old, new in tx.execute(query).all():
+        _move_scope(tx, points, old, new)
+
+
+def _move_scope(tx: Connection, table: Table, old: int, new: int) -> bool:
+    tx.execute(_take_sums(tx.dialect.name, table), {"old": old, "new": new})
+    return tx.execute(delete(table).where(table.c.scope == old)).rowcount > 0
 
 
 def _move_told(tx: Connection, old: int, new: int) -> bool:
@@ -144,7 +162,7 @@ def _take_settings(dialect: str) -> Any:
 
 @cache
 def _take_sums(dialect: str, table: Table) -> Any:
-    names = ("games", "wins")
+    names = [name for name in ("games", "wins", "points") if name in table.c]
     taken = _copied(dialect, table, "scope")
     summed = {name: table.c[name] + taken.excluded[name] for name in names}
     return taken.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=summed)

@@ -1,8 +1,8 @@
-"""What has been kept for long enough goes, the oldest first and little in one transaction.
+"""Delete expired rows, oldest first and in small transactions.
 
-Told notices and marks of updates are deleted. Games are folded: their rows go, and what they came to for their players
-is added to `sums`, so that ratings, boards and `/stats` stay as they are. Three kinds of games stay whole: those that
-are on, the last one of a room, from which it goes on, and those whose code was passed on, whose link opens it for ever.
+Games are folded: their rows are deleted after their results are added to `sums` and `rating_changes`, so that ratings,
+leaderboards and `/stats` do not change. Open games, the last game and the last played game of each room, and games
+shared as challenges are never deleted.
 
 The tables are walked in the order of their keys, which is that of time: nothing here needs an index of its own.
 """
@@ -19,6 +19,7 @@ from sqlalchemy import (
     ColumnElement,
     Connection,
     Delete,
+    FromClause,
     Table,
     and_,
     bindparam,
@@ -31,10 +32,13 @@ from sqlalchemy import (
     select,
 )
 
+from codemojex.play.admission.updates import PUT_OFF
 from codemojex.play.outbox.outbox import WAITS
-from codemojex.play.results.seasons import EVERYBODY, SHARED
+from codemojex.play.results import points, trend
+from codemojex.play.results.periods import EVERYBODY, SHARED
 from codemojex.store.deployment import note_gone
 from codemojex.store.schema import (
+    UNCOUNTED,
     cards,
     challenges,
     coachings,
@@ -69,11 +73,13 @@ class Step(Generic[Key]):
         gone: rows or games that went.
         after: the key to go on behind.
         more: there may be others that are as old behind it.
+        guesses: guesses deleted with the games.
     """
 
     gone: int
     after: Key
     more: bool
+    guesses: int = 0
 
 
 def forget_updates(tx: Connection, older_than: datetime, limit: int) -> int:
@@ -82,8 +88,15 @@ def forget_updates(tx: Connection, older_than: datetime, limit: int) -> int:
 
 
 def forget_poison(tx: Connection, older_than: datetime) -> int:
-    """Drop updates that were set aside before ``older_than``; how many. They hold what somebody wrote."""
-    return tx.execute(delete(poison).where(poison.c.at < older_than)).rowcount
+    """Delete failed updates recorded before ``older_than`` and return how many.
+
+    Held updates share the table and are kept, because they still have to be processed. So is a failed update that
+    `updates` still refers to.
+    """
+    referenced = exists().where(updates.c.update_id == poison.c.update_id)
+    return tx.execute(
+        delete(poison).where(poison.c.at < older_than, poison.c.error != PUT_OFF, ~referenced)
+    ).rowcount
 
 
 def forget_notices(tx: Connection, older_than: datetime, limit: int, after: str = "") -> Step[str]:
@@ -114,24 +127,30 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
     for game in ready:
         some = tx.execute(_SOME, {"game": game.id, "winner": game.winner_id or 0}).scalars().all()
         if len(some) == _MOST_PLAYERS:
-            guesses_gone += _fold(tx, [game.id], some)
+            guesses_gone += _fold(tx, older_than, [game.id], some)
             crowded = game.id
             break
         whole.append(game.id)
     if whole:
-        guesses_gone += _fold(tx, whole)
+        guesses_gone += _fold(tx, older_than, whole)
     if ready:
         days_since = (older_than + _A_DAY).date().isoformat()  # in whatever zone a day has ended
         note_gone(tx, days_since=days_since, games=len(whole), guesses=guesses_gone)
     if crowded is not None:
-        return Step(len(whole), crowded - 1, more=True)
-    return Step(len(whole), old[-1].id if old else after, len(old) == limit)
+        return Step(len(whole), crowded - 1, more=True, guesses=guesses_gone)
+    return Step(len(whole), old[-1].id if old else after, len(old) == limit, guesses_gone)
 
 
-def _fold(tx: Connection, game_ids: Sequence[int], player_ids: Collection[int] | None = None) -> int:
+def _fold(
+    tx: Connection, older_than: datetime, game_ids: Sequence[int], player_ids: Collection[int] | None = None
+) -> int:
     """Fold these games, or what these players did there; how many guesses went."""
     about = {"games": game_ids, "players": player_ids}
     some = player_ids is not None
+    finishers = select(finishes.c.player_id).where(_there(finishes, some=some), finishes.c.player_id > 0)
+    affected = set(tx.execute(finishers, about).scalars())
+    trend.preserve(tx, game_ids, affected)
+    points.expire(tx, affected, older_than)
     for add in _add(tx.dialect.name, some=some):
         tx.execute(add, about)
     gone = [(statement.table, tx.execute(statement, about).rowcount) for statement in _go(some=some)]
@@ -163,8 +182,15 @@ _UPDATES = delete(updates).where(
 def _ready() -> ColumnElement[bool]:
     """Whether a game can be folded: it has been over for long, everything was told, and nobody needs its rows."""
     later = games.alias("later")
+
+    def was_played(game: FromClause) -> ColumnElement[bool]:
+        return exists().where(finishes.c.game_id == game.c.id).correlate_except(finishes)
+
     followed = exists().where(
-        later.c.room_id == games.c.room_id, later.c.id > games.c.id, later.c.state == IS_CLOSED
+        later.c.room_id == games.c.room_id,
+        later.c.id > games.c.id,
+        later.c.state == IS_CLOSED,
+        was_played(later) | ~was_played(games),  # the last played game sets the level of the next one
     )
     untold = guesses.c.told_at.is_(None) & guesses.c.dropped_at.is_(None)
     return and_(
@@ -175,6 +201,7 @@ def _ready() -> ColumnElement[bool]:
         ~exists().where(challenges.c.game_id == games.c.id),
         ~exists().where(notices.c.game_id == games.c.id, WAITS),
         ~exists().where(guesses.c.game_id == games.c.id, untold),
+        ~exists().where(finishes.c.game_id == games.c.id, UNCOUNTED),
     )
 
 

@@ -6,7 +6,7 @@ Who is best: among everybody, and in a group, in a month or ever.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from datetime import datetime
 from enum import StrEnum
 from typing import Any
@@ -15,8 +15,8 @@ from sqlalchemy import Connection, and_, bindparam, func, literal, or_, select, 
 
 from codemojex.game.keyboards import Level, Mode
 from codemojex.game.rating import PROVISIONAL
-from codemojex.play.results import streaks
-from codemojex.play.results.seasons import EVER, EVERYBODY, month_of
+from codemojex.play.results import streaks, trend
+from codemojex.play.results.periods import EVER, EVERYBODY, month_of, week_of
 from codemojex.play.results.streaks import Streak
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameView
@@ -24,11 +24,25 @@ from codemojex.play.rooms.players import full_name
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import FeedLine, told_guesses
 from codemojex.store.clock import day_before, local_day
-from codemojex.store.schema import AnyRow, finishes, games, players, rooms, seasons, sums
+from codemojex.store.schema import AnyRow, finishes, games, players, rooms, seasons, sums, totals
 from codemojex.store.statements import IS_CLOSED
 
-TREND = 10
-"""Over so many games a rating has a trend."""
+
+@dataclass(frozen=True, slots=True)
+class Totals:
+    """A player's lifetime totals over all games, rated or not; the columns of `totals`."""
+
+    games: int = 0
+    wins: int = 0
+    cracks: int = 0
+    guesses: int = 0
+    points: int = 0
+    best: int = 0
+
+    @property
+    def average(self) -> int:
+        """Points per game, rounded."""
+        return round(self.points / self.games) if self.games else 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +70,7 @@ class StatsView:
 
     Attributes:
         rating: None before the first game that counts.
-        trend: by how much the last ten of them moved it, as far as these are not folded.
+        trend: by how much the last ten of them moved it.
         levels: those that were played, the easiest first.
         together, first: games in groups, and how many of these they were the first to crack.
     """
@@ -67,6 +81,7 @@ class StatsView:
     together: int = 0
     first: int = 0
     streak: Streak = field(default_factory=lambda: Streak(0, 0))
+    totals: Totals = field(default_factory=Totals)
 
     @property
     def games(self) -> int:
@@ -108,13 +123,14 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
             missed.append(row.games)
     return StatsView(
         rating=next((row.rating for row in played if row.scope == EVERYBODY), None),
-        trend=tx.execute(_TREND, who).scalar_one(),
+        trend=trend.of(tx, player_id),
         levels=tuple(
             LevelStats(level, levels[level][0], sum(levels[level][1])) for level in Level if level in levels
         ),
         together=sum(row.games for row in groups),
         first=sum(row.wins for row in groups),
         streak=streaks.of(tx, player_id, today),
+        totals=Totals(*tx.execute(_TOTALS, who).one_or_none() or ()),
     )
 
 
@@ -182,14 +198,9 @@ _BY_LEVEL = union_all(
         sums.c.scope == EVERYBODY, sums.c.player_id == bindparam("player")
     ),
 ).order_by("guesses")
-_LATELY = (
-    select(finishes.c.moved)
-    .where(_THEIRS, finishes.c.moved.is_not(None))
-    .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
-    .limit(TREND)
-    .subquery()
+_TOTALS = select(*(totals.c[each.name] for each in fields(Totals))).where(
+    totals.c.player_id == bindparam("player")
 )
-_TREND = select(func.coalesce(func.sum(_LATELY.c.moved), 0))
 _HISTORY = (
     select(finishes.c.game_id, finishes.c.guesses, finishes.c.cracked, finishes.c.won, finishes.c.moved)
     .add_columns(
@@ -230,9 +241,16 @@ RANKED = 10_000
 class Period(StrEnum):
     """How far back a board looks; the words after ``/top``."""
 
+    TODAY = "today"
+    WEEK = "week"
     MONTH = "month"
     LAST = "last"
     ALL = "all"
+
+    @property
+    def has_ratings(self) -> bool:
+        """Whether the period has a rating leaderboard as well as a points leaderboard."""
+        return self not in (Period.TODAY, Period.WEEK)
 
 
 @dataclass(frozen=True, slots=True)
@@ -269,10 +287,14 @@ class LeaderBoard:
 
 
 def period_key(period: Period, day: str) -> str:
-    """How the period is stored, as seen on ``day``: 2026-11, or all."""
-    if period is Period.ALL:
-        return EVER
-    return month_of(day) if period is Period.MONTH else month_of(day_before(f"{month_of(day)}-01"))
+    """Return the key under which the period is stored, as seen on ``day``."""
+    return {
+        Period.TODAY: day,
+        Period.WEEK: week_of(day),
+        Period.MONTH: month_of(day),
+        Period.LAST: month_of(day_before(f"{month_of(day)}-01")),
+        Period.ALL: EVER,
+    }[period]
 
 
 def board_of_everybody(

@@ -17,6 +17,7 @@ from sqlalchemy import ColumnElement, Connection, Table, func, select, text
 from codemojex.play.outbox.outbox import DROPPED, WAITS
 from codemojex.play.upkeep.audit.check import PATIENCE, Check, changed, of_changed, parameters
 from codemojex.play.upkeep.audit.notices import NOTICE_PATIENCE, telling
+from codemojex.play.upkeep.audit.points import points_checks
 from codemojex.play.upkeep.audit.rules import NOT_QUEUED, admission, aids, by_the_rules, company
 from codemojex.play.upkeep.audit.standings import NOT_SCORED, finishing, gathering, scoring, settlement
 from codemojex.store.schema import (
@@ -135,7 +136,7 @@ def violation(name: str, promise: str, ids: Sequence[str]) -> Violation:
 @cache
 def checks() -> Sequence[Check]:
     """Every promise that one query can see."""
-    parts = (admission, scoring, settlement, telling, company, aids, gathering, finishing)
+    parts = (admission, scoring, settlement, telling, company, aids, gathering, points_checks, finishing)
     return [check for part in parts for check in part()]
 
 

@@ -36,9 +36,11 @@ from codemojex.store.schema import (
     notices,
     pins,
     players,
+    points,
     rooms,
     seasons,
     sums,
+    totals,
     updates,
 )
 from codemojex.store.statements import IS_OPEN, is_waiting, listed
@@ -154,6 +156,7 @@ _AMONG: dict[ColumnElement[Any], ColumnElement[bool]] = {
     updates.c.update_id: updates.c.seen_at >= _SINCE,
     finishes.c.player_id: listed(finishes.c.game_id, "games"),
     seasons.c.player_id: seasons.c.player_id.in_(union(_played, select(sums.c.player_id))),
+    **{table.c.player_id: table.c.player_id.in_(_played) for table in (points, totals)},
     **{table.c.game_id: listed(table.c.game_id, "games") for table in (finishes, pins, hints)},
 }
 

@@ -18,7 +18,7 @@ from sqlalchemy import ColumnElement, and_, case, exists, func, or_, select
 from codemojex.game.rating import START
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.results.seasons import EVER, EVERYBODY, SHARED
+from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
 from codemojex.play.results.standings import WORTH
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
@@ -125,10 +125,10 @@ def _brings(worth: ColumnElement[int]) -> ColumnElement[int]:
 def _seasons(broken: ColumnElement[bool]) -> AnySelect:
     """Ids of players with a broken row on a board of all time."""
     query = select(seasons.c.player_id).where(seasons.c.period == EVER, broken)
-    return query.where(~_is_leaving(seasons.c.player_id)).distinct()
+    return query.where(~is_leaving(seasons.c.player_id)).distinct()
 
 
-def _is_leaving(player_id: ColumnElement[int]) -> ColumnElement[bool]:
+def is_leaving(player_id: ColumnElement[int]) -> ColumnElement[bool]:
     """They are being forgotten, game by game."""
     return exists().where(requests.c.player_id == player_id, requests.c.kind == RequestKind.FORGET)
 
@@ -183,7 +183,7 @@ def _without_a_season() -> AnySelect:
         select(finishes.c.player_id)
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
-        .where(finishes.c.player_id > 0, ~_is_leaving(finishes.c.player_id))
+        .where(finishes.c.player_id > 0, ~is_leaving(finishes.c.player_id))
         .where(
             or_(
                 finishes.c.moved.is_not(None) & ~on_board(EVERYBODY),

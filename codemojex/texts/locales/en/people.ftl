@@ -28,6 +28,29 @@ stats-took =
        *[other] Cracked with { $n } guesses: { $games }
     }
 stats-missed = Not cracked: { $games }
+stats-totals = 🧮 <b>All games</b>: { $points }
+stats-games =
+    { $n ->
+        [1] { $n } game
+       *[other] { $n } games
+    }
+stats-wins =
+    { $n ->
+        [1] { $n } win
+       *[other] { $n } wins
+    }
+stats-guesses =
+    { $n ->
+        [1] { $n } guess
+       *[other] { $n } guesses
+    }
+stats-cracks =
+    { $n ->
+        [1] { $n } code cracked
+       *[other] { $n } codes cracked
+    }
+stats-best = Best game: { $best }
+stats-average = Average: { $average }
 stats-button-games = 📜 Last games
 stats-button-top = 🏆 The best
 
@@ -49,11 +72,19 @@ top-unnamed = 🎭 Secret player
 top-title = 🏆 <b>{ $scope } · { $period }</b>
 top-global = Everybody
 top-here = This group
+top-today = today
+top-week = this week
 top-month = this month
 top-last = last month
 top-all = all time
-top-months = Boards go by months now.
-top-none = Nobody has a place here yet: it takes ten games, alone, with friends (/invite) or of the /daily.
+top-by-points = 🧮 <b>Points</b>
+top-points =
+    { $n ->
+        [1] { $n } point
+       *[other] { $n } points
+    }
+top-no-points = No points yet. Start a game with /new.
+top-none = No ratings yet. To get one, finish ten games: solo, with friends (/invite) or the /daily.
 top-none-here = No game has ended here in that time. /new starts one.
 top-wins = 🥇 { $n }
 top-mine = You: { $place }
@@ -69,3 +100,4 @@ rules-rating =
     What counts: games alone, in a room of friends, and the daily. A hint counts as a guess, and giving up alone is a loss. Whatever others end costs you nothing that wasn't lost already.
     Each level lifts you only so far: the way to the top is up the levels, not through many games.
     In a group everybody sees all guesses; there /top counts who was first.
+    /top also adds up points: your best guess in each game, minus hints. Giving up earns none.

@@ -22,7 +22,7 @@ setting-mode-about =
     What I tell after a guess, in games that /new opens without a mode.
     marks: how many are in place, and how many belong elsewhere
     points: what the guess earned, and no more
-    blind: nothing until the end; in groups only
+    blind: nothing until the end
 mode-classic = points
 mode-pegs = marks
 mode-blind = blind
@@ -80,10 +80,10 @@ privacy =
     your Telegram id, name, username and language
     when you wrote to me last, and for three days which messages I have seen
     your guesses, hints, pins and votes, and the games they belong to
-    your settings, streak and places on the boards
+    your settings, streak, points and places on the boards
     the rooms you were in
     what I told you, and what waits to be sent to you
-    for two weeks, messages that I stumbled over
+    messages I couldn't process
 
     Nothing else, and nobody else gets it. Your name stands on the boards of the games and groups you play in. On everybody's board (/top global) it stands if you say so: /settings name shown.
     /privacy export sends you all of it as a file.

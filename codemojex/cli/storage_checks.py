@@ -1,0 +1,42 @@
+"""The `codemojex doctor` findings about database size, growth and retention."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from sqlalchemy import Connection, func, select
+
+from codemojex.cli.findings import Finding, Level
+from codemojex.settings import Settings
+from codemojex.store import deployment
+from codemojex.store.schema import guesses
+
+_WINDOW = timedelta(days=30)
+# With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
+_MIN_GUESSES = 1_000
+
+
+def storage_findings(tx: Connection, settings: Settings, now: datetime) -> list[Finding]:
+    """Report the database's size, its recent growth, and what retention deletes."""
+    counts = select(func.count(), func.count().filter(guesses.c.admitted_at > now - _WINDOW))
+    return [size_finding(deployment.size(tx), *tx.execute(counts).one()), _retention_finding(settings)]
+
+
+def size_finding(size_bytes: int, stored: int, recent: int) -> Finding:
+    """Describe size and growth, estimating the bytes added from the ``recent`` share of the ``stored`` guesses."""
+    seen = f"{size_bytes / 1e6:,.1f} MB, {stored:,} guesses; growth in the last {_WINDOW.days} days: {recent:,} guesses"
+    if stored >= _MIN_GUESSES:
+        seen += f", about {size_bytes * recent / stored / 1e6:,.1f} MB"
+    return Finding("storage", Level.OK, seen)
+
+
+def _retention_finding(settings: Settings) -> Finding:
+    periods = {
+        "sent messages": settings.notices_kept_days,
+        "games": settings.games_kept_days,
+        "failed updates": settings.poison_kept_days,
+    }
+    kept = ", ".join(
+        f"{what} for {days} days" if days else f"{what} forever" for what, days in periods.items()
+    )
+    return Finding("retention", Level.OK, f"keeping {kept}")

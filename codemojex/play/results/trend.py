@@ -1,0 +1,46 @@
+"""A player's rating trend: the net change over their last ten rated games, whether or not these still exist."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from sqlalchemy import Connection, FromClause, Subquery, bindparam, delete, func, select, tuple_, union_all
+
+from codemojex.store.schema import AnySelect, finishes, rating_changes
+from codemojex.store.statements import listed
+
+GAMES = 10
+
+
+def of(tx: Connection, player_id: int) -> int:
+    """Return a player's trend, or 0 if they have no rated game."""
+    return int(tx.execute(_TREND, {"player": player_id}).scalar_one())
+
+
+def preserve(tx: Connection, game_ids: Collection[int], player_ids: Collection[int]) -> None:
+    """Save the rating changes of results that are about to be deleted, keeping the latest `GAMES` per player."""
+    tx.execute(_SAVE, {"games": game_ids, "players": player_ids})
+    tx.execute(_TRIM, {"players": player_ids})
+
+
+def _changes(source: FromClause) -> AnySelect:
+    return select(*(source.c[column.name] for column in rating_changes.c)).where(source.c.moved.is_not(None))
+
+
+def _latest(source: FromClause) -> Subquery:
+    own = _changes(source).where(source.c.player_id == bindparam("player"))
+    return own.order_by(source.c.closed_at.desc(), source.c.game_id.desc()).limit(GAMES).subquery()
+
+
+_recent = _latest(union_all(select(_latest(finishes)), select(_latest(rating_changes))).subquery())
+_TREND = select(func.coalesce(func.sum(_recent.c.moved), 0))
+_SAVE = rating_changes.insert().from_select(
+    list(rating_changes.c),
+    _changes(finishes).where(listed(finishes.c.game_id, "games"), listed(finishes.c.player_id, "players")),
+)
+_saved, _other = rating_changes.c, rating_changes.alias().c
+_newer = select(func.count()).where(
+    _other.player_id == _saved.player_id,
+    tuple_(_other.closed_at, _other.game_id) > tuple_(_saved.closed_at, _saved.game_id),
+)
+_TRIM = delete(rating_changes).where(listed(_saved.player_id, "players"), _newer.scalar_subquery() >= GAMES)

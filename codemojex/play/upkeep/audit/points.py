@@ -1,0 +1,93 @@
+"""Check the points leaderboards and player totals against game results and against each other."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from sqlalchemy import ColumnElement, Table, and_, case, exists, func, or_, select
+
+from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
+from codemojex.play.rooms.games import EndReason
+from codemojex.play.upkeep.audit.check import Check
+from codemojex.play.upkeep.audit.standings import is_leaving
+from codemojex.store.deployment import HAS_DELETED_GAMES
+from codemojex.store.schema import AnySelect, finishes, games, points, rooms, totals
+
+_RESULTS = finishes.join(games, games.c.id == finishes.c.game_id).join(rooms, rooms.c.id == games.c.room_id)
+_EARNED = case((games.c.closed_reason == EndReason.GAVE_UP, 0), else_=finishes.c.points)
+_ON_BOARDS: dict[str, ColumnElement[Any]] = {
+    "games": func.count(),
+    "wins": func.count().filter(finishes.c.won),
+    "points": func.coalesce(func.sum(_EARNED), 0),
+}
+_IN_TOTALS: dict[str, ColumnElement[Any]] = {
+    **_ON_BOARDS,
+    "cracks": func.count().filter(finishes.c.cracked),
+    "guesses": func.coalesce(func.sum(finishes.c.guesses), 0),
+    "best": func.coalesce(func.max(_EARNED), 0),
+}
+
+
+def points_checks() -> Iterator[Check]:
+    """Yield the checks; each selects player ids."""
+    same_on_board = _on_board(
+        totals.c.player_id, EVERYBODY, *(points.c[name] == totals.c[name] for name in _ON_BOARDS)
+    )
+    yield Check(
+        "totals_wrong",
+        "A player's totals match their games and their all-time points.",
+        _players(totals, ~same_on_board | _differs(totals, _IN_TOTALS)),
+    )
+    in_scope = or_(points.c.scope == EVERYBODY, rooms.c.chat_id == points.c.scope)
+    yield Check(
+        "points_wrong",
+        "A player's all-time points on each leaderboard match their games.",
+        _players(points, points.c.period == EVER, _differs(points, _ON_BOARDS, in_scope)),
+    )
+    no_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
+    no_group_row = rooms.c.kind.in_(SHARED) & ~_on_board(finishes.c.player_id, rooms.c.chat_id)
+    yield Check(
+        "points_missing",
+        "Every counted result is in its player's totals and on its group's points leaderboard.",
+        _players(finishes, finishes.c.counted, no_totals | no_group_row).select_from(_RESULTS),
+    )
+    signed = case((points.c.period == EVER, points.c.points), else_=-points.c.points)
+    yield Check(
+        "points_months_wrong",
+        "Monthly points add up to all-time points.",
+        _players(points, (points.c.period == EVER) | points.c.period.like("____-__"))
+        .group_by(points.c.scope, points.c.player_id)
+        .having(_is_unexplained(func.sum(signed))),
+    )
+
+
+def _players(table: Table, *conditions: ColumnElement[bool]) -> AnySelect:
+    player_id = table.c.player_id
+    return select(player_id).where(player_id > 0, ~is_leaving(player_id), *conditions).distinct()
+
+
+def _on_board(
+    player_id: ColumnElement[int], scope: ColumnElement[int] | int, *conditions: ColumnElement[bool]
+) -> ColumnElement[bool]:
+    return exists().where(
+        points.c.scope == scope, points.c.period == EVER, points.c.player_id == player_id, *conditions
+    )
+
+
+def _differs(
+    table: Table, expected: Mapping[str, ColumnElement[Any]], *conditions: ColumnElement[bool]
+) -> ColumnElement[bool]:
+    """Return SQL that is true if a row of ``table`` disagrees with the aggregates of its player's results."""
+    return (
+        select(or_(*(_is_unexplained(table.c[name] - value) for name, value in expected.items())))
+        .select_from(_RESULTS)
+        .where(finishes.c.player_id == table.c.player_id, finishes.c.counted, *conditions)
+        .correlate(table)
+        .scalar_subquery()
+    )
+
+
+def _is_unexplained(surplus: ColumnElement[int]) -> ColumnElement[bool]:
+    """Return SQL that is true for any deficit, and for a surplus unless deleted games can account for it."""
+    return or_(surplus < 0, and_(surplus > 0, ~HAS_DELETED_GAMES))

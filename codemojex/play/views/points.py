@@ -1,0 +1,86 @@
+"""Read a points leaderboard."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from sqlalchemy import ColumnElement, Connection, bindparam, func, select
+
+from codemojex.play.results.periods import EVERYBODY
+from codemojex.play.rooms.players import full_name
+from codemojex.play.views.stats import FIRST, RANKED, Period, period_key
+from codemojex.store.schema import AnyRow, players, points
+
+
+@dataclass(frozen=True, slots=True)
+class PointsRow:
+    """One player on a points leaderboard.
+
+    Attributes:
+        rank: from 1, by points and then player id. `RANKED` + 1 stands for every later rank.
+        name: unescaped; None if the player has not agreed to be named on the global leaderboard.
+    """
+
+    rank: int
+    player_id: int
+    name: str | None
+    points: int
+    wins: int
+
+
+@dataclass(frozen=True, slots=True)
+class PointsBoard:
+    """The top ten, and in ``mine`` the viewer's row if it comes after them."""
+
+    rows: tuple[PointsRow, ...]
+    mine: PointsRow | None = None
+
+
+def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_id: int) -> PointsBoard:
+    """Return the leaderboard of a group's chat id or of `EVERYBODY`, without banned players."""
+    board = {"scope": scope, "period": period_key(period, today)}
+
+    def shown(row: AnyRow, rank: int) -> PointsRow:
+        named = scope != EVERYBODY or row.named or row.player_id == viewer_id
+        name = full_name(row.first_name, row.last_name) if named else None
+        return PointsRow(rank, row.player_id, name, row.points, row.wins)
+
+    top = tuple(shown(row, rank) for rank, row in enumerate(tx.execute(_TOP, board), 1))
+    if len(top) < FIRST or any(row.player_id == viewer_id for row in top):
+        return PointsBoard(top)
+    mine = tx.execute(_MINE, board | {"player": viewer_id}).one_or_none()
+    if mine is None:
+        return PointsBoard(top)
+    ahead = tx.execute(
+        _AHEAD, board | {"player": viewer_id, "points": mine.points, "most": RANKED}
+    ).scalar_one()
+    return PointsBoard(top, shown(mine, min(ahead, RANKED) + 1))
+
+
+_BANNED = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
+_LISTED = select(points.c.player_id).where(
+    points.c.scope == bindparam("scope"),
+    points.c.period == bindparam("period"),
+    points.c.player_id.not_in(_BANNED),
+)
+_ROWS = (
+    _LISTED.add_columns(
+        points.c.points, points.c.wins, players.c.first_name, players.c.last_name, players.c.named
+    )
+    .join(players, players.c.id == points.c.player_id)
+    .where(points.c.points > 0)
+)
+_TOP = _ROWS.order_by(points.c.points.desc(), points.c.player_id).limit(FIRST)
+_MINE = _ROWS.where(points.c.player_id == bindparam("player"))
+
+
+def _count(*conditions: ColumnElement[bool]) -> ColumnElement[int]:
+    rows = _LISTED.where(*conditions).limit(bindparam("most")).subquery()
+    return select(func.count()).select_from(rows).scalar_subquery()
+
+
+# Two index ranges; a single OR would scan the whole leaderboard.
+_AHEAD = select(
+    _count(points.c.points > bindparam("points"))
+    + _count(points.c.points == bindparam("points"), points.c.player_id < bindparam("player"))
+)

@@ -1,0 +1,111 @@
+"""Apply the retention settings: delete a bounded number of expired rows on each sweep, and log what was deleted."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from functools import partial
+from typing import Generic
+
+import structlog
+from sqlalchemy import Connection
+
+from codemojex.play.upkeep import retention
+from codemojex.play.upkeep.retention import Key, Step
+from codemojex.settings import Settings
+from codemojex.store.engine import Store
+
+log = structlog.get_logger(__name__)
+
+# Telegram redelivers an update for at most a day, so older deduplication records are never read.
+_UPDATES_KEPT = timedelta(hours=72)
+# One step takes milliseconds; this many steps per sweep keep up with hundreds of guesses a second.
+_ROWS, _GAMES, _STEPS = 200, 25, 20
+# How often a scan restarts, to revisit rows that were still in use.
+_RESCAN = timedelta(days=1)
+
+
+@dataclass(frozen=True, slots=True)
+class RetentionTimes:
+    """How long sent messages, finished games and failed updates are kept; None means forever."""
+
+    notices: timedelta | None = None
+    games: timedelta | None = None
+    poison: timedelta | None = None
+
+    @classmethod
+    def of(cls, settings: Settings) -> RetentionTimes:
+        """Return the periods that the operator has set."""
+        days = settings.notices_kept_days, settings.games_kept_days, settings.poison_kept_days
+        return cls(*(timedelta(days=count) if count else None for count in days))
+
+
+class Retention:
+    """Deletes expired rows. Its transactions are not durable, because a lost step is simply repeated."""
+
+    def __init__(self, store: Store, kept: RetentionTimes) -> None:
+        self._store = store
+        self._kept = kept
+        self._notices = _Scan(store, "notices", retention.forget_notices, "", _ROWS)
+        self._games = _Scan(store, "games", retention.fold_games, 0, _GAMES)
+
+    async def let_go(self, now: datetime) -> None:
+        """Delete some of the rows that have expired by ``now``.
+
+        Raises:
+            StoreDown: the database is unavailable; earlier steps stay committed.
+        """
+        forget = partial(retention.forget_updates, older_than=now - _UPDATES_KEPT, limit=_ROWS)
+        for _ in range(_STEPS):
+            if await self._store.transact(forget, durable=False) < _ROWS:
+                break
+        if self._kept.poison is not None:
+            before = now - self._kept.poison
+            rows = await self._store.transact(lambda tx: retention.forget_poison(tx, before), durable=False)
+            _log_deleted(before, poison=rows)
+        if self._kept.notices is not None:
+            await self._notices.advance(now, now - self._kept.notices)
+        if self._kept.games is not None:
+            await self._games.advance(now, now - self._kept.games)
+
+
+class _Scan(Generic[Key]):
+    """Scans a table in key order, resuming on each sweep."""
+
+    def __init__(
+        self,
+        store: Store,
+        table: str,
+        step: Callable[[Connection, datetime, int, Key], Step[Key]],
+        first: Key,
+        rows: int,
+    ) -> None:
+        self._store = store
+        self._table = table
+        self._step: Callable[[Connection, datetime, int, Key], Step[Key]] = step
+        self._first: Key = first
+        self._after: Key = first
+        self._rows = rows
+        self._started_at: datetime | None = None
+
+    async def advance(self, now: datetime, before: datetime) -> None:
+        """Delete the next rows that are older than ``before``."""
+        if self._started_at is None or now - self._started_at > _RESCAN:
+            self._started_at, self._after = now, self._first
+        rows = guesses = 0
+        try:
+            for _ in range(_STEPS):
+                done = await self._store.transact(
+                    lambda tx: self._step(tx, before, self._rows, self._after), durable=False
+                )
+                self._after, rows, guesses = done.after, rows + done.gone, guesses + done.guesses
+                if not done.more:
+                    break
+        finally:
+            _log_deleted(before, **{self._table: rows, "guesses": guesses})
+
+
+def _log_deleted(before: datetime, **rows_by_table: int) -> None:
+    if deleted := {table: rows for table, rows in rows_by_table.items() if rows}:
+        log.info("retention deleted expired rows", older_than=before.isoformat(timespec="seconds"), **deleted)
