@@ -1,4 +1,4 @@
-"""One server address: its connections, opened by redis-py's pool, each checked before its first command."""
+"""One server address: its connections, opened by redis-py, each checked before its first command."""
 
 from __future__ import annotations
 
@@ -17,14 +17,13 @@ from redis.asyncio.connection import (
 from redis.asyncio.retry import Retry
 from redis.asyncio.sentinel import MasterNotFoundError, Sentinel, SentinelConnectionPool
 from redis.backoff import NoBackoff
-from redis.maint_notifications import MaintNotificationsConfig
 
 from ..errors import HandshakeRefused, NotSent, Unreachable, VersionMismatch
 from ..keys import VERSION, VERSION_KEY
+from .redis_py import Parser, connection_options
 from .urls import Endpoint, Kind
 from .wire import Broken, Reply, ServerError, Wire, pack
 
-_UNLIMITED = 1 << 30  # the connector bounds its exchanges itself, waiting instead of failing
 _READ_FENCE = pack(("GET", VERSION_KEY))
 _CLAIM_FENCE = pack(("SET", VERSION_KEY, VERSION, "NX")) + _READ_FENCE
 
@@ -33,7 +32,8 @@ class Server:
     """The wires to one address: idle ones are reused last in, first out; dead ones are replaced silently.
 
     Args:
-        pool: redis-py's pool, asked only to open connections.
+        pool: used only to open connections. Its ``get_connection`` holds a lock while connecting in
+            redis-py 6.4, so the timeouts of concurrent callers would add up.
         shown: the address as messages print it.
         timeout_s: seconds without a byte after which an exchange is given up.
 
@@ -44,6 +44,7 @@ class Server:
     def __init__(self, pool: ConnectionPool, shown: str, timeout_s: float) -> None:
         self._pool = pool
         self._timeout_s = timeout_s
+        self._connections: set[AbstractConnection] = set()
         self._idle: list[Wire] = []
         self._closed = False
         self.shown = shown
@@ -62,8 +63,10 @@ class Server:
                 return wire
             self.lost += 1
             await self._drop(wire.connection)
-        connection = await self._open()
+        connection: AbstractConnection = self._pool.make_connection()  # type: ignore[no-untyped-call]
+        self._connections.add(connection)
         try:
+            await self._connect(connection)
             wire = Wire(connection)
             await self._fence(wire)
         except BaseException:
@@ -89,36 +92,28 @@ class Server:
         """Close every wire, also those in use."""
         self._closed = True
         self._idle.clear()
-        await self._pool.aclose()
+        await asyncio.gather(*(connection.disconnect() for connection in self._connections))
 
     async def _drop(self, connection: AbstractConnection) -> None:
+        self._connections.discard(connection)
         await connection.disconnect(nowait=True)
-        await self._pool.release(connection)
 
-    async def _open(self) -> AbstractConnection:
+    async def _connect(self, connection: AbstractConnection) -> None:
         task = asyncio.current_task()
         cancels = task.cancelling() if task else 0
         try:
-            connection: AbstractConnection = await self._pool.get_connection()  # type: ignore[no-untyped-call]
+            await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
             raise self._unreachable(error) from error
-        except asyncio.CancelledError:
-            # redis-py takes it back with the handshake half done; idle wires are not in its pool, but in ours.
-            await self._pool.disconnect(inuse_connections=False)
-            raise
         if task and task.cancelling() > cancels:
             # Python 3.11's wait_for, which redis-py sends its handshake with, may swallow a cancellation.
-            await self._drop(connection)
             raise asyncio.CancelledError
-        return connection
 
     def _unreachable(self, error: BaseException) -> NotSent:
         for cause in _causes(error):
-            code = getattr(cause, "status_code", None)
-            if isinstance(code, str):
-                return HandshakeRefused(code, f"{cause} (at {self.shown})")
-            if type(cause) is redis_errors.ResponseError:
-                return HandshakeRefused(*str(cause).partition(" ")[::2])
+            if reply := getattr(cause, "reply", None):
+                code, _, message = reply.partition(" ")
+                return HandshakeRefused(code, f"{message} (at {self.shown})")
         reason = str(error).rstrip(".")
         if isinstance(error, MasterNotFoundError):
             reason = "no sentinel that answers knows a master of that name"  # its own text shows objects
@@ -159,14 +154,7 @@ def _causes(error: BaseException) -> Iterator[BaseException]:
 
 
 def _settings(endpoint: Endpoint) -> dict[str, Any]:
-    return {
-        **endpoint.options,
-        "max_connections": _UNLIMITED,
-        # A verb decides itself whether it may be sent twice; redis-py would send everything again.
-        "retry": Retry(NoBackoff(), 0),
-        "driver_info": None,
-        "maint_notifications_config": MaintNotificationsConfig(enabled=False),
-    }
+    return {**endpoint.options, **connection_options()}
 
 
 def one_server(endpoint: Endpoint) -> Server:
@@ -203,6 +191,8 @@ class SentinelServer(Server):
                 "retry": Retry(NoBackoff(), 0),
             },
         )
+        for sentinel in self._sentinels.sentinels:  # the client class takes no parser_class argument
+            sentinel.connection_pool.connection_kwargs["parser_class"] = Parser
         pool = SentinelConnectionPool(  # type: ignore[no-untyped-call]
             endpoint.service, self._sentinels, ssl=endpoint.tls, **_settings(endpoint)
         )

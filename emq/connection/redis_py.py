@@ -1,0 +1,41 @@
+"""Connection options that make every supported version of redis-py (6.4 and later) behave alike."""
+
+from __future__ import annotations
+
+import inspect
+from functools import cache
+from typing import Any
+
+from redis.asyncio.connection import AbstractConnection, DefaultParser
+from redis.asyncio.retry import Retry
+from redis.backoff import NoBackoff
+
+
+class Parser(DefaultParser):  # type: ignore[misc,valid-type]  # redis-py chooses the class on import
+    """Keeps the code of an error reply, such as ``NOAUTH``, which older versions of redis-py discard."""
+
+    @classmethod
+    def parse_error(cls, response: str) -> Exception:
+        """Return redis-py's exception for an error reply, with the whole reply as its ``reply`` attribute."""
+        error: Exception = super().parse_error(response)
+        vars(error)["reply"] = response
+        return error
+
+
+@cache
+def connection_options() -> dict[str, Any]:
+    """Return the options that disable retries, ``CLIENT SETINFO`` and maintenance notifications."""
+    accepted = inspect.signature(AbstractConnection.__init__).parameters
+    # Each queue method decides whether it is safe to resend; redis-py would resend everything.
+    options: dict[str, Any] = {"retry": Retry(NoBackoff(), 0), "parser_class": Parser}
+    if "driver_info" in accepted:
+        from redis.driver_info import DriverInfo
+
+        options["driver_info"] = DriverInfo(name="", lib_version="")  # 7.2 and 7.3 replace None with defaults
+    else:
+        options |= {"lib_name": None, "lib_version": None}
+    if "maint_notifications_config" in accepted:
+        from redis.maint_notifications import MaintNotificationsConfig
+
+        options["maint_notifications_config"] = MaintNotificationsConfig(enabled=False)
+    return options
