@@ -1,7 +1,7 @@
 # Everything a person or CI runs here. A fresh machine needs Python 3.11 and make, nothing else.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all faults soak lint types reference bench bench-peers bench-growth audit-deps clean picture freeze-release
+.PHONY: help install play test test-all test-lowest test-python faults soak lint types reference bench bench-peers bench-growth audit-deps clean picture freeze-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -21,9 +21,10 @@ help: ## Say what can be run here.
 
 HAVE_PYTHON = test -n "$(PYTHON)" || { echo "No Python 3.11 or newer with venv was found. Install one (on Debian: python3.11 python3.11-venv), or name yours: make PYTHON=/path/to/python3.11" >&2; exit 1; }
 
+# `uv run` may have created the environment already, with its own choice of Python and without pip.
 $(VENV)/made:
 	@$(HAVE_PYTHON)
-	@$(PYTHON) -m venv $(VENV)
+	@if test -x $(BIN)/python; then $(BIN)/python -m ensurepip >/dev/null; else $(PYTHON) -m venv $(VENV); fi
 	@$(call NEW_PIP,$(BIN)/python)
 	@touch $@
 
@@ -61,13 +62,28 @@ unexport PYTHONDONTWRITEBYTECODE
 # What is dear, by what a test asks for; see tests/tiers.py. Whatever ARGS names by its path is run.
 DEAR := (matrix or process or browser or slow or again)
 NAMED := $(findstring tests/,$(ARGS))
-PYTEST := $(BIN)/python -m pytest --dist worksteal
+PYTEST := -m pytest --dist worksteal
+QUICK_TESTS = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "smoke or not $(DEAR)")
 
 test: $(VENV)/tests lint ## Set everything up, check the code, run the tests that are quick.
-	@$(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "smoke or not $(DEAR)") --durations 5 --durations-min 1 $(ARGS)
+	@$(BIN)/python $(QUICK_TESTS) --durations 5 --durations-min 1 $(ARGS)
 
 test-all: $(VENV)/tests $(if $(NAMED),,test) ## Run every test: these, then each server and database, real processes, the page in a browser.
-	@$(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(DEAR)") --durations 40 --durations-min 5 $(ARGS)
+	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(DEAR)") --durations 40 --durations-min 5 $(ARGS)
+
+# These two create their environment under build/ on every run, and leave $(VENV) as it is.
+UV := $(BIN)/uv --quiet
+PINS_TEST := tests/security/test_dependencies.py::test_what_is_installed_is_what_is_pinned
+
+test-lowest: $(VENV)/tests ## Run the quick tests on the lowest dependency versions that pyproject.toml allows.
+	@$(UV) venv --clear --python $(BIN)/python build/$@
+	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
+	@build/$@/bin/python $(QUICK_TESTS) --deselect $(PINS_TEST) $(ARGS)
+
+test-python: $(VENV)/tests ## Run the quick tests on another Python: WITH=3.14, or the path of an interpreter.
+	@$(UV) venv --clear --python $(or $(WITH),3.14) build/$@
+	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
+	@build/$@/bin/python $(QUICK_TESTS) $(ARGS)
 
 faults: $(VENV)/tests ## Break real processes and lines at every step, in some minutes.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)
