@@ -68,11 +68,6 @@ class Mode(StrEnum):
     BLIND = "blind"  # nothing until the end
 
 
-def modes_of(*, alone: bool) -> list[Mode]:
-    """The modes that can be played, alone or with others: alone nobody learns anything in a blind game."""
-    return [mode for mode in Mode if not (alone and mode is Mode.BLIND)]
-
-
 @dataclass(frozen=True, slots=True)
 class Symbol:
     """One emoji, a single code point, and its name for screen readers and for people who type."""

@@ -136,7 +136,6 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
         "banned": _banned,
         "not_a_player": _simple("refused-not-a-player"),
         "game_running": _game_running,
-        "blind_alone": _simple("refused-blind-alone"),
         "nothing_to_give_up": _simple("refused-nothing-to-give-up"),
         "not_yours_to_give_up": _simple("refused-not-yours-to-give-up"),
         "bad_option": _bad_option,

@@ -39,9 +39,9 @@ RULES: dict[str, tuple[str, ...]] = {
         "groups: the board shows what the mode shows",
     ),
     "pegs tells no points, at the end neither.": ("modes: the end of a pegs game tells pegs and no points",),
-    "blind tells nothing until the end, and is for groups and rooms.": (
+    "blind tells nothing until the end.": (
         "modes: blind says nothing until the end",
-        "levels: a blind game is for company",
+        "levels: a solo blind game reveals its scores at the end",
     ),
     "/new begins at the first level, then at the last one played, in pegs; a group too.": (
         "levels: a newcomer begins at the first level and goes on at the one they played last",

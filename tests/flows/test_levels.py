@@ -111,32 +111,35 @@ async def test_levels_and_modes_are_chosen_with_buttons(game):
 
     # when
     await ada.says("/new ?")
-    levels = ada.last
+    levels, offered = ada.last, "".join(ada.chat.buttons)
     await ada.presses("points")
     await ada.presses("hard")
 
     # then
     assert "first: 4 of 6 emojis" in levels
-    assert "blind" not in "".join(ada.chat.buttons)
+    assert "blind" in offered
     assert ada.saw("After each guess I tell you your points")
     assert kind(ada.chat.played) == ("hard", "classic", 6)
 
 
-async def test_a_blind_game_is_for_company(game):
+@pytest.mark.parametrize("commands", [["/settings mode blind", "/new hard"], ["/new hard blind"]])
+async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
     # given
-    ada, group = await game.person("Ada"), await game.group("Fruit", "Bo")
+    ada = await game.person("Ada")
+    await ada.says(*commands)
+    first, second, *rest = secret = ada.chat.played.secret
 
     # when
-    await ada.says("/new blind")
-    refused = ada.last
-    await ada.says("/settings mode blind")
-    await group.bo.says("/new blind")
+    await ada.guesses("".join([second, first, *rest]))
+    before = "\n".join(ada.chat.texts)
+    await ada.guesses("".join(secret))
+    await ada.says("/stats")
 
     # then
-    assert "Blind games are for company" in refused
-    assert ada.last == refused
-    assert ada.chat.games == []
-    assert group.played.mode == "blind"
+    assert not any(word in before for word in ("560", "4 in place", "●●●●"))
+    assert ada.saw("560")
+    assert "600 points\n1 game · 1 win\n2 guesses · 1 code cracked" in ada.last
+    assert ada.chat.played.mode == "blind"
 
 
 async def test_the_words_are_those_of_the_players_language_too(game):

@@ -9,7 +9,7 @@ from datetime import timedelta
 import pytest
 
 from codemojex.game.keyboards import Level, Mode
-from codemojex.game.refusals import BadOption, BlindAlone, GameRunning
+from codemojex.game.refusals import BadOption, GameRunning
 from codemojex.game.scoring import verify
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.rooms import games
@@ -103,11 +103,8 @@ async def test_who_wants_another_game_than_the_one_that_runs_is_told_how_to_have
         assert refusal.value.alone == (table is alone)
 
 
-async def test_nobody_begins_a_blind_game_alone(store):
-    table = await seat(store)
-    await table.give_up()
-    with pytest.raises(BlindAlone):
-        await _open(table, GameOptions(mode=Mode.BLIND))
+async def test_a_blind_game_opens_alone_and_in_a_group(store):
+    assert (await seat(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
     assert (await group(store, mode=Mode.BLIND)).game.mode is Mode.BLIND
 
 

@@ -28,7 +28,6 @@ REFUSED: list[GuessRefused | GameRefused] = [
     refusals.NotAPlayer(),
     refusals.GameRunning(makers.NOON),
     *(refusals.GameRunning(makers.NOON, "hard pegs fruit", alone=alone) for alone in (True, False)),
-    refusals.BlindAlone(),
     refusals.NothingToGiveUp(),
     refusals.NotYoursToGiveUp(),
     refusals.BadOption("<i>\u202e&" * 10),

@@ -13,7 +13,7 @@ from telegram.ext import filters
 
 from codemojex.bot.filters import ANONYMOUS, IN_DISGUISE, PERSON, Handler, command, parts, wordless
 from codemojex.bot.turn import Turn, thread_of
-from codemojex.game.keyboards import Level, Mode, fits, modes_of
+from codemojex.game.keyboards import Level, Mode, fits
 from codemojex.game.refusals import (
     BadMinutes,
     BadOption,
@@ -59,7 +59,7 @@ def new(update: Update, turn: Turn) -> None:
     if _CHOOSE in turn.args:
         # Its own buttons change it; from any other message it is asked for, and that one stays.
         tell = turn.show if words else turn.reply
-        tell(message, turn.texts.levels(options), choices(turn.texts, options, alone=room.alone))
+        tell(message, turn.texts.levels(options), choices(turn.texts, options))
         return
     if games.NEXT in turn.args and room.chat_id is not None and not room.alone:
         if games.plan_next(turn.tx, room, options):
@@ -218,14 +218,14 @@ def _fixed_secret(options: GameOptions, turn: Turn) -> tuple[str, ...] | None:
     return secret if secret is not None and fits(secret, options.level, options.theme) else None
 
 
-def choices(texts: Texts, options: GameOptions, *, alone: bool) -> dict[str, Any]:
+def choices(texts: Texts, options: GameOptions) -> dict[str, Any]:
     """A button for each level, which begins a game, and one for each other mode, as ``reply_markup``."""
     levels = [
         (texts.level_name(level), f"/new {games.words(replace(options, level=level))}") for level in Level
     ]
     others = [
         (texts.mode_name(mode), f"/new {_CHOOSE} {games.words(replace(options, mode=mode))}")
-        for mode in modes_of(alone=alone)
+        for mode in Mode
         if mode is not options.mode
     ]
     return menu(levels[:3], levels[3:], others)

@@ -14,8 +14,7 @@ from telegram import Chat, Message, Update, User
 from codemojex.bot.filters import ANONYMOUS, GROUP, PERSON, PRIVATE, Handler, command, parts
 from codemojex.bot.handlers.friend_rooms import only_in_private
 from codemojex.bot.turn import Turn, thread_of
-from codemojex.game.keyboards import Mode
-from codemojex.game.refusals import AdminsOnly, BlindAlone, NotASetting
+from codemojex.game.refusals import AdminsOnly, NotASetting
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.play.rooms import players, preferences, schedules
@@ -73,16 +72,9 @@ def read_setting(words: Sequence[str], known: Mapping[str, Setting]) -> tuple[Se
 
 
 def _word(setting: Setting, typed: str) -> str | None:
-    """The word that somebody means, who may call a level, a mode or a theme as their language does.
-
-    Raises:
-        BlindAlone: alone nobody plays such games.
-    """
+    """The word that somebody means, who may call a level, a mode or a theme as their language does."""
     kind, value = option(typed) or ("", typed)
-    word = setting.word(value if kind == setting.name else typed)
-    if word is None and (setting.name, value) == ("mode", Mode.BLIND):
-        raise BlindAlone
-    return word
+    return setting.word(value if kind == setting.name else typed)
 
 
 def _decides(message: Message, user: User, turn: Turn) -> bool:

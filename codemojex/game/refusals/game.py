@@ -32,12 +32,6 @@ class GameRunning(GameRefused):
         self.alone = alone
 
 
-class BlindAlone(GameRefused):
-    """Alone a blind game would be pure luck: there is nobody to learn from."""
-
-    reason = "blind_alone"
-
-
 class NoSuchChallenge(GameRefused):
     """Nobody has passed on a code by this name, or they were forgotten.
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, exists, or_, select, update
 
-from codemojex.game.keyboards import keyboard, modes_of
+from codemojex.game.keyboards import keyboard
 from codemojex.game.refusals import CodeKnown, NoSuchChallenge
 from codemojex.game.scoring import Dice
 from codemojex.play.rooms import games as games_
@@ -70,9 +70,8 @@ def finished(tx: Connection, player_id: int, game_id: int | None = None) -> Fini
 
 
 def _opens_again(game: GameView) -> bool:
-    """Whether there are still games like it: of an earlier version, its keyboard or mode may be gone."""
-    same = keyboard(game.theme, game.level).chars == game.keyboard.chars
-    return same and game.mode in modes_of(alone=True)
+    """Return whether the game's keyboard, which may come from an earlier release, is still offered."""
+    return keyboard(game.theme, game.level).chars == game.keyboard.chars
 
 
 def code_of(tx: Connection, player: Player, game: GameView, now: datetime, dice: Dice) -> str:

@@ -10,9 +10,9 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, case, exists, select, update
 
-from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, Mode, keyboard, keyboard_of, modes_of
+from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, Mode, keyboard, keyboard_of
 from codemojex.game.parsing import check_guess
-from codemojex.game.refusals import BadMinutes, BadOption, BlindAlone, GameRunning, GuessRefused
+from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRefused
 from codemojex.game.scoring import Dice, commitment, draw
 from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -38,7 +38,7 @@ class Limits:
     burst: int = 3
     daily: int | None = None
 
-    def of(self, kind: RoomKind, level: Level) -> int:
+    def of(self, kind: RoomKind, level: Level = Level.NORMAL) -> int:
         """Guesses each at a level in a room of this kind."""
         match kind:
             case RoomKind.DAILY:
@@ -147,11 +147,8 @@ def open_game(
 
     Raises:
         GameRunning: one is open there already.
-        BlindAlone: nobody else would see how a blind game goes.
         BadOption: an option cannot be had.
     """
-    if options.mode not in modes_of(alone=room.alone):
-        raise BlindAlone
     keys = keyboard(options.theme, options.level)
     secret = _secret(options, keys, dice)
     values = {

@@ -17,7 +17,7 @@ from typing import Any, Protocol
 
 from sqlalchemy import Connection, Table, bindparam, exists, select, update
 
-from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level, Mode, modes_of
+from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level, Mode
 from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, GameOptions
 from codemojex.play.rooms.players import LANGUAGES, Player
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -88,7 +88,7 @@ def _table_of(*settings: Setting) -> Mapping[str, Setting]:
 
 PERSONAL = _table_of(
     Setting("language", {**_words(LANGUAGES), "auto": None}, "auto", column="locale"),
-    Setting("mode", _words(modes_of(alone=True)), Mode.PEGS, column="mode"),
+    Setting("mode", _words(Mode), Mode.PEGS, column="mode"),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
     Setting("reader", _words(["off", "on"]), "off"),
     Setting("news", _words(["on", "off"]), "on"),

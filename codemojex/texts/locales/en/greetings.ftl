@@ -70,7 +70,7 @@ help-score =
     <b>Score</b>
     <b>marks</b>: after a guess I tell you how many are in place, and how many belong elsewhere.
     <b>points</b>: I tell you points instead. In its place an emoji earns 100, elsewhere 20 less for each place it is off.
-    <b>blind</b>: not a word until the end, in groups and rooms.
+    <b>blind</b>: not a word until the end.
 
     For your rating a hint counts as a guess, and on a board it counts against you. Where there are points, it costs { $cost } of your best.
     Of equal guesses, the earlier one is ahead.

@@ -39,7 +39,6 @@ refused-not-a-player = Only people can play here, writing as themselves.
 refused-game-running = A game is on already. /board shows how it stands, /giveup ends it.
 refused-game-running-alone = A game is on already. Go on with it, or give it up for the new one?
 refused-game-running-here = A game is on already. What you want can be the next one.
-refused-blind-alone = Blind games are for company: alone, nobody's guesses would tell you anything. Start one in a group, or with friends: /invite.
 button-instead = Give it up, start anew
 button-next = ⏭ Play it next
 refused-nothing-to-give-up = No game is on, so there's nothing to give up. /new starts one.

@@ -44,7 +44,6 @@ refused-not-a-player = Играть здесь могут только люди,
 refused-game-running = Игра уже идёт. /board показывает, как она идёт, /giveup её заканчивает.
 refused-game-running-alone = Игра уже идёт. Продолжить её или сдаться и начать новую?
 refused-game-running-here = Игра уже идёт. Твоя может быть следующей.
-refused-blind-alone = Вслепую играют в компании: в одиночку не по чему догадываться. Начни такую игру в группе или с друзьями: /invite.
 button-instead = Сдаться и начать новую
 button-next = ⏭ Сыграть следующей
 refused-nothing-to-give-up = Сейчас нет игры, сдавать нечего. /new начинает новую.
