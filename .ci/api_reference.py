@@ -2,7 +2,7 @@
 
     .venv/bin/python .ci/api_reference.py build/reference
 
-What it has is what programs may rely on: tests/public_surface.txt, and the modules that are extras.
+It covers ``emq.__all__``, the types that those names lead to, and the optional modules.
 """
 
 from __future__ import annotations
@@ -20,7 +20,6 @@ import pdoc
 import emq
 from emq.results import KeyVerdict
 
-SURFACE = Path(__file__).parents[1] / "tests/public_surface.txt"
 ALSO = [
     ("emq.errors", "Cancelled"),
     ("emq.errors", "Died"),
@@ -41,9 +40,8 @@ def main(folder: Path) -> None:
     for name in emq.__all__:
         getattr(emq, name)  # some are there only when they were asked for
     _tell_types()
-    public = [*ALSO, *re.findall(r"^(emq\.[\w.]+) (\w+)", SURFACE.read_text("utf-8"), re.MULTILINE)]
-    names = {*emq.__all__, *(name for _, name in public)}
-    modules = sorted({module for module, _ in public} - set(WHOLE))
+    names = {*emq.__all__, *(name for _, name in ALSO)}
+    modules = sorted({module for module, _ in ALSO} - set(WHOLE))
     for module in map(import_module, modules):
         vars(module)["__all__"] = [name for name in vars(module) if name in names and _made_in(module, name)]
     pdoc.render.configure(docformat="google", show_source=False, footer_text=f"emq {emq.__version__}")

@@ -19,93 +19,198 @@ A producer and a worker:
 
     asyncio.run(main())
 
-The names here are what producers and workers need. The others live in modules: ``emq.errors`` has every error,
-``emq.backoff`` the waits between attempts, ``emq.ids`` what ids and groups say, ``emq.results`` and
-``emq.queue.views`` what verbs answer, ``emq.embedded.server`` a server of the program's own.
+``emq.errors`` has every error, ``emq.backoff`` the retry delays, ``emq.ids`` ids and lane groups, and ``emq.results``
+and ``emq.queue.views`` the return types. Most of their names can also be imported from ``emq``.
 """
 
+import os
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from .backoff import Backoff, doubling, exponential, fixed, full_jitter
 from .connection.connector import Connector, connect
-from .errors import EmptyPipeline, EmqError, Gone, NotActive, NotSent, ServerRefused, Stale, Uncertain
-from .ids import group, mint, mint_many, parse
+from .errors import (
+    Closed,
+    EmptyPipeline,
+    EmqError,
+    Gone,
+    HandshakeRefused,
+    Kind,
+    LeaseLost,
+    Locked,
+    MalformedArgument,
+    MalformedId,
+    MalformedPayload,
+    MalformedQueue,
+    MalformedUrl,
+    NodeLapsed,
+    NoNative,
+    NoNode,
+    NoServer,
+    NotActive,
+    NotSent,
+    ServerRefused,
+    Stale,
+    Uncertain,
+    Unreachable,
+    VersionMismatch,
+    WrongKind,
+    WrongState,
+)
+from .ids import BrandedId, Minter, encode, group, group_number, is_valid, mint, mint_many, parse, set_node
+from .keys import Keyspace, Script, slot
+from .nodes import NodeLease, lease_node
+from .queue.events import Event, Events
 from .queue.jobs import Jobs, Queue, send_until_landed
 from .queue.lanes import Lanes
 from .results import (
     DONE,
     DUPLICATE,
     ENQUEUED,
+    Admission,
     Again,
     Claim,
+    Counts,
     Dead,
+    Done,
     Later,
     Outcome,
     Refused,
+    Requeued,
     Result,
     Settlement,
     Verdict,
 )
 from .worker.handlers import HeldJob
-from .worker.options import WorkerOptions
+from .worker.lease import Lease
+from .worker.lease_keeper import LeaseKeeper
+from .worker.options import LeaseStats, WorkerOptions, WorkerStats
 from .worker.worker import Worker
 
 if TYPE_CHECKING:
-    from . import sync
-    from .queue import metrics
+    from . import metrics, sync
+    from .embedded.server import EmbeddedServer
+    from .queue.admin import Admin
+    from .queue.dead_letters import DeadLetters
     from .queue.flows import Child, Flow
+    from .queue.metrics import Metric
+    from .queue.views import Ages, DeadLetter, Failure, State, Throughput
     from .worker.tasks import task, tasks
 
 __version__ = "0.2.0"  # also the version of the game
+
+__path__.append(os.path.join(__path__[0], "compat", "modules"))  # import paths of earlier releases
 
 __all__ = [
     "DONE",
     "DUPLICATE",
     "ENQUEUED",
+    "Admin",
+    "Admission",
     "Again",
+    "Ages",
+    "Backoff",
+    "BrandedId",
     "Child",
     "Claim",
+    "Closed",
     "Connector",
+    "Counts",
     "Dead",
+    "DeadLetter",
+    "DeadLetters",
+    "Done",
+    "EmbeddedServer",
     "EmptyPipeline",
     "EmqError",
+    "Event",
+    "Events",
+    "Failure",
     "Flow",
     "Gone",
+    "HandshakeRefused",
     "HeldJob",
     "Jobs",
+    "Keyspace",
+    "Kind",
     "Lanes",
     "Later",
+    "Lease",
+    "LeaseKeeper",
+    "LeaseLost",
+    "LeaseStats",
+    "Locked",
+    "MalformedArgument",
+    "MalformedId",
+    "MalformedPayload",
+    "MalformedQueue",
+    "MalformedUrl",
+    "Metric",
+    "Minter",
+    "NoNative",
+    "NoNode",
+    "NoServer",
+    "NodeLapsed",
+    "NodeLease",
     "NotActive",
     "NotSent",
     "Outcome",
     "Queue",
     "Refused",
+    "Requeued",
     "Result",
+    "Script",
     "ServerRefused",
     "Settlement",
     "Stale",
+    "State",
+    "Throughput",
     "Uncertain",
+    "Unreachable",
     "Verdict",
+    "VersionMismatch",
     "Worker",
     "WorkerOptions",
+    "WorkerStats",
+    "WrongKind",
+    "WrongState",
     "__version__",
     "connect",
+    "doubling",
+    "encode",
+    "exponential",
+    "fixed",
+    "full_jitter",
     "group",
+    "group_number",
+    "is_valid",
+    "lease_node",
     "metrics",
     "mint",
     "mint_many",
     "parse",
     "send_until_landed",
+    "set_node",
+    "slot",
     "sync",
     "task",
     "tasks",
 ]
 
-# What many producers and workers do without is imported when it is first asked for.
+# Imported on first use, because most producers and workers do not need them.
 _LATER = {
+    "Admin": "queue.admin",
+    "Ages": "queue.views",
     "Child": "queue.flows",
+    "DeadLetter": "queue.views",
+    "DeadLetters": "queue.dead_letters",
+    "EmbeddedServer": "embedded.server",
+    "Failure": "queue.views",
     "Flow": "queue.flows",
-    "metrics": "queue.metrics",
+    "Metric": "queue.metrics",
+    "State": "queue.views",
+    "Throughput": "queue.views",
+    "metrics": "metrics",
     "sync": "sync",
     "task": "worker.tasks",
     "tasks": "worker.tasks",
@@ -115,7 +220,7 @@ if not TYPE_CHECKING:  # for type checkers there is only what stands above
 
     def __getattr__(name: str) -> object:
         if name not in _LATER:
-            return import_module(".deprecated", __name__).moved(name)
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         module = import_module(f".{_LATER[name]}", __name__)
         return globals().setdefault(name, getattr(module, name, module))
 

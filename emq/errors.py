@@ -14,6 +14,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from .compat.calls import argument_aliases
+
 if TYPE_CHECKING:
     from .results import Refused, Settlement, Verdict
 
@@ -89,6 +91,7 @@ class Uncertain(EmqError):
 
     Args:
         cause: what broke.
+        reason: a short form of ``cause``, which is then used as the whole message.
 
     Attributes:
         verdicts: what an enqueue learned of each item, in input order, ``None`` where that is unknown.
@@ -97,17 +100,20 @@ class Uncertain(EmqError):
         reason: what happened, without the advice.
     """
 
-    def __init__(self, cause: str, *, verdicts: Sequence[Any] = (), replies: Sequence[Any] = ()) -> None:
+    @argument_aliases(message="cause")
+    def __init__(
+        self, cause: str, *, verdicts: Sequence[Any] = (), replies: Sequence[Any] = (), reason: str = ""
+    ) -> None:
         self.cause = cause
         self.verdicts: list[Verdict | None] = list(verdicts)
         self.settlements: list[Settlement | Refused | None] = list(verdicts)
         self.replies: list[Any] = list(replies)
         outcomes = self.verdicts or self.replies
         known = len(outcomes) - outcomes.count(None)
-        self.reason: str = (
+        self.reason: str = reason or (
             f"{cause}; {known} of {len(outcomes)} outcomes are known" if len(outcomes) > 1 else cause
         )
-        super().__init__(f"{self.reason}. {_SEND_AGAIN}" if outcomes else cause)
+        super().__init__(f"{self.reason}. {_SEND_AGAIN}" if outcomes and not reason else cause)
 
 
 class ServerRefused(EmqError):
@@ -188,9 +194,22 @@ class LeaseLost(EmqError):
     """The lease of a job lapsed or could not be extended: stop working on it and write nothing for it."""
 
 
+class NodeLapsed(EmqError):
+    """A node id that was set with ``until``, or leased for a separate minter, has expired."""
+
+
+class NoNode(EmqError):
+    """`emq.lease_node` found all node ids taken."""
+
+
 class NoNative(EmqError):
     """Native commands were asked for and are not there, or the module could not be built or loaded."""
 
 
 class NoServer(EmqError):
     """No server program could be found or started for the embedded queue."""
+
+
+# Names from release 80f80da.
+Kind = WrongKind
+Portable = Picklable

@@ -19,6 +19,7 @@ from __future__ import annotations
 
 import functools
 import hashlib
+import math
 import os
 import re
 import secrets
@@ -29,7 +30,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from .errors import EmqError, MalformedArgument, MalformedId
+from .clock import now as monotonic
+from .compat.calls import argument_aliases
+from .errors import EmqError, MalformedArgument, MalformedId, NodeLapsed
 
 EPOCH_MS = 1_704_067_200_000
 """2024-01-01T00:00:00Z in unix milliseconds."""
@@ -184,6 +187,7 @@ _BOUND = 2**62
 _whole_number = re.compile(r"0|-?[1-9][0-9]{0,18}").fullmatch
 
 
+@argument_aliases(number="of")
 def group(namespace: str, of: int | str) -> str:
     """The group of a number or a text in ``namespace``: the same one always has the same group.
 
@@ -269,6 +273,7 @@ class Minter:
     def __init__(self, node: int | None = None, clock: Callable[[], int] = unix_ms) -> None:
         self._clock = clock
         self._last = -1
+        self._expires_at = math.inf
         self._lock = threading.RLock()
         self._node = secrets.choice(NODES) if node is None else _checked(node)
         self._used = {self._node}
@@ -288,16 +293,18 @@ class Minter:
         """The node id that the next id will carry."""
         return self._node
 
-    def set_node(self, node: int) -> None:
+    def set_node(self, node: int, until: float = math.inf) -> None:
         """Mint on ``node`` from now on, whatever `emq.connect` finds.
 
         Ids keep increasing across the change: the first id on another node is in a later millisecond.
+        From ``until`` on, in seconds of `emq.clock.now`, minting raises ``NodeLapsed``.
         """
         _checked(node)
         with self._lock:
             self.chosen = True
             self._move(node)
-            self._own(_NEVER)
+            self._expires_at = until
+            self._own(_NEVER if until == math.inf else -_NEVER)  # the latter has `_turn` check every id
 
     def lease(self, node: int, until_ms: int) -> None:
         """Mint on ``node``, which is nobody else's up to ``until_ms``, unix milliseconds."""
@@ -363,8 +370,13 @@ class Minter:
         now = self._clock() << 12
         turn = now - self._start
         if turn >= self._alone_until:
-            self._share()
-            turn = now - self._start
+            if not self.chosen:
+                self._share()
+                turn = now - self._start
+            elif monotonic() >= self._expires_at:
+                raise NodeLapsed(
+                    f"the lease of node id {self._node} has expired; lease or set a node id again"
+                )
         return turn if turn > self._last else self._last + 1
 
     def _own(self, until: int, first: int = 0) -> None:
@@ -440,9 +452,9 @@ def mint_many(namespace: str, count: int) -> list[str]:
     return (_process_minter or process_minter()).mint_many(namespace, count)
 
 
-def set_node(node: int) -> None:
+def set_node(node: int, until: float = math.inf) -> None:
     """Mint on ``node`` in this process from now on, whatever :func:`emq.connect` finds; see :meth:`Minter.set_node`."""
-    process_minter().set_node(node)
+    process_minter().set_node(node, until)
 
 
 def _after_fork() -> None:

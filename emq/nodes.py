@@ -17,11 +17,14 @@ import threading
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
+from .compat.nodes import NodeLease, lease_node
 from .connection.wire import Reply, Word
-from .errors import EmqError, ServerRefused, reason_of
+from .errors import EmqError, NoNode, ServerRefused, reason_of
 from .ids import NODES, process_minter, unix_ms
 from .keys import SHARED_BASE, Script, script
 from .results import Refused
+
+__all__ = ["NoNode", "NodeKeeper", "NodeLease", "lease_node"]
 
 TTL_MS = 600_000
 """How long a number stays leased without a renewal: so long that of a process that was killed is not free."""
@@ -74,7 +77,7 @@ def _this_process() -> _Process:
     return _process
 
 
-class NodeLease:
+class NodeKeeper:
     """Keeps this process's number leased on the server of one connector.
 
     Args:
@@ -90,7 +93,7 @@ class NodeLease:
         self._process.count(1)
 
     def __repr__(self) -> str:
-        return f"<NodeLease of node {self._minter.node}>"
+        return f"<NodeKeeper of node {self._minter.node}>"
 
     async def keep(self) -> None:
         """Lease the process's number now and each minute, or any other where somebody has that one; never fails.

@@ -17,7 +17,7 @@ from ..backoff import until_reached
 from ..errors import Closed, EmptyPipeline, EmqError
 from ..ids import set_node
 from ..keys import OF_QUEUES, Script, queue_of, slot
-from ..nodes import NodeLease
+from ..nodes import NodeKeeper
 from .delivery import Delivery, Frames, OnDemand
 from .native import Executor, NativeSupport, Wire, fill, is_missing, on_each_primary, scan
 from .subscription import Subscription, subscribe
@@ -173,7 +173,7 @@ class Connector:
         executors: NativeSupport,
         timeout_s: float,
         limit: int,
-        remember_ms: int,
+        remember_ms: int = REMEMBER_MS,
     ) -> None:
         self.url = url
         self.remember_ms = remember_ms
@@ -182,7 +182,7 @@ class Connector:
         self._timeout_s = timeout_s
         self._loop = asyncio.get_running_loop()
         self._turns = asyncio.Semaphore(limit)
-        self._node: NodeLease | None = None
+        self._node: NodeKeeper | None = None
         self._closed = False
 
     def __repr__(self) -> str:
@@ -385,7 +385,7 @@ class Connector:
     async def _keep_node(self) -> None:
         """Have this process's ids carry a node id that is leased from the server until :meth:`close`."""
         if self._node is None:
-            self._node = NodeLease(self._run_apart)
+            self._node = NodeKeeper(self._run_apart)
             await self._node.keep()
 
     async def close(self) -> None:

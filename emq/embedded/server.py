@@ -195,7 +195,12 @@ class EmbeddedServer:
     """
 
     def __init__(
-        self, folder: ServerFolder, binary: str | None, persist: bool, may_start_empty: bool, port: int
+        self,
+        folder: ServerFolder,
+        binary: str | None,
+        persist: bool,
+        may_start_empty: bool = False,
+        port: int = 0,
     ) -> None:
         self._folder = folder
         self._binary = binary

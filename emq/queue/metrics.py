@@ -5,9 +5,10 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, overload
 
-from ..deprecated import of_a_connector
+from ..compat.calls import accepts_connector
+from ..connection.connector import Connector
 from ..results import Counts
 from ..worker.options import WorkerStats
 from .jobs import Queue
@@ -49,7 +50,11 @@ class Metric:
     samples: Mapping[tuple[str, ...], float]
 
 
-@of_a_connector("metrics.of_queue")
+@overload
+async def of_queue(queue: Queue) -> list[Metric]: ...
+@overload
+async def of_queue(conn: Connector, queue: str) -> list[Metric]: ...
+@accepts_connector
 async def of_queue(queue: Queue) -> list[Metric]:
     """What a queue holds, as its server sees it: a few round trips, whose cost does not grow with the jobs it has done.
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Literal, TypeVar
+from typing import Any, Literal, TypeVar
 
 from ..connection.connector import Connector
 from ..connection.wire import Reply, checked, pack_script
-from ..deprecated import renamed
 from ..errors import (
     EmptyPipeline,
     Gone,
@@ -90,8 +89,10 @@ class QueueVerbs:
         """The connector that it was made with."""
         return self._conn
 
-    if not TYPE_CHECKING:
-        queue = renamed("queue", "name")
+    @property
+    def queue(self) -> str:
+        """Alias of :attr:`name`."""
+        return self.name
 
     async def complete(self, id: str, token: int, result: str | bytes = b"") -> None:
         """The job is done: it leaves the queue; its id stays taken for ``remember_ms``.

@@ -175,7 +175,7 @@ class DeadLetter:
     minted_ms: int
     died_ms: int | None
     history: tuple[Failure, ...]
-    traceback: str
+    traceback: str = ""
 
 
 def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:

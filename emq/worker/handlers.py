@@ -86,6 +86,16 @@ async def note_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
             lease.cancelled = state == "cancelled"
 
 
+class _NoRecords(JobRecords):
+    """The records of a `HeldJob` that was constructed without any."""
+
+    def __init__(self) -> None:
+        pass
+
+    def __getattr__(self, name: str) -> Any:
+        raise AttributeError("this HeldJob belongs to no queue; create it with emq.testing.held_job()")
+
+
 class HeldJob(NamedTuple):
     """A claimed job in the hands of a handler.
 
@@ -107,7 +117,7 @@ class HeldJob(NamedTuple):
     group: str | None
     lease: Lease
     max_attempts: int
-    records: JobRecords
+    records: JobRecords = _NoRecords()
 
     @property
     def queue(self) -> str:

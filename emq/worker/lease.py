@@ -7,9 +7,9 @@ import contextlib
 import logging
 import os
 import threading
-import time
 from collections.abc import Callable, Sequence
 
+from ..clock import now as now
 from ..errors import LeaseLost
 
 OnLost = Callable[["Lease"], None]
@@ -19,15 +19,6 @@ _Waiter = tuple[asyncio.AbstractEventLoop, "asyncio.Future[None]"]
 _lock = threading.Lock()
 
 log: logging.Logger = logging.getLogger("emq.leases")
-
-
-# macOS has no such name; there it is the monotonic clock that goes on while the machine sleeps.
-_BOOT: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
-
-
-def now() -> float:
-    """Seconds on a clock that never goes back and, where the system can tell, counts a suspended machine."""
-    return time.monotonic() if _BOOT is None else time.clock_gettime(_BOOT)
 
 
 def current_loop() -> asyncio.AbstractEventLoop | None:
@@ -72,6 +63,7 @@ class Lease:
         renew_at: float,
         on_lost: OnLost | None,
         loop: asyncio.AbstractEventLoop | None = None,
+        home: asyncio.AbstractEventLoop | None = None,  # alias of loop; a decorator would slow down every job
     ) -> None:
         self.id: str = id
         self.token: int = token
@@ -79,7 +71,7 @@ class Lease:
         self.renew_at: float = renew_at
         self._until = until
         self._on_lost = on_lost
-        self._loop = loop
+        self._loop = loop or home
         self._lost = False
         self._notified = False
         self._waiting: list[_Waiter] | None = None

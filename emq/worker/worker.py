@@ -9,10 +9,11 @@ import math
 import time
 from collections.abc import Sequence
 from dataclasses import asdict, replace
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, overload
 
 from ..backoff import Outage
-from ..deprecated import of_a_connector
+from ..compat.calls import accepts_connector, argument_aliases
+from ..connection.connector import Connector
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain
 from ..keys import Keyspace
 from ..queue.events import EventPublisher
@@ -58,7 +59,27 @@ class Worker:
         MalformedArgument: not exactly one handler was given, or one that is no async function.
     """
 
-    @of_a_connector("emq.Worker")
+    @overload
+    def __init__(
+        self,
+        queue: Queue,
+        handler: EachHandler | None = None,
+        *,
+        batch: BatchHandler | None = None,
+        options: WorkerOptions | None = None,
+    ) -> None: ...
+    @overload
+    def __init__(
+        self,
+        conn: Connector,
+        queue: str,
+        *,
+        each: EachHandler | None = None,
+        batch: BatchHandler | None = None,
+        options: WorkerOptions | None = None,
+    ) -> None: ...
+    @accepts_connector
+    @argument_aliases(each="handler")
     def __init__(
         self,
         queue: Queue,

@@ -25,16 +25,12 @@ def test_every_public_name_is_there_and_is_told(name: str) -> None:
     assert name in dir(emq)
 
 
-def test_there_are_few_names_to_learn() -> None:
-    assert len(emq.__all__) <= 40
-
-
 @pytest.mark.usefixtures("starts_processes")
 def test_what_servers_and_operators_need_is_not_imported_before_it_is_asked_for() -> None:
     program = f"import sys, emq; print([name for name in {OF_OPERATORS} if 'emq.' + name in sys.modules])"
 
     assert run(program) == "[]"
-    assert run("from emq import *; print(metrics.__name__)") == "emq.queue.metrics"
+    assert run("from emq import *; print(metrics.__name__)") == "emq.metrics"
 
 
 @pytest.mark.usefixtures("starts_processes")

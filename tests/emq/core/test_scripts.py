@@ -16,7 +16,7 @@ import pytest
 import emq
 from emq.keys import SHARED_BASE, Keyspace, folder, script
 from emq.keys import slot as slot_of
-from emq.nodes import FEW, NodeLease
+from emq.nodes import FEW, NodeKeeper
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
@@ -198,7 +198,7 @@ class Recorder:
 Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
 
 OWNERS = {
-    owner.__name__: owner for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, NodeLease, Repeats)
+    owner.__name__: owner for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, NodeKeeper, Repeats)
 }
 
 
@@ -290,7 +290,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("dead_remove", "DeadLetters.remove", 1, lambda jobs, _: jobs.dead_letters.remove(ID)),
     ("dead_purge", "DeadLetters.purge", [0, 0, b""], lambda jobs, _: jobs.dead_letters.purge(before=NEVER)),
     ("resume", "Admin.resume", 1, lambda _, admin: admin.resume()),
-    ("lease_node", "NodeLease.keep", 1, lambda jobs, _: NodeLease(jobs._conn.run).keep()),
+    ("lease_node", "NodeKeeper.keep", 1, lambda jobs, _: NodeKeeper(jobs._conn.run).keep()),
 ]
 
 
@@ -319,7 +319,7 @@ async def test_a_coroutine_sends_the_keys_and_arguments_of_its_file(
         "logs": keys.logs(ID),
         "source": keys.lane(GROUP) if owner == "Lanes" else keys.pending,
     }
-    if owner == "NodeLease":
+    if owner == "NodeKeeper":
         named["base"] = SHARED_BASE
     items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FEW}.get(method, 2)
     assert ran == verb

@@ -1,0 +1,11 @@
+"""The monotonic clock that leases are measured on."""
+
+import time
+
+# macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
+_BOOT: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
+
+
+def now() -> float:
+    """Return seconds on a clock that never goes back and, where possible, includes time spent suspended."""
+    return time.monotonic() if _BOOT is None else time.clock_gettime(_BOOT)

@@ -1,0 +1,1 @@
+"""Adapters that keep programs written for earlier releases working. They are permanent and emit no warnings."""

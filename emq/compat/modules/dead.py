@@ -1,0 +1,5 @@
+"""The import path ``emq.dead``."""
+
+from emq.queue.dead_letters import DeadLetters
+
+__all__ = ["DeadLetters"]

@@ -1,0 +1,5 @@
+"""The import path ``emq.leases``."""
+
+from emq.worker.lease_keeper import LeaseKeeper
+
+__all__ = ["LeaseKeeper"]

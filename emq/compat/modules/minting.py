@@ -1,0 +1,5 @@
+"""The import path ``emq.minting``."""
+
+from emq.ids import Minter, mint, mint_many, process_minter, set_node
+
+__all__ = ["Minter", "mint", "mint_many", "process_minter", "set_node"]
