@@ -10,6 +10,7 @@ import json
 from datetime import UTC, datetime
 from typing import Any, TypeGuard
 
+from codemojex.compat import buttons
 from codemojex.game.parsing import MAX_CODE_POINTS, emojis
 from codemojex.play.admission.batches import PlainMessage
 from codemojex.play.admission.updates import UpdateKey
@@ -94,11 +95,12 @@ def pressed_command(raw: RawUpdate) -> str:
     """The command on a button that was pressed, like ``/new easy``; empty for any other update."""
     press = part(raw, "callback_query")
     data, chat = press.get("data"), chat_of(raw)
-    if not isinstance(data, str) or not data.startswith("/"):
+    command = buttons.COMMANDS.get(data, data) if isinstance(data, str) else ""
+    if not command.startswith("/"):
         return ""
     # Nobody else is in a private chat, so nobody else decides by its buttons.
     own = chat.get("type") != "private" or chat.get("id") == part(press, "from").get("id")
-    return data if own else ""
+    return command if own else ""
 
 
 def as_typed(raw: RawUpdate, at: datetime) -> RawUpdate:

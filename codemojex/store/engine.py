@@ -14,6 +14,7 @@ from collections.abc import Callable
 from contextlib import nullcontext
 from dataclasses import dataclass
 from pathlib import Path
+from types import CoroutineType
 from typing import Any, TypeVar
 
 from sqlalchemy import URL, Connection, Engine, create_engine, event
@@ -24,6 +25,7 @@ from sqlalchemy.util import LRUCache
 from sqlalchemy.util.concurrency import greenlet_spawn
 
 from codemojex.background import Retry
+from codemojex.compat.transactions import run_async
 from codemojex.store import postgres
 from codemojex.store.errors import (
     Fault,
@@ -255,6 +257,8 @@ class Store:
             self.counts.begun += 1
             self.counts.waited_s += time.monotonic() - asked
             result = in_thread(fn, tx) if long and self._sqlite else fn(tx)
+            if isinstance(result, CoroutineType):
+                result = run_async(fn, tx, result)
         if self._files and tx.engine is self._engine and not self._files.are_there(tx.info):
             raise StoreDown(
                 f"The database at {self.name} is not the file that was opened: another was put in its place, "

@@ -2,6 +2,10 @@
 
 The plugin ``codemojex.testing.plugin`` gives a test the fixture ``game``; see
 ``codemojex.testing.game``, ``chats`` and ``participants``.
-``docs/testing.md`` shows a flow and lists the words. This module imports nothing, so a pytest run without flows
-loads neither bot nor driver.
+``docs/testing.md`` shows a flow and lists the words. Importing this package loads neither the bot nor a
+database driver, so pytest runs without flows stay fast.
 """
+
+from codemojex.compat import earlier_modules
+
+__path__.append(earlier_modules(__name__))

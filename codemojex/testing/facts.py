@@ -7,6 +7,7 @@ from datetime import datetime
 
 from sqlalchemy import BigInteger, Connection, String, exists, func, or_, select
 
+from codemojex.compat.transactions import awaitable_in_async
 from codemojex.store.schema import cards, finishes, games, guesses, metadata, players, rooms
 from codemojex.store.statements import is_crack, is_waiting
 
@@ -83,6 +84,13 @@ class StoredFinish:
     won: bool
 
 
+# Names from release 80f80da.
+Played = StoredGame
+Guessed = StoredGuess
+Finished = StoredFinish
+
+
+@awaitable_in_async
 def all_games(tx: Connection) -> list[StoredGame]:
     """Every game, in the order they were opened."""
     names = ("kind", "chat_id", "thread_id", "code", "day")
@@ -91,6 +99,7 @@ def all_games(tx: Connection) -> list[StoredGame]:
     return [StoredGame(**row._mapping) for row in tx.execute(query)]
 
 
+@awaitable_in_async
 def guesses_of(tx: Connection, game_id: int) -> list[StoredGuess]:
     """The guesses of one game, in the order of admission."""
     query = select(*(guesses.c[name] for name in StoredGuess.__dataclass_fields__))
@@ -98,6 +107,7 @@ def guesses_of(tx: Connection, game_id: int) -> list[StoredGuess]:
     return [StoredGuess(**row._mapping) for row in tx.execute(query)]
 
 
+@awaitable_in_async
 def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
     """How the players of a closed game ended it, best first."""
     columns = [players.c.first_name.label("name"), *(finishes.c[name] for name in _FINISHED)]
@@ -106,11 +116,20 @@ def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
     return [StoredFinish(**row._mapping) for row in tx.execute(query)]
 
 
+@awaitable_in_async
 def any_unqueued(tx: Connection) -> bool:
     """Whether a guess is not known to be in the queue."""
     return tx.execute(select(exists().where(is_waiting(), guesses.c.enqueued_at.is_(None)))).scalar_one()
 
 
+@awaitable_in_async
+def crackers_of(tx: Connection) -> set[tuple[int, int]]:
+    """Return (player id, game id) for every correct guess."""
+    query = select(guesses.c.player_id, guesses.c.game_id).join(games, games.c.id == guesses.c.game_id)
+    return {(row.player_id, row.game_id) for row in tx.execute(query.where(is_crack()))}
+
+
+@awaitable_in_async
 def finishers_of(tx: Connection) -> set[tuple[int, int]]:
     """Who has cracked which game, or used every guess in a daily, as (player id, game id)."""
     spent = (rooms.c.day.is_not(None)) & (func.count(guesses.c.points) >= games.c.guess_limit)
@@ -124,12 +143,14 @@ def finishers_of(tx: Connection) -> set[tuple[int, int]]:
     return {(row.player_id, row.game_id) for row in tx.execute(query)}
 
 
+@awaitable_in_async
 def board_of(tx: Connection, game_id: int) -> int | None:
     """The message that shows the board of a game in a group; None when none does."""
     query = select(cards.c.message_id).where(cards.c.game_id == game_id, cards.c.kind == "board")
     return tx.execute(query).scalars().first()
 
 
+@awaitable_in_async
 def mentions_of(tx: Connection, telegram_id: int) -> list[str]:
     """Every column, as ``table.column``, that holds this id of a person or a chat, or a text with it."""
     columns = [column for table in metadata.sorted_tables for column in table.columns]

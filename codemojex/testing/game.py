@@ -22,6 +22,7 @@ from codemojex.testing.chats import Chat, Transcript
 from codemojex.testing.groups import Group
 from codemojex.testing.leaks import Log
 from codemojex.testing.participants import Participant
+from emq.compat.calls import argument_aliases
 
 
 class MovableClock:
@@ -251,6 +252,7 @@ class Game:
         errors = self.log.at_least("error", "critical")
         assert not errors, f"the log has errors: {errors}"
 
+    @argument_aliases(seat="who")
     def waits_for(self, press: str, who: Participant) -> None:
         """There is no rest before this button is answered; ``who`` sees the toast."""
         self._pressed.append(press)

@@ -28,6 +28,7 @@ class SharedChat(Chat):
         super().__init__(game, group.id, title, 0 if topic is None else topic.id)
         self._group, self._topic = group, topic
         self.participants: dict[str, Participant] = {}
+        self.seats = self.participants  # its name in release 80f80da
 
     @property
     def group(self) -> TelegramGroup:
@@ -55,6 +56,8 @@ class SharedChat(Chat):
         """Add somebody; they are in the group already."""
         made = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
         return made
+
+    sit = add  # its name in release 80f80da
 
     async def board(self) -> str:
         """The board of the last game, as it stands.

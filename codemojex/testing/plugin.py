@@ -1,6 +1,6 @@
 """The pytest plugin: the fixture ``game``, its marker, and the transcript under a flow that failed.
 
-A project asks for it: ``pytest_plugins = ["codemojex.testing.plugin"]`` in its topmost conftest.py.
+pytest loads it in every project that has codemojex installed, so importing it must be cheap and need only pytest.
 """
 
 from __future__ import annotations
@@ -11,7 +11,16 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
-import pytest_asyncio
+
+try:
+    from pytest_asyncio import fixture as _async_fixture
+except ImportError:
+
+    def _async_fixture(function: Any) -> Any:  # type: ignore[no-redef]
+        """Replace an async fixture with one that names the missing package."""
+        message = f"The {function.__name__} fixture needs pytest-asyncio: pip install pytest-asyncio"
+        return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
+
 
 # The bot and its libraries are imported by the fixtures, so that runs without flows do not wait for them.
 if TYPE_CHECKING:
@@ -48,7 +57,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture(scope="session")
 def codemojex_queue() -> Iterator[str]:
     """The URL of this process's queue server."""
-    from emq.testing import queue_server
+    from codemojex.testing.servers import queue_server
 
     with queue_server() as url:
         yield url
@@ -78,7 +87,7 @@ def game_setup(request: pytest.FixtureRequest) -> Setup:
     return Setup.of(chosen)
 
 
-@pytest_asyncio.fixture
+@_async_fixture
 async def game(
     request: pytest.FixtureRequest,
     game_setup: Setup,

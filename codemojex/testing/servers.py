@@ -111,6 +111,13 @@ def empty(database: str) -> None:
             connection.execute(sql.SQL("DELETE FROM {}").format(sql.Identifier(table.name)))
 
 
+def queue_server() -> contextlib.AbstractContextManager[str]:
+    """Start a temporary queue server for a ``with`` block, which receives its URL."""
+    from emq import testing  # needs pytest, which the rest of this module does not
+
+    return testing.queue_server()
+
+
 def conninfo(server: URL) -> str:
     """How psycopg itself wants to be told of a server or a database."""
     return server.set(drivername="postgresql").render_as_string(hide_password=False)

@@ -1,0 +1,13 @@
+"""Buttons that release 80f80da left in chats. Today a menu button carries the command that it stands for."""
+
+COMMANDS = {
+    "s:language:auto": "/settings language auto",
+    "s:language:en": "/settings language en",
+    "s:language:ru": "/settings language ru",
+    "s:mode:blind": "/settings mode blind",
+    "s:mode:classic": "/settings mode classic",
+    "s:mode:pegs": "/settings mode pegs",
+    "p:forget": "/privacy forget yes",
+    "p:keep": "/privacy forget no",
+}
+"""The command for each button's callback data."""

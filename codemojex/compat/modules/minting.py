@@ -1,0 +1,5 @@
+"""The import path ``codemojex.minting``."""
+
+from emq import mint
+
+__all__ = ["mint"]

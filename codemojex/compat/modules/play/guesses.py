@@ -1,0 +1,39 @@
+"""The import path ``codemojex.play.guesses``, whose `Guesses.submit` is awaited."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from sqlalchemy import Connection
+from sqlalchemy.ext.asyncio import AsyncConnection
+
+from codemojex.compat.transactions import AsyncTransaction
+from codemojex.play.admission import guesses
+from codemojex.play.admission.guesses import Limits, Receipt, Source
+from codemojex.play.outbox.outbox import Mint
+from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.players import Player
+
+__all__ = ["Guesses", "Limits", "Receipt", "Source"]
+
+
+@dataclass(frozen=True, slots=True)
+class Guesses:
+    """`codemojex.play.admission.guesses.Guesses` for an ``async def`` transaction."""
+
+    tx: AsyncTransaction | AsyncConnection
+    now: datetime
+    mint: Mint
+    limits: Limits
+    tz: str = "UTC"
+
+    async def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
+        """Admit ``symbols`` as the player's next guess, or raise the reason for refusing it."""
+
+        def submit(tx: Connection) -> Receipt:
+            admission = guesses.Guesses(tx, self.now, self.mint, self.limits, self.tz)
+            return admission.submit(game, player, symbols, source)
+
+        return await self.tx.run_sync(submit)

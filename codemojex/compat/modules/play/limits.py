@@ -1,0 +1,5 @@
+"""The import path ``codemojex.play.limits``."""
+
+from codemojex.play.rooms.games import Limits
+
+__all__ = ["Limits"]

@@ -1,0 +1,10 @@
+"""The import path ``codemojex.play.players``."""
+
+from codemojex.compat.transactions import awaitable_in_async
+from codemojex.play.rooms import players
+from codemojex.play.rooms.players import Person, Player
+
+__all__ = ["Person", "Player", "is_known", "seen"]
+
+is_known = awaitable_in_async(players.is_known)
+seen = awaitable_in_async(players.seen)

@@ -1,0 +1,5 @@
+"""The import path ``codemojex.testing.clock``."""
+
+from codemojex.testing.game import MovableClock
+
+__all__ = ["MovableClock"]

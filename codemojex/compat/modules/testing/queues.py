@@ -1,0 +1,5 @@
+"""The import path ``codemojex.testing.queues``."""
+
+from codemojex.testing.servers import contents, paused
+
+__all__ = ["contents", "paused"]

@@ -1,0 +1,10 @@
+"""The import path ``codemojex.testing.table``."""
+
+from codemojex.compat.fields import with_keyword_only
+from codemojex.testing import setup
+from codemojex.testing.setup import SECRET, Servers
+from codemojex.testing.setup import running_game as dealt
+
+__all__ = ["SECRET", "Servers", "Setup", "dealt"]
+
+Setup = with_keyword_only(setup.Setup, "usual")
