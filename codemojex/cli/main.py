@@ -121,6 +121,7 @@ _ORDER = (
     "settings",
     "doctor",
     "audit",
+    "repair",
     "stats",
     "trace",
     "player",
@@ -480,6 +481,42 @@ def audit(
             echo("every promise holds")
     if report.violations:
         raise SystemExit(1)
+
+
+@app.command()
+def repair(
+    apply: Annotated[
+        bool, typer.Option("--apply", help="Make the repairs instead of only listing them.")
+    ] = False,
+    as_json: Json = False,
+) -> None:
+    """List stuck games, jobs and messages, and repair them with --apply.
+
+    Running bots and workers make the same repairs every ten minutes. Safe on a live system, and safe to repeat.
+    """
+    from codemojex.process.connections import open_connections
+    from codemojex.store.clock import SharedClock
+    from codemojex.upkeep import repair as repairs
+    from emq.cli.shell import say_json
+
+    settings = _settings()
+
+    async def find() -> list[repairs.Repair]:
+        async with open_connections(settings) as opened:
+            now = (await SharedClock.of(opened.store))()
+            return await repairs.repair(opened.store, opened.queue, settings, now, apply=apply)
+
+    found = background.run(find)
+    if as_json:
+        say_json({"applied": apply, "repairs": [asdict(each) for each in found]})
+        return
+    for each in found:
+        examples = ", ".join(each.ids[:5]) + (" …" if each.ids[5:] else "")
+        echo(f"{each.line:<26} {len(each.ids):>6}  {each.deed}: {examples}")
+    if not found:
+        echo("Nothing to repair.")
+    elif not apply:
+        echo("Nothing was changed. Run `codemojex repair --apply` to make these repairs.")
 
 
 if __name__ == "__main__":

@@ -79,8 +79,9 @@ class Mender:
             StoreDown, emq.EmqError: what was done until then stays done.
         """
         for queue in (*self._lanes.queues, self._wakeups):
-            await queue.reap(_BATCH)
-            await queue.promote(_BATCH)
+            for move in (queue.reap, queue.promote):
+                while await move(_BATCH) == _BATCH:
+                    pass
         await self._revive()
         await self._lanes.drop_unused()
         await self._replace_astray(now)

@@ -145,6 +145,12 @@ class Sweeper:
         await self._each([step for step, every in self._steps if self._is_due(step, every, now)], take)
         self.last_good_at = time.monotonic()
 
+    async def repair(self) -> None:
+        """Run only the steps that repair something: no scheduled games, reminders, broadcasts or retention."""
+        now, mender = self._clock(), self._mender
+        for step in (self._settle, self._tell, mender.mend_notices, self._requeue, mender.mend_jobs):
+            await step(now)
+
     def _is_due(self, step: Work, every: timedelta | None, now: datetime) -> bool:
         taken_at = self._taken_at.get(step)
         return every is None or taken_at is None or now - taken_at > every

@@ -1,0 +1,88 @@
+"""Repairs on demand: list the audit violations that the sweep can fix, and run its repair steps now."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+
+import emq
+from codemojex.outbound.wakeups import announce
+from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.upkeep.audit import NOT_QUEUED, broken
+from codemojex.scoring.guess_lanes import GuessLanes
+from codemojex.settings import Settings
+from codemojex.store.engine import Store
+from codemojex.upkeep import audit
+from codemojex.upkeep.mender import Mender
+from codemojex.upkeep.sweeper import Sweeper, SweepPace
+
+# The action that repairs each audit check.
+_IN_DATABASE = {
+    "not_settled_in_time": "end the game",
+    "day_not_closed_in_time": "end the game",
+    "scored_without_a_notice": "create the result message",
+    "sent_but_not_told": "mark the result as delivered",
+    "waits_for_nobody": "drop the message",
+    "sending_since_the_future": "send the message again",
+    "not_told_in_time": "wake the notifier",
+}
+_IN_QUEUE = {
+    audit.LOST: "enqueue the guess again",
+    audit.ASTRAY: "enqueue the guess again",
+    audit.SET_ASIDE: "requeue the dead job",
+    audit.NO_GUESS: "remove the dead job",
+    audit.LAPSED: "requeue jobs with expired leases",
+    audit.OVERDUE: "promote jobs that are due",
+    NOT_QUEUED: "mark the guess as enqueued",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Repair:
+    """One kind of repair. The field names are the keys of ``codemojex repair --json``.
+
+    Attributes:
+        line: the audit check that fails.
+        deed: the action that repairs it.
+        ids: of the affected games, guesses or messages, or the names of the affected queues.
+    """
+
+    line: str
+    deed: str
+    ids: list[str]
+
+
+async def repair(
+    store: Store, conn: emq.Connector, settings: Settings, now: datetime, *, apply: bool
+) -> list[Repair]:
+    """Return the repairs that are needed, and carry them out if ``apply`` is set. Safe on a running system.
+
+    Raises:
+        StoreDown, emq.EmqError: a server is unavailable; repairs made until then are kept.
+    """
+    lanes, wakeups = await GuessLanes.of(conn, settings), conn.queue(settings.notify_queue)
+    needed = remaining = await _find(store, lanes, wakeups, now)
+
+    pending: list[NoticeRef] = []
+    mender = Mender(store, lanes, wakeups, pending.extend)
+    pace = SweepPace(after_s=0, tz=settings.daily_tz)
+    sweeper = Sweeper(store, lanes, pending.extend, pace, mender, lambda: now)
+    while apply and remaining:  # one pass handles a bounded number of rows
+        await sweeper.repair()
+        await announce(wakeups.lanes, pending)
+        pending.clear()
+        before, remaining = remaining, await _find(store, lanes, wakeups, now)
+        if remaining == before:  # the rest needs a running notifier
+            break
+    return needed
+
+
+async def _find(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now: datetime) -> list[Repair]:
+    found = await store.read(lambda tx: {check: broken(tx, check, now) for check in _IN_DATABASE}, long=True)
+    differences = await audit.compare(store, lanes, wakeups, now, await lanes.paused())
+    found |= differences.found | {NOT_QUEUED: differences.unmarked}
+    return [
+        Repair(check, action, [str(id) for id in sorted(found[check])])
+        for check, action in (_IN_DATABASE | _IN_QUEUE).items()
+        if found.get(check)
+    ]
