@@ -29,7 +29,7 @@ from sqlalchemy import Table as SqlTable
 from codemojex.game.keyboards import DEFAULT_THEME, Level, Mode, keyboard
 from codemojex.game.rating import START
 from codemojex.game.scoring import commitment, score
-from codemojex.play.results.periods import EVER, EVERYBODY, month_of
+from codemojex.play.results.periods import EVER, EVERYBODY, month_of, periods_of
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema
@@ -70,6 +70,7 @@ async def fill(store: Store, before: int, after: int, owner: int | None = None) 
         _games(tx, before // GUESSES_EACH, after // GUESSES_EACH, owner)
         _guesses(tx, before, after, owner)
         _seasons(tx, *people)
+        _points(tx, *people)
         if store.kind == "PostgreSQL":
             tx.execute(text("ANALYZE"))  # as it does by itself within minutes
 
@@ -134,6 +135,7 @@ def _games(tx: Connection, first: int, end: int, owner: int | None) -> None:
         won=literal(False),
         cracked=literal(False),
         moved=n // GAMES_EACH % 41 - 20,
+        counted=true(),
         closed_at=closed_at,
     )
     card = {"id": game, "kind": literal("composer"), "chat_id": player, "game_id": game, "player_id": player}
@@ -199,6 +201,29 @@ def _seasons(tx: Connection, first: int, end: int) -> None:
         counted = select(*row, true(), func.count(), literal(0)).where(theirs).group_by(sums.c.player_id)
         names = ["scope", "period", "player_id", "rating", "ranked", "games", "wins"]
         tx.execute(insert(schema.seasons).from_select(names, counted))
+
+
+def _points(tx: Connection, first: int, end: int) -> None:
+    result, total = schema.finishes.c, schema.totals.c
+    ids = first + FIRST_PLAYER, end - 1 + FIRST_PLAYER
+    earned = case((schema.games.c.closed_reason == "gave_up", 0), else_=result.points)
+    summed = (
+        select(result.player_id, func.count(), literal(0), literal(0))
+        .add_columns(func.sum(result.guesses), func.sum(earned), func.max(earned))
+        .join_from(schema.finishes, schema.games)
+        .where(result.player_id.between(*ids))
+        .group_by(result.player_id)
+    )
+    tx.execute(insert(schema.totals).from_select(list(total), summed))
+    for period in periods_of(local_day(_PLAYED, "UTC")):
+        rows = select(
+            literal(EVERYBODY), literal(period), total.player_id, total.points, total.wins, total.games
+        )
+        tx.execute(
+            insert(schema.points).from_select(
+                list(schema.points.c), rows.where(total.player_id.between(*ids))
+            )
+        )
 
 
 def _insert(tx: Connection, table: SqlTable, **columns: Sql) -> None:

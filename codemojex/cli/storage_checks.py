@@ -24,9 +24,9 @@ def storage_findings(tx: Connection, settings: Settings, now: datetime) -> list[
 
 def size_finding(size_bytes: int, stored: int, recent: int) -> Finding:
     """Describe size and growth, estimating the bytes added from the ``recent`` share of the ``stored`` guesses."""
-    seen = f"{size_bytes / 1e6:,.1f} MB, {stored:,} guesses; growth in the last {_WINDOW.days} days: {recent:,} guesses"
+    seen = f"{size_bytes / 1e6:,.1f} MB; guesses: {stored:,}, of which {recent:,} in the last {_WINDOW.days} days"
     if stored >= _MIN_GUESSES:
-        seen += f", about {size_bytes * recent / stored / 1e6:,.1f} MB"
+        seen += f" (about {size_bytes * recent / stored / 1e6:,.1f} MB of growth)"
     return Finding("storage", Level.OK, seen)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 from codemojex.game.keyboards import Level
@@ -22,7 +23,7 @@ from codemojex.play.views.stats import (
 from codemojex.texts import cards, daily, options
 from codemojex.texts.greetings import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
-from codemojex.texts.markup import Html
+from codemojex.texts.markup import Html, fits
 
 _DOT = " · "
 _NO_POINTS = PointsBoard(())
@@ -116,7 +117,10 @@ class PeopleTexts(Topic):
         if not ratings.rows:
             return blocks(title, self._say("top-none" if group is None else "top-none-here"), below)
         open_ = any(row.provisional or row.rating is None for row in ratings.rows)
-        return blocks(rows(title, *self._ranking(ratings)), self._say("top-how") if open_ else "", below)
+        text = blocks(rows(title, *self._ranking(ratings)), self._say("top-how") if open_ else "", below)
+        if points.rows and not fits(text):  # two full lists of long, escaped names
+            return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
+        return text
 
     def top_buttons(self, period: Period, *, grouped: bool, here: bool) -> dict[str, Any]:
         """The other periods, and in a group the other board.

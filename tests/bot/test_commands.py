@@ -199,8 +199,9 @@ async def test_stats_and_top_count_what_was_settled(desk):
 
     # then: Bo won
     chat, everybody, today, month, mine = (await desk.hears(FRUIT))[-5:]
-    assert all("Fruit · this month" in said and "1. Bo · 🥇 1" in said for said in (chat, today, month))
-    assert "Boards go by months now" in today
+    assert all("Fruit · this month" in said and "1. Bo · 🥇 1" in said for said in (chat, month))
+    assert "Fruit · today" in today
+    assert all("1. Bo · 600 points · 🥇 1" in said for said in (chat, everybody, today, month))
     assert "Everybody · all time" in everybody
     assert "first in 1 of one game" in mine
 

@@ -218,6 +218,7 @@ RULES: dict[str, tuple[str, ...]] = {
     ),
     "/board, /top by scope and month, /stats with guesses by level and the last games.": (
         "seasons: boards go by months and change in place",
+        "seasons: points and totals are shown in russian",
         "seasons: stats show the guesses of each level and the last games",
         "seasons: nobody sees an open game or one of others by its number",
     ),

@@ -33,7 +33,7 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
     await ada.says("/stats")
     before = ada.last
     await ada.says("/top")
-    assert "it takes ten games" in ada.last
+    assert "finish ten games" in ada.last
 
     # when
     await cracks(ada, "easy", "pegs")
@@ -126,11 +126,11 @@ async def test_boards_go_by_months_and_change_in_place(game):
     assert "Everybody · last month" in group.last
     assert len(group.messages) == messages
 
-    # when: a board that there was before
+    # when: the week began in November
     await group.ada.says("/top week")
 
     # then
-    assert "Boards go by months now" in group.last
+    assert group.last == "🏆 Fruit · this week\n1. Ada · 600 points · 🥇 1"
 
 
 async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
@@ -182,3 +182,22 @@ async def test_nobody_sees_an_open_game_or_one_of_others_by_its_number(game):
         await bo.says(f"/stats game {played.id}")
         assert "I can't show that game" in bo.last
         assert played.secret not in bo.last
+
+
+async def test_points_and_totals_are_shown_in_russian(game):
+    # given
+    ada = await game.person("Ada")
+    await cracks(ada, "first", "pegs", before=1)
+
+    # when
+    await ada.says("/settings language ru", "/top")
+    await ada.presses("Сегодня")
+    today = ada.last
+    await ada.says("/stats")
+
+    # then
+    assert today == "🏆 Все игроки · сегодня\n1. Ada · 400 очков · 🥇 1"
+    assert (
+        "400 очков\n1 игра · 1 победа\n2 попытки · 1 взломанный код\nЛучшая игра: 400 · В среднем: 400"
+        in ada.last
+    )

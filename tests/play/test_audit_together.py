@@ -164,6 +164,16 @@ PLANTED = {
     "season_not_its_parts": lambda game, puzzle: [
         update(seasons).where(seasons.c.player_id == ADA.id, seasons.c.period == DAY[:7]).values(games=7)
     ],
+    "totals_wrong": lambda game, puzzle: [
+        update(schema.totals).where(schema.totals.c.player_id == ADA.id).values(best=1)
+    ],
+    "points_wrong": lambda game, puzzle: [
+        update(schema.points).filter_by(scope=GROUP, player_id=ADA.id).values(points=1)
+    ],
+    "points_missing": lambda game, puzzle: [delete(schema.points).filter_by(scope=GROUP, player_id=BO.id)],
+    "points_months_wrong": lambda game, puzzle: [
+        update(schema.points).filter_by(period=DAY[:7], player_id=ADA.id).values(points=2)
+    ],
     "forgotten_anew": lambda game, puzzle: [
         insert(schema.players).values(id=NOBODY, first_name="", created_at=T0, seen_at=T0),
         update(schema.guesses).where(schema.guesses.c.game_id == puzzle.id).values(player_id=NOBODY),
@@ -180,7 +190,8 @@ PLANTED = {
 
 # Without the game's end no sum is right either; who guesses on has not finished.
 _FOLLOW = {
-    "finish_missing": {"season_not_the_sum"},
+    "finish_missing": {"season_not_the_sum", "totals_wrong", "points_wrong"},
+    "finish_wrong": {"totals_wrong"},
     "guessed_on_after_solving": {"day_not_finished", "tally_wrong"},
     "forgotten_anew": {"day_not_finished"},
 }

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from codemojex.play.privacy.export import export
-from tests.play.makers import BO, FAR, MISS, NEAR, NONCE, SECRET
+from tests.play.makers import ADA, BO, FAR, MISS, NEAR, NONCE, SECRET, finish_days, group
 from tests.play.test_privacy import ZED, live
 
 
@@ -42,6 +42,8 @@ async def test_everything_about_a_person_is_handed_out_as_plain_json(store):
         "votes",
         "finishes",
         "seasons",
+        "points",
+        "totals",
         "rooms",
         "messages",
         "updates",
@@ -81,3 +83,27 @@ async def test_an_export_that_an_older_version_has_begun_goes_on(store):
 
     # then
     assert len(page.rows["guesses"]) == 4
+
+
+async def test_export_has_the_streak_and_points_keys_of_the_first_release(store):
+    table = await group(store)
+    await table.score(await table.guess(SECRET))
+    await table.settle()
+    await store.transact(lambda tx: finish_days(tx, ADA.id, "2026-11-20", "2026-11-21", "2026-11-30"))
+
+    exported = await _exported(store, ADA.id)
+
+    [player] = exported["player"]
+    assert (player["streak"], player["best_streak"], player["streak_day"]) == (1, 2, "2026-11-30")
+    assert [row["points"] for row in exported["seasons"]] == [600, 600]
+
+
+async def test_export_includes_a_game_in_which_every_guess_was_late(store):
+    table = await group(store)
+    await table.score(*await table.admit((SECRET, ADA), (NEAR, BO), (FAR, BO)))
+    await table.settle()
+
+    exported = await _exported(store, BO.id, most=1)
+
+    assert [row["id"] for row in exported["games"]] == [table.game.id]
+    assert [row["symbols"] for row in exported["guesses"]] == [NEAR, FAR]

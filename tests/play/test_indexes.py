@@ -15,13 +15,14 @@ from codemojex.play.outbox import addressees, outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
-from codemojex.play.results import streaks
+from codemojex.play.results import points, streaks
 from codemojex.play.rooms import daily, games, members, players, preferences, reminders, rooms
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.upkeep import audit, retention, sweep
 from codemojex.play.views import boards, stats
+from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
 from tests.play import plans
 from tests.play.makers import (
@@ -91,8 +92,8 @@ async def _sweeper(table):
     def fold(tx):
         retention.fold_games(tx, T0 + timedelta(days=1), 10)
         # As if it had been ready: with some of its players, and whole.
-        retention._fold(tx, [table.game.id], [ADA.id])
-        retention._fold(tx, [table.game.id])
+        retention._fold(tx, T0, [table.game.id], [ADA.id])
+        retention._fold(tx, T0, [table.game.id])
 
     await table.store.transact(fold)
 
@@ -161,6 +162,9 @@ async def _people(table):
         reminders.any_due(tx, T0)
         reminders.remind(tx, mint, T0, "UTC", 9)
         stats.stats(tx, ADA.id, day)
+        points_board(tx, GROUP, stats.Period.WEEK, day, ADA.id)
+        points.is_behind(tx)
+        points.catch_up(tx, "UTC", 9)
         stats.history(tx, ADA.id, 1)
         stats.board_of_everybody(tx, stats.Period.ALL, T0, "UTC", ADA.id)
         stats.board_of_group(tx, GROUP, stats.Period.MONTH, T0, "UTC", ADA.id)

@@ -4,21 +4,30 @@ from __future__ import annotations
 
 import itertools
 import random
-from dataclasses import replace
 from datetime import timedelta
 
+import pytest
 from sqlalchemy import select, update
+from structlog.testing import capture_logs
 
+from codemojex.game.keyboards import Level, Mode
+from codemojex.play.admission import updates
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.privacy import forget
-from codemojex.play.rooms import challenges
+from codemojex.play.results import trend
+from codemojex.play.results.periods import EVERYBODY
+from codemojex.play.rooms import challenges, preferences
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.upkeep import retention
 from codemojex.play.upkeep.audit import audit
 from codemojex.play.views import stats
+from codemojex.play.views.points import points_board
+from codemojex.settings import read_settings
 from codemojex.store import schema
+from codemojex.store.clock import local_day
 from codemojex.upkeep.retention import Retention, RetentionTimes
+from tests.play.histories import PEOPLE, TZ, play_history
 from tests.play.makers import (
     ADA,
     BO,
@@ -59,13 +68,18 @@ async def _tell(store):
     await store.transact(tell)
 
 
-async def _seen(store):
-    """What players see of themselves and of each other, but for the trend, which is that of games that are kept."""
+async def _seen(store, now=LATER):
+    """Return everything that /stats and /top show, and the level of the group's next game."""
+    today = local_day(now, TZ)
 
     def look(tx):
-        numbers = [replace(stats.stats(tx, who.id, "2026-12-01"), trend=0) for who in (ADA, BO, CY)]
-        everybody = stats.board_of_everybody(tx, stats.Period.ALL, T0, "UTC", ADA.id)
-        return numbers, everybody, stats.board_of_group(tx, GROUP, stats.Period.ALL, T0, "UTC", ADA.id)
+        seen = [stats.stats(tx, who.id, today) for who in PEOPLE]
+        for period in stats.Period:
+            seen.append(stats.board_of_everybody(tx, period, now, TZ, ADA.id))
+            seen.append(stats.board_of_group(tx, GROUP, period, now, TZ, ADA.id))
+            seen += [points_board(tx, scope, period, today, ADA.id) for scope in (EVERYBODY, GROUP)]
+        room_id = tx.scalar(select(schema.rooms.c.id).filter_by(chat_id=GROUP))
+        return seen, preferences.played_in(tx, room_id)
 
     return await store.read(look)
 
@@ -117,7 +131,8 @@ async def test_old_games_are_folded_and_nobody_sees_a_difference(store, monkeypa
     )
     assert opened.game.commitment == passed_on.commitment
     await store.transact(lambda tx: forget.forget(tx, on.people[BO.id], "mark", LATER, mint))
-    assert {row.player_id for row in await rows(store, schema.sums)} == {ADA.id, CY.id}
+    for table in (schema.sums, schema.points, schema.totals, schema.rating_changes):
+        assert {row.player_id for row in await rows(store, table)} == {ADA.id, CY.id}
 
 
 async def test_what_waits_and_what_is_young_stays(store):
@@ -141,3 +156,104 @@ async def test_what_waits_and_what_is_young_stays(store):
         (None, T0),
         (LATER, LATER),
     ]
+
+
+@pytest.mark.parametrize("seed", range(4))
+async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeypatch, seed):
+    # given
+    monkeypatch.setattr(retention, "_MOST_PLAYERS", 2)
+    now = await store.transact(lambda tx: play_history(tx, seed, 45))
+    before = await _seen(store, now)
+    left = [len(await rows(store, schema.games))]
+
+    for days in (40, 10, 1):
+        # when
+        await Retention(store, RetentionTimes(timedelta(days), timedelta(days))).let_go(now)
+
+        # then
+        left.append(len(await rows(store, schema.games)))
+        assert await _seen(store, now) == before
+    assert left[0] > left[1] > left[2] > left[3]
+    assert await _broken(store, now) == []
+
+    # and: the summaries do not grow with the history
+    rated = sum(row.games for row in await rows(store, schema.sums, scope=EVERYBODY, player_id=ADA.id))
+    assert len(await rows(store, schema.rating_changes, player_id=ADA.id)) == min(rated, trend.GAMES)
+    assert {row.period for row in await rows(store, schema.points) if row.period.startswith("2026")} == {
+        "2026-12"
+    }
+
+
+async def test_deleted_solo_blind_games_stay_in_the_totals(store):
+    for _ in range(3):
+        await _play(await seat(store, mode=Mode.BLIND), (NEAR, ADA), (SECRET, ADA))
+    await _tell(store)
+
+    await Retention(store, KEPT).let_go(LATER)
+
+    assert len(await rows(store, schema.games)) == 1
+    view = await store.read(lambda tx: stats.stats(tx, ADA.id, "2027-01-30"))
+    assert view.totals == stats.Totals(games=3, wins=3, cracks=3, guesses=6, points=1_800, best=600)
+
+
+async def test_a_player_keeps_their_level_when_their_last_game_was_never_played(store):
+    await _play(await seat(store), (SECRET, ADA))
+    await (await seat(store)).settle(EndReason.GAVE_UP)
+    await _tell(store)
+
+    await Retention(store, KEPT).let_go(LATER)
+
+    assert await store.read(lambda tx: preferences.standing_level(tx, ADA.id)) is Level.HARD
+
+
+async def test_a_game_is_not_deleted_before_its_points_are_counted(store):
+    for _ in range(2):
+        await _play(await seat(store), (SECRET, ADA))
+    await _tell(store)
+    await store.transact(lambda tx: tx.execute(update(schema.finishes).values(counted=False)))
+
+    await Retention(store, KEPT).let_go(LATER)
+
+    assert len(await rows(store, schema.games)) == 2
+
+
+async def _old_data(store):
+    """Store two games, a failed update and a held update."""
+    for _ in range(2):
+        await _play(await seat(store), (NEAR, ADA), (SECRET, ADA))
+    await _tell(store)
+    await store.transact(lambda tx: updates.poisoned(tx, 1, "ValueError", "{}", T0))
+    await store.transact(lambda tx: updates.poisoned(tx, 2, updates.PUT_OFF, "held", T0))
+
+
+async def test_default_settings_delete_nothing(store):
+    await _old_data(store)
+    before = [await rows(store, table) for table in schema.metadata.sorted_tables]
+
+    await Retention(store, RetentionTimes.of(read_settings(_env_file=None))).let_go(
+        T0 + timedelta(days=3_650)
+    )
+
+    assert [await rows(store, table) for table in schema.metadata.sorted_tables] == before
+
+
+async def test_deletions_are_logged_once_and_spare_held_updates(store):
+    # given
+    await _old_data(store)
+    notices = len(await rows(store, schema.notices))
+    settings = read_settings(_env_file=None, notices_kept_days=10, games_kept_days=20, poison_kept_days=5)
+    sweep = Retention(store, RetentionTimes.of(settings))
+
+    # when
+    with capture_logs() as logged:
+        await sweep.let_go(LATER)
+        await sweep.let_go(LATER)
+
+    # then
+    event = {"event": "retention deleted expired rows", "log_level": "info"}
+    assert logged == [
+        event | {"older_than": "2027-01-25T12:00:00+00:00", "poison": 1},
+        event | {"older_than": "2027-01-20T12:00:00+00:00", "notices": notices},
+        event | {"older_than": "2027-01-10T12:00:00+00:00", "games": 1, "guesses": 2},
+    ]
+    assert await store.read(updates.waiting) == ["held"]

@@ -6,7 +6,7 @@ import asyncio
 from datetime import UTC, datetime
 
 import pytest
-from sqlalchemy import text
+from sqlalchemy import inspect, text
 
 from alembic import command
 from codemojex.game.keyboards import THEMES
@@ -245,3 +245,27 @@ async def test_streaks_are_counted_anew_with_a_missed_day_forgiven(of_0001, empt
     report = await store.read(lambda tx: audit(tx, MONDAY))
     wrong = {each.name for each in report.violations}
     assert not wrong & {"finished_day_missing", "day_not_finished", "tally_wrong", "streak_wrong"}
+
+
+@pytest.mark.parametrize("version", ["0005"])
+async def test_points_and_the_blind_preference_are_kept(of_0001, empty_database_url):
+    # given: rows without games, so that they cannot have been rebuilt
+    store, run = of_0001
+    boards = {
+        (scope, period, 1, 1_160, 1, 2)
+        for scope in (0, -7)
+        for period in ("2026-11-30", "2026-W49", "2026-11", "all")
+    }
+    await run([OF_0001[0], "UPDATE players SET mode = 'blind'"])
+    await run(f"INSERT INTO seasons VALUES {row}" for row in boards)  # noqa: S608
+
+    # when
+    await asyncio.to_thread(revision.upgrade, empty_database_url)
+
+    # then
+    assert set(await rows(store, schema.points)) == boards
+    assert [row.mode for row in await rows(store, schema.players)] == ["blind"]
+    assert set(await store.read(lambda tx: inspect(tx).get_table_names())) == {
+        *schema.metadata.tables,
+        "alembic_version",
+    }

@@ -7,7 +7,9 @@ import json
 from functools import partial
 
 import pytest
+from dotenv import dotenv_values
 
+from codemojex.cli.setup import explained
 from codemojex.local.telegram import LocalTelegram
 from tests.commands import codemojex_here
 from tests.system.deployment import until
@@ -82,6 +84,40 @@ async def test_what_the_file_says_already_stays_unless_somebody_wants_it_changed
     # then
     assert changed.returncode == 0, changed.stderr
     assert file.read_text() == written.replace("ERROR # quiet", "INFO")
+
+
+def _retention(folder):
+    written = dotenv_values(folder / ".env")
+    return [written.get(f"{name}_KEPT_DAYS") for name in ("NOTICES", "GAMES", "POISON")]
+
+
+async def test_init_enables_retention_for_a_new_database_and_says_so(init, short_folder):
+    token, run = init
+
+    done = await run(TELEGRAM_TOKEN=token, NOTICES_KEPT_DAYS="0")
+
+    assert _retention(short_folder) == ["0", "90", "14"]
+    assert "GAMES_KEPT_DAYS=90, POISON_KEPT_DAYS=14" in done.stdout
+    assert "keeping sent messages forever, games for 90 days" in done.stdout
+
+
+async def test_init_leaves_retention_off_for_an_existing_database(init, short_folder, database_url):
+    token, run = init
+
+    done = await run(TELEGRAM_TOKEN=token, DATABASE_URL=database_url)
+
+    assert _retention(short_folder) == [None, None, None]
+    assert "games forever" in done.stdout
+
+
+async def test_init_leaves_retention_off_in_a_copy_of_the_example_file(init, short_folder):
+    token, run = init
+    (short_folder / ".env").write_text(explained())
+
+    done = await run("--replace", TELEGRAM_TOKEN=token)
+
+    assert _retention(short_folder) == ["0", "0", "0"]
+    assert "games forever" in done.stdout
 
 
 HOOK = "http://127.0.0.1:9/hook"  # nobody listens there

@@ -18,7 +18,8 @@ from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.rooms.votes import Vote
 from codemojex.play.views.boards import Standing
 from codemojex.play.views.cards import CardView, DayResult, Entrant, PostView
-from codemojex.play.views.stats import Leader, LeaderBoard, LevelStats, Period, PlayedGame, StatsView
+from codemojex.play.views.points import PointsBoard, PointsRow
+from codemojex.play.views.stats import Leader, LeaderBoard, LevelStats, Period, PlayedGame, StatsView, Totals
 from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import Html
@@ -161,8 +162,11 @@ def _boards(texts: Texts, name: str) -> list[Html]:
 def _ratings(texts: Texts, name: str) -> list[Html]:
     first = tuple(Leader(n, n, name, 2_000 - n, provisional=n > 5, wins=10**6) for n in range(1, 11))
     board = LeaderBoard((*first, Leader(11, 11, None, None, wins=1)), Leader(10**6, 77, name, 900))
+    scorers = tuple(PointsRow(n, n, name, 10**9 - n, 10**6) for n in range(1, 11))
+    points = PointsBoard(scorers, PointsRow(10**6, 77, name, 1, 0))
+    totals = Totals(games=21, wins=0, cracks=2, guesses=10**6, points=10**9, best=600)
     levels = tuple(LevelStats(level, {n: n % 4 for n in range(1, 15)} | {3: 9}, 10**6) for level in Level)
-    views = [StatsView(1_612, trend, levels, 21, 2, Streak(3, 12)) for trend in (-40, 0, 40)] + [
+    views = [StatsView(1_612, trend, levels, 21, 2, Streak(3, 12), totals) for trend in (-40, 0, 40)] + [
         StatsView(1_512, 12, (LevelStats(Level.EASY, {1: 1}, missed),)) for missed in (0, 5, 8)
     ]
     games = [
@@ -171,8 +175,8 @@ def _ratings(texts: Texts, name: str) -> list[Html]:
     ]
     over, whose = makers.game(closed=True), (None, texts.name(name, 5))
     return [
-        *(texts.top(board, scope, period) for scope in (name, None) for period in Period),
-        *(texts.top(LeaderBoard(()), scope, Period.MONTH, months=True) for scope in (name, None)),
+        *(texts.top(board, scope, period, points) for scope in (name, None) for period in Period),
+        *(texts.top(LeaderBoard(()), scope, period) for scope in (name, None) for period in Period),
         *(
             texts.stats(view, name=who, bars=bars)
             for view in views

@@ -91,7 +91,7 @@ def test_a_board_lists_the_best_and_who_asks() -> None:
     )
     far = LeaderBoard(board.rows, replace(board.rows[0], rank=RANKED + 1))
     assert f"You: {RANKED}+. " in seen(TEXTS.top(far, None, Period.LAST))
-    assert "Nobody has a place here yet" in TEXTS.top(LeaderBoard(()), None, Period.ALL)
+    assert "No ratings yet" in TEXTS.top(LeaderBoard(()), None, Period.ALL)
 
 
 def test_a_group_reads_who_was_first_there_and_what_the_numbers_are() -> None:
@@ -100,7 +100,8 @@ def test_a_group_reads_who_was_first_there_and_what_the_numbers_are() -> None:
     assert said.startswith("🏆 <Gang> · all time\n1. Ada · 1540?\n2. Bo · 🥇 3\n\n🥇 counts")
     buttons = TEXTS.top_buttons(Period.ALL, grouped=True, here=True)["inline_keyboard"]
     assert [[button["callback_data"] for button in row] for row in buttons] == [
+        ["/top today", "/top week"],
         ["/top month", "/top last", "/top all"],
         ["/top all", "/top all global"],
     ]
-    assert [button["text"] for button in buttons[0]] == ["This month", "Last month", "• All time"]
+    assert [button["text"] for button in buttons[1]] == ["This month", "Last month", "• All time"]

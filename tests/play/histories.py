@@ -1,0 +1,74 @@
+"""Seeded random game histories, played through admission, scoring and settlement."""
+
+from __future__ import annotations
+
+import itertools
+import random
+from datetime import datetime, timedelta
+
+from sqlalchemy import Connection, select, update
+
+from codemojex.game.keyboards import DEFAULT_THEME, Level, Mode, keyboard
+from codemojex.play.admission import hints
+from codemojex.play.admission.guesses import Guesses, Source
+from codemojex.play.outbox import outbox
+from codemojex.play.results import scores, settlement
+from codemojex.play.rooms import daily, games, members, players, rooms
+from codemojex.play.rooms.games import EndReason, GameOptions
+from codemojex.play.rooms.rooms import ChatRef
+from codemojex.store import schema
+from codemojex.store.clock import local_day
+from tests.play.makers import ADA, BO, CY, EASY_GOING, GROUP, NONCE, T0, mint
+
+PEOPLE = (ADA, BO, CY)
+TZ = "Pacific/Auckland"  # half of all times fall on another date than in UTC
+_messages = itertools.count(1)
+
+
+def play_history(tx: Connection, seed: int, count: int) -> datetime:
+    """Play ``count`` games of every room kind, mode and ending, about one a day, and return when the last ended."""
+    dice, now = random.Random(seed), T0
+    everyone = [players.seen(tx, person, now) for person in PEOPLE]
+    friends = members.open_link(tx, everyone[0], now, dice)
+    for player in everyone[1:]:
+        members.join(tx, player, friends.code, now)
+    for _ in range(count):
+        now += timedelta(hours=dice.randint(25, 40))
+        playing, ending = dice.sample(everyone, dice.randint(1, 3)), EndReason.CLOCK
+        match dice.choice(["solo", "solo", "solo", "group", "friends", "daily"]):
+            case "solo":
+                playing, ending = dice.choices(everyone, [6, 1, 1]), EndReason.GAVE_UP
+                room = rooms.enter(tx, ChatRef(playing[0].id, "private", ""), now)
+            case "group":
+                room = rooms.enter(tx, ChatRef(GROUP, "supergroup", "Fruit"), now)
+            case "friends":
+                room = friends
+            case _:
+                day = local_day(now, TZ)
+                tx.execute(schema.rooms.insert().values(kind="daily", title=day, day=day, created_at=now))
+                room, ending = daily.room_of(tx, day), EndReason.DAY_OVER
+        _play_game(tx, dice, room, playing, ending, now)
+    return now
+
+
+def _play_game(tx, dice, room, playing, ending, now):
+    level, mode = dice.choice(list(Level)), Mode.PEGS if room.kind == "daily" else dice.choice(list(Mode))
+    codes = list(
+        itertools.islice(itertools.permutations(keyboard(DEFAULT_THEME, level).chars, level.places), 200)
+    )
+    secret, *wrong = dice.sample(codes, 3)
+    game = games.open_game(
+        tx, room, playing[0], GameOptions(level, mode, fixed_secret=secret), now, dice, NONCE, EASY_GOING
+    )
+    if room.alone and dice.random() < 0.2:
+        hints.ask(tx, game, playing[0], now, dice)
+    admission = Guesses(tx, now, mint, EASY_GOING, tz=TZ)
+    ids = [
+        admission.submit(game, player, list(code), Source(room.chat_id or player.id, next(_messages), now)).id
+        for player in playing
+        for code in wrong[: dice.randint(0, 2)] + [secret] * (dice.random() < 0.7)
+    ]
+    scores.score(tx, ids, now, mint, TZ)
+    settlement.settle(tx, game.id, now, mint, ending, TZ)
+    outbox.sent(tx, list(tx.execute(select(schema.notices.c.id).where(outbox.WAITS)).scalars()), 5, now)
+    tx.execute(update(schema.guesses).filter_by(game_id=game.id).values(enqueued_at=now))

@@ -1,0 +1,71 @@
+"""Downgrading to revision 0024, and what migration 0025 rebuilds from a database at that revision."""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import timedelta
+
+import pytest
+from sqlalchemy import text
+
+from codemojex.game.keyboards import Level
+from codemojex.play.upkeep.audit import audit
+from codemojex.store import revision, schema
+from codemojex.store.engine import open_store
+from codemojex.store.errors import SchemaError
+from codemojex.upkeep.retention import Retention, RetentionTimes
+from tests.play.histories import TZ, play_history
+from tests.play.makers import rows
+
+
+@pytest.fixture
+async def store(own_database_url):
+    opened = open_store(own_database_url)
+    yield opened
+    await opened.aclose()
+
+
+async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url):
+    # given: a history that crosses New Year in ISO week 53
+    await store.transact(lambda tx: play_history(tx, 2, 30))
+    before = {table.name: await rows(store, table) for table in schema.metadata.sorted_tables}
+
+    # when
+    await asyncio.to_thread(revision.downgrade, own_database_url)
+    assert await revision.current(store) == "0024"
+    assert "already" in await asyncio.to_thread(revision.downgrade, own_database_url)
+    await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
+
+    # then
+    assert {table.name: await rows(store, table) for table in schema.metadata.sorted_tables} == before
+    assert await store.read(revision.differences) == []
+
+
+async def test_upgrade_estimates_the_points_of_deleted_games(store, own_database_url):
+    # given
+    now = await store.transact(lambda tx: play_history(tx, 3, 30))
+    await Retention(store, RetentionTimes(games=timedelta(days=10))).let_go(now)
+    with pytest.raises(SchemaError, match="--force"):
+        await asyncio.to_thread(revision.downgrade, own_database_url)
+    await asyncio.to_thread(revision.downgrade, own_database_url, force=True)
+
+    # when
+    await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
+
+    # then
+    sums, finishes = await rows(store, schema.sums), await rows(store, schema.finishes)
+    given_up = {game.id for game in await rows(store, schema.games, closed_reason="gave_up")}
+    exact = sum(row.points for row in finishes if row.game_id not in given_up)
+    estimated = sum(row.games * 100 * Level(row.level).places for row in sums if row.guesses)
+    totals = await rows(store, schema.totals)
+    assert estimated > 0
+    assert sum(row.points for row in totals) == exact + estimated
+    assert sum(row.games for row in totals) == len(finishes) + sum(row.games for row in sums)
+    assert (await store.read(lambda tx: audit(tx, now))).violations == []
+
+
+async def test_downgrade_refuses_another_revision(store, own_database_url):
+    await store.transact(lambda tx: tx.execute(text("UPDATE alembic_version SET version_num = '9999'")))
+
+    with pytest.raises(SchemaError, match="found 9999"):
+        await asyncio.to_thread(revision.downgrade, own_database_url)
