@@ -1,0 +1,77 @@
+"""Add a release to the compatibility tests: ``make freeze-release REF=<commit>``.
+
+The commit is unpacked and installed in a temporary folder. Its own code then describes its interface and writes sample
+data, so changes in the working tree cannot leak into the result.
+"""
+
+import argparse
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from tests.compat.data.record import record as record_data
+from tests.compat.frozen import FOLDER, SEAL, git
+
+CODE_BLOCK = re.compile(r"^```(?:python|sh|toml)\n.*?^```\n", re.DOTALL | re.MULTILINE)
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="make freeze-release", usage="%(prog)s REF=<commit>")
+    parser.add_argument("ref", metavar="REF")
+    ref = parser.parse_args().ref
+    try:
+        commit = git("rev-parse", "--verify", f"{ref}^{{commit}}")
+    except subprocess.CalledProcessError:
+        sys.exit(f"REF must be a commit of this repository, but it is {ref!r}.")
+    target = FOLDER / commit[:7]
+    if target.exists():
+        sys.exit(f"{target.name} is already frozen. A frozen release never changes.")
+
+    with tempfile.TemporaryDirectory() as temporary:
+        source, result = Path(temporary, "source"), Path(temporary, "result")
+        python = install(commit, source)
+        record_interface(python, result / "interface")
+        record_programs(source, result / "programs")
+        record_data(python, source, result / "data")
+        (result / SEAL).write_text(f"{commit}\n")
+        shutil.move(result, target)
+    print(f"Wrote {os.path.relpath(target)}. Commit it.")
+
+
+def install(commit, source):
+    """Unpack a commit, install it with its own pinned dependencies, and return its interpreter."""
+    archive = source.with_suffix(".zip")
+    git("archive", f"--output={archive}", commit)
+    shutil.unpack_archive(archive, source)
+    subprocess.run(["make", f"PYTHON={sys.executable}", ".venv/tests"], cwd=source, check=True)
+    return source / ".venv/bin/python"
+
+
+def record_interface(python, target):
+    target.mkdir(parents=True)
+    with tempfile.TemporaryDirectory() as folder:  # outside this checkout and its pytest configuration
+        shutil.copytree(Path(__file__).with_name("probes"), Path(folder, "probes"))
+        plugin = ["-p", "no:codemojex", "-p", "codemojex.testing.plugin"]
+        subprocess.run(
+            [python, "-m", "pytest", "-q", *plugin, "-o", "asyncio_mode=auto", "probes/record.py"],
+            cwd=folder,
+            env=os.environ | {"RECORD_TO": str(target)},
+            check=True,
+        )
+
+
+def record_programs(source, target):
+    """Keep the code blocks of every page that shows an emq program or a game flow."""
+    target.mkdir(parents=True)
+    for page in (source / "README.md", *source.glob("docs/**/*.md"), *source.glob("packaging/*/*.md")):
+        blocks = "\n".join(CODE_BLOCK.findall(page.read_text("utf-8")))
+        if "\nimport emq\n" in blocks or "(game):\n" in blocks:
+            (target / "-".join(page.relative_to(source).parts)).write_text(blocks, "utf-8")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,32 @@
+"""Access to the frozen releases."""
+
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).parents[2]
+FOLDER = Path(__file__).with_name("releases")
+RELEASES = sorted(path.name for path in FOLDER.iterdir() if path.is_dir())
+
+SEAL = "COMMIT"
+"""The file that names a release's commit. Once it is committed, the files beside it must never change."""
+
+
+def interface(release, probe):
+    """Return the lines that a probe recorded for a release."""
+    return (FOLDER / release / "interface" / f"{probe}.txt").read_text("utf-8").splitlines()
+
+
+def git(*words, cwd=ROOT):
+    return subprocess.run(["git", *words], cwd=cwd, capture_output=True, text=True, check=True).stdout.strip()
+
+
+def changed_since_sealed(repository=ROOT):
+    """Return the frozen files that were edited or deleted after their release was sealed, committed or not."""
+    seals = f"{FOLDER.relative_to(ROOT)}/*/{SEAL}"
+    names = ("--name-only", "--no-renames")
+    log = git("log", "--diff-filter=A", "--format=:%H", *names, "--", seals, cwd=repository)
+    changed = set()
+    for commit, *added in map(str.split, log.split(":")[1:]):
+        folders = [seal.removesuffix(SEAL) for seal in added]
+        changed.update(git("diff", "--diff-filter=a", *names, commit, "--", *folders, cwd=repository).split())
+    return sorted(changed)

@@ -1,0 +1,86 @@
+"""The parts of the interface that can be read without starting anything."""
+
+import re
+import tomllib
+from importlib import import_module
+from importlib.util import find_spec
+from pathlib import Path
+
+from typer.main import get_command
+
+import emq
+from codemojex.bot.handlers import handlers
+from codemojex.settings import Settings
+
+ROOT = Path(emq.__file__).parents[1]
+
+
+def describe():
+    """Yield commands, flags, settings, packaging names, alerts, queue keys and routes."""
+    yield from (f"export emq.{name}" for name in emq.__all__)
+    for program in ("codemojex", "emq"):
+        yield from _command(program, get_command(_cli_module(program).app))
+    yield from (f"setting {name.upper()}" for name in Settings.model_fields)
+    yield from (f"bot command /{name}" for each in handlers() for name in getattr(each, "commands", ()))
+    yield from (f"make {name}" for name in _find(r"^([a-z-]+):.*## ", "Makefile"))
+    yield from _packaging()
+    yield from _alerts()
+    yield from _queue_keys()
+    yield from _local_routes()
+
+
+def _cli_module(program):
+    """Return the module that defines a program's Typer application."""
+    is_package = find_spec(f"{program}.cli").submodule_search_locations
+    return import_module(f"{program}.cli.main" if is_package else f"{program}.cli")
+
+
+def _command(path, command):
+    """Describe what a command accepts. Any restriction, such as a new required option, removes a line."""
+    yield f"command {path}"
+    arguments = [each for each in command.params if each.param_type_name == "argument"]
+    options = [each for each in command.params if each not in arguments]
+    if not any(each.required for each in options):
+        for count in range(sum(each.required for each in arguments), len(arguments) + 1):
+            yield f"command {path}{' ARGUMENT' * count} (no options)"
+    for option in options:
+        for flag in (*option.opts, *option.secondary_opts):
+            yield f"flag {path} {flag}{'' if option.is_flag else ' VALUE'}"
+    for name, subcommand in getattr(command, "commands", {}).items():
+        yield from _command(f"{path} {name}", subcommand)
+
+
+def _packaging():
+    for file in (ROOT / "pyproject.toml", *ROOT.glob("packaging/*/pyproject.toml")):
+        project = tomllib.loads(file.read_text("utf-8"))["project"]
+        groups = {"extra": project["optional-dependencies"], "script": project["scripts"]}
+        for group, names in (groups | project.get("entry-points", {})).items():
+            yield from (f"distribution {project['name']}: {group} {name}" for name in names)
+
+
+def _alerts():
+    names = _find(r"- alert: (\w+)", "deploy/prometheus/*.yaml")
+    # 80f80da had no rules file, only a table in the manual.
+    names = names or _find(r"^\| ([A-Z][a-z]+[A-Z]\w+) \| `", "docs/operations.md")
+    return [f"alert {name}" for name in names]
+
+
+def _queue_keys():
+    keys = emq.Keyspace("q")
+    job, lane = "JOB0KHTOWnGLuA", "PRT0KHTxoFhxxo"
+    fixed = [getattr(keys, name) for name in keys.__slots__ if name != "queue"]
+    built = [keys.job(job), keys.lane(lane), keys.logs(job), keys.metric("completed")]
+    return [f"queue key {key}" for key in (*fixed, *built)]
+
+
+def _local_routes():
+    """The routes of the `play --web` page, and those in the reference of the local Telegram's control API."""
+    for method, path in _find(r'router\.add_(\w+)\(f"\{root\}([^"]*)"', "codemojex/**/site.py"):
+        yield f"route page {method.upper()} {path.format()}"
+    for method, path in _find(r"^    (GET|POST|DELETE) +(\S+)", "codemojex/**/control*.py"):
+        yield f"route control {method} /{path.removeprefix('/control/')}"
+
+
+def _find(pattern, files):
+    texts = [file.read_text("utf-8") for file in ROOT.glob(files)]
+    return [found for text in texts for found in re.findall(pattern, text, re.MULTILINE)]

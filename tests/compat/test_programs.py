@@ -1,0 +1,47 @@
+"""The programs in each release's documentation still run, with warnings as errors."""
+
+import runpy
+
+import pytest
+from aiohttp.test_utils import TestClient, TestServer
+
+from tests.compat.frozen import FOLDER
+from tests.docs.test_pages import BLOCK, Reader
+
+pytestmark = pytest.mark.usefixtures("starts_processes")
+
+PAGES = {
+    f"{page.parents[1].name}/{page.name}": page.read_text("utf-8")
+    for page in sorted(FOLDER.glob("*/programs/*"))
+}
+FLOWS = [name for name, text in PAGES.items() if "(game):\n" in text]
+
+
+@pytest.mark.parametrize("page", [name for name in PAGES if name not in FLOWS])
+def test_documented_emq_programs_print_the_same(page, tmp_path, valkey_url, queue):
+    for number, (language, text) in enumerate(BLOCK.findall(PAGES[page])):
+        # Each program of 80f80da expects an empty queue; on later pages they build on each other.
+        reader = Reader(tmp_path, valkey_url, f"{queue}.{number}" if page.startswith("80f80da") else queue)
+        reader.try_out(language, text)
+    reader.run_tests()
+
+
+@pytest.mark.parametrize("page", FLOWS)
+def test_documented_game_flows_pass(page, tmp_path, valkey_url, queue):
+    flows = "".join(text for language, text in BLOCK.findall(PAGES[page]) if language == "python")
+    (tmp_path / "test_flows.py").write_text(flows, "utf-8")
+    (tmp_path / "pytest.ini").write_text(
+        "[pytest]\nasyncio_mode = auto\nasyncio_default_fixture_loop_scope = function"
+    )
+
+    Reader(tmp_path, valkey_url, queue).run_tests()
+
+
+async def test_documented_web_app_enqueues_a_burst(tmp_path, valkey_url, queue):
+    blocks = BLOCK.findall(PAGES["2272a5b/docs-emq-producing.md"])
+    [source] = [text for _, text in blocks if text.startswith("# app.py")]
+    Reader(tmp_path, valkey_url, queue).try_out("python", source)
+
+    async with TestClient(TestServer(runpy.run_path(str(tmp_path / "app.py"))["app"])) as client:
+        response = await client.post("/invitations", json=["Ada", "Bert"])
+        assert await response.json() == ["enqueued", "enqueued"]
