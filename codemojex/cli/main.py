@@ -256,7 +256,7 @@ def play(
         str, typer.Option(help="The level: first, easy, normal, hard or expert. Without one you climb them.")
     ] = "",
     mode: Annotated[
-        str, typer.Option(help="pegs: how many are in place, and how many elsewhere. classic: points.")
+        str, typer.Option(help="Feedback per guess: pegs (marks), classic (points) or blind (none).")
     ] = "pegs",
     theme: Annotated[str, typer.Option(help="The set of emojis.")] = "fruit",
     ephemeral: Annotated[bool, typer.Option("--ephemeral", help="Keep nothing afterwards.")] = False,
@@ -270,7 +270,8 @@ def play(
     """
     if sys.stderr.isatty():
         echo("Starting a game …", err=True)  # what comes next is loaded for some seconds on a slow machine
-    from codemojex.local.play import PlayOptions, play_here
+    from codemojex.local.play import play_here
+    from codemojex.local.play_options import PlayOptions
 
     options = PlayOptions(secret, keyboard, mode, theme, ephemeral, web)
     raise SystemExit(background.run(lambda: play_here(options)))

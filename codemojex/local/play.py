@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import fcntl
 import os
 import shutil
 import sys
 import tempfile
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import AsyncIterator, Iterator, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -18,11 +16,13 @@ from typing import Any
 from pydantic import SecretStr
 from sqlalchemy import Connection
 
-from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, Level, Mode, keyboard, level_of
-from codemojex.game.parsing import Slots, clusters, no_pins, parse_guess
-from codemojex.game.refusals import DayOver, GuessRefused
+from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, Level, Mode, keyboard
+from codemojex.game.parsing import Slots, no_pins
+from codemojex.game.refusals import DayOver
+from codemojex.local import saved_games
+from codemojex.local.play_options import GameSetup, PlayOptions, read_options
 from codemojex.local.telegram import Event, LocalTelegram, Options, Person
-from codemojex.local.terminal import ChatContext, Key, Letters, chat, lettered
+from codemojex.local.terminal import ChatContext, Key, chat, lettered
 from codemojex.local.web import People, Site, Storage, Symbols
 from codemojex.logs import start_logs
 from codemojex.outbound.schedule import Budgets
@@ -38,7 +38,7 @@ from codemojex.process import run, wiring
 from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import App
 from codemojex.settings import BadSettings, Settings, read_settings
-from codemojex.texts import Texts, texts_in
+from codemojex.texts import texts_in
 from codemojex.texts.console import ConsoleTexts, console
 from codemojex.texts.markup import plain
 from codemojex.texts.symbols import vocabulary
@@ -124,77 +124,6 @@ def locale_language(environ: Mapping[str, str]) -> str:
     return players.language_for(named and named.partition(".")[0])
 
 
-@dataclass(frozen=True, slots=True)
-class PlayOptions:
-    """The command line of `codemojex play`, as typed; the secret in emojis, letters or names.
-
-    Attributes:
-        level: empty: that of the secret, else where the player stands.
-    """
-
-    secret: str = ""
-    level: str = ""
-    mode: str = Mode.PEGS.value
-    theme: str = DEFAULT_THEME
-    ephemeral: bool = False
-    web: bool = False
-
-
-@dataclass(frozen=True, slots=True)
-class GameSetup:
-    """What games look like here: what /new opens, the keyboard before the first game, the fixed secret if any."""
-
-    usual: Wishes
-    board: Keyboard
-    secret: tuple[str, ...] | None
-
-
-def read_options(options: PlayOptions) -> GameSetup:
-    """Check the command line.
-
-    Raises:
-        BadSettings: an option has a value that cannot work; the text lists those that can.
-    """
-    if options.level:
-        _one_of("--keyboard", options.level, [level.value for level in Level])
-    _one_of("--mode", options.mode, [mode.value for mode in Mode])
-    _one_of("--theme", options.theme, list(THEMES))
-    named = Level(options.level) if options.level else None
-    usual = Wishes(named, Mode(options.mode), options.theme)
-    if not options.secret:
-        return GameSetup(usual, keyboard(options.theme, named or Level.FIRST), None)
-    board, secret = _secret(options, named)
-    return GameSetup(replace(usual, level=board.level), board, secret)
-
-
-def _secret(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
-    """The secret that was typed, and its keyboard: the one that was named, else the smallest that has such codes."""
-    largest = keyboard(options.theme, named or Level.EXPERT)
-    letters = Letters(lettered(largest.chars, console()), names=vocabulary().names)
-    text = "".join(letters.symbols(options.secret) or [options.secret])
-    symbols = clusters(text)
-    if named is None and len(symbols) not in LENGTHS:
-        raise BadSettings(f"--secret: {Texts().bad_length(len(symbols))}")
-    fitting = named or level_of(symbols, options.theme) or _longest(len(symbols))
-    board = keyboard(options.theme, fitting)
-    try:
-        return board, parse_guess(text, board)
-    except GuessRefused as refusal:
-        raise BadSettings(f"--secret: {Texts().bad_secret(refusal, board)}") from None
-
-
-def _longest(places: int) -> Level:
-    """The level with the most symbols for codes of this length."""
-    return max((level for level in Level if level.places == places), key=lambda level: level.size)
-
-
-def _one_of(option: str, value: str, allowed: Sequence[str]) -> None:
-    if value not in allowed:
-        raise BadSettings(f"{option} {value!r} is not known; it can be {', '.join(allowed)}")
-
-
-# The one who sits at the keyboard. Any id will do; this one is as long as real ids are.
-_YOU = 5_000_000_001
 _START_S = 30.0
 _ANSWER_S = 60.0
 _CHOICES = {
@@ -218,7 +147,7 @@ async def play_here(options: PlayOptions) -> int:
         BadSettings, and what `codemojex.process.run.run` raises.
     """
     chosen = read_options(options)
-    with _home(options.ephemeral) as home, _alone(home):
+    with _home(options.ephemeral) as home, saved_games.locked(home):
         # On a page people talk in groups as well, where the bot is to see plain guesses.
         async with _telegram(home, Options(privacy=not options.web)) as telegram:
             # Only what the environment says counts: a .env file is a deployment's.
@@ -234,23 +163,6 @@ async def play_here(options: PlayOptions) -> int:
             with (home / "play.log").open("a", encoding="utf-8") as log:
                 start_logs(settings, log)
                 return await _play(telegram, settings, chosen, options)
-
-
-@contextlib.contextmanager
-def _alone(home: Path) -> Iterator[None]:
-    """Keep a second game out of the same folder: each has a Telegram of its own, and answers would go astray.
-
-    Raises:
-        BadSettings: one is open.
-    """
-    with (home / "play.lock").open("w") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except OSError:
-            raise BadSettings(
-                f"a game is open in {home} already. Leave it, add --ephemeral, or set CODEMOJEX_HOME to another folder."
-            ) from None
-        yield
 
 
 async def _play(telegram: LocalTelegram, settings: Settings, chosen: GameSetup, options: PlayOptions) -> int:
@@ -300,7 +212,9 @@ async def _play(telegram: LocalTelegram, settings: Settings, chosen: GameSetup, 
 def _you(telegram: LocalTelegram) -> Person:
     """Whoever sits here, with the language of this machine, as a phone tells Telegram that of its own."""
     code = locale_language(os.environ)
-    return telegram.person(console(code).you(), id=_YOU, language_code=code, known=True)
+    return telegram.person(
+        console(code).you(), id=saved_games.TERMINAL_PLAYER_ID, language_code=code, known=True
+    )
 
 
 async def _terminal(
@@ -367,7 +281,11 @@ async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
 def _home(ephemeral: bool) -> Iterator[Path]:
     """A folder that is gone afterwards, or one in the configured one: its top is a deployment's, with real players."""
     if not ephemeral:
-        home = read_settings(_env_file=None).make_home() / "play"
+        settings = read_settings(_env_file=None)
+        old_home = settings.codemojex_home.expanduser()  # release 80f80da ignored XDG_DATA_HOME
+        if outcome := saved_games.adopt(old_home, settings.make_home()):
+            sys.stderr.write(f"codemojex: {outcome}\n")
+        home = settings.home / saved_games.FOLDER
         home.mkdir(mode=0o700, exist_ok=True)
         yield home
         return

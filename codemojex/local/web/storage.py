@@ -29,6 +29,9 @@ FIRST_GROUP = "Code breakers"
 _MORE_NAMES = ("Dee", "Eli", "Fay", "Gus", "Hana", "Ivo", "Jo", "Kim", "Lev", "Mia", "Noa", "Oz", "Pia")
 _MOST_PEOPLE = 200
 
+PERSON_IDS = range(FIRST_PERSON, FIRST_PERSON + _MOST_PEOPLE)
+"""Every id that the page can give to a person."""
+
 
 class People:
     """The people and groups of a local Telegram, as the page shows them."""

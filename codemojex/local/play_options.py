@@ -1,0 +1,114 @@
+"""The options of `codemojex play`, and the game they describe."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, Level, Mode, keyboard, level_of
+from codemojex.game.parsing import clusters, parse_guess
+from codemojex.game.refusals import GuessRefused
+from codemojex.local.terminal import Letters, lettered
+from codemojex.play.rooms.preferences import Wishes
+from codemojex.settings import BadSettings
+from codemojex.texts import Texts
+from codemojex.texts.console import console
+from codemojex.texts.symbols import vocabulary
+
+# What --keyboard meant in release 80f80da; None is its default.
+_FORMER_LEVELS = {
+    None: Level.HARD,
+    Level.EASY: Level.NORMAL,
+    Level.NORMAL: Level.HARD,
+    Level.HARD: Level.EXPERT,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class PlayOptions:
+    """The command line of `codemojex play`, as typed; the secret in emojis, letters or names.
+
+    Attributes:
+        level: empty: that of the secret, else where the player stands.
+    """
+
+    secret: str = ""
+    level: str = ""
+    mode: str = Mode.PEGS.value
+    theme: str = DEFAULT_THEME
+    ephemeral: bool = False
+    web: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class GameSetup:
+    """What games look like here: what /new opens, the keyboard before the first game, the fixed secret if any."""
+
+    usual: Wishes
+    board: Keyboard
+    secret: tuple[str, ...] | None
+
+
+def read_options(options: PlayOptions) -> GameSetup:
+    """Check the command line.
+
+    Raises:
+        BadSettings: an option has a value that cannot work; the text lists those that can.
+    """
+    if options.level:
+        _one_of("--keyboard", options.level, [level.value for level in Level])
+    _one_of("--mode", options.mode, [mode.value for mode in Mode])
+    _one_of("--theme", options.theme, list(THEMES))
+    named = Level(options.level) if options.level else None
+    usual = Wishes(named, Mode(options.mode), options.theme)
+    if not options.secret:
+        return GameSetup(usual, keyboard(options.theme, named or Level.FIRST), None)
+    board, secret = _secret_of_any_release(options, named)
+    return GameSetup(replace(usual, level=board.level), board, secret)
+
+
+def _secret_of_any_release(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
+    """Parse the secret. If it is invalid today, try what the options meant in release 80f80da."""
+    try:
+        return _secret(options, named)
+    except BadSettings:
+        if named in _FORMER_LEVELS:
+            only_letters = " ".join(options.secret)
+            for secret in (options.secret, _without_abbreviations(options.secret), only_letters):
+                with contextlib.suppress(BadSettings):
+                    return _secret(replace(options, secret=secret), _FORMER_LEVELS[named])
+        raise
+
+
+def _without_abbreviations(secret: str) -> str:
+    """Split each word that is not a full name into letters, so that "ban" is three symbols and not a banana."""
+    names = {word for name in vocabulary().names for word in name.split()}
+    return re.sub("[a-z]+", lambda word: word[0] if word[0] in names else " ".join(word[0]), secret.lower())
+
+
+def _secret(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
+    """The secret that was typed, and its keyboard: the one that was named, else the smallest that has such codes."""
+    largest = keyboard(options.theme, named or Level.EXPERT)
+    letters = Letters(lettered(largest.chars, console()), names=vocabulary().names)
+    text = "".join(letters.symbols(options.secret) or [options.secret])
+    symbols = clusters(text)
+    if named is None and len(symbols) not in LENGTHS:
+        raise BadSettings(f"--secret: {Texts().bad_length(len(symbols))}")
+    fitting = named or level_of(symbols, options.theme) or _longest(len(symbols))
+    board = keyboard(options.theme, fitting)
+    try:
+        return board, parse_guess(text, board)
+    except GuessRefused as refusal:
+        raise BadSettings(f"--secret: {Texts().bad_secret(refusal, board)}") from None
+
+
+def _longest(places: int) -> Level:
+    """The level with the most symbols for codes of this length."""
+    return max((level for level in Level if level.places == places), key=lambda level: level.size)
+
+
+def _one_of(option: str, value: str, allowed: Sequence[str]) -> None:
+    if value not in allowed:
+        raise BadSettings(f"{option} {value!r} is not known; it can be {', '.join(allowed)}")

@@ -1,0 +1,109 @@
+"""The folder where `codemojex play` saves its games.
+
+Games are saved in ``play/`` under the home folder. Release 80f80da saved them in the home folder itself, where a
+real bot also keeps its database. Such games are copied, never moved, and only if no real bot has used the database.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import itertools
+import shlex
+import shutil
+import sqlite3
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from codemojex.local.web.storage import PERSON_IDS
+from codemojex.settings import BadSettings
+from codemojex.store import sqlite
+
+FOLDER = "play"
+
+TERMINAL_PLAYER_ID = 5_000_000_001
+"""The Telegram id of the player at the terminal. Saved games refer to it."""
+
+_DATABASE = "codemojex.sqlite3"
+_COUNTERS = "telegram.json"  # only `play` writes this file
+_MARKER = "play.adopted"
+
+
+@contextlib.contextmanager
+def locked(folder: Path) -> Iterator[None]:
+    """Keep a second `play` out of ``folder``: each has its own Telegram, so replies would reach the wrong one.
+
+    Raises:
+        BadSettings: another process holds the lock.
+    """
+    with (folder / "play.lock").open("w") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except OSError:
+            raise BadSettings(
+                f"a game is already open in {folder}. "
+                "Quit it, add --ephemeral, or set CODEMOJEX_HOME to another folder."
+            ) from None
+        yield
+
+
+def adopt(old_home: Path, home: Path) -> str | None:
+    """Copy the games that 80f80da saved in ``old_home`` into ``home``, once, without overwriting newer games.
+
+    Returns:
+        A message for the user, or None if there was nothing to do.
+
+    Raises:
+        BadSettings: the old games are being played right now.
+    """
+    if not (old_home / _COUNTERS).exists() or (old_home / _MARKER).exists():
+        return None
+    with locked(old_home):
+        try:
+            outcome = _adopt(old_home, home)
+        except (sqlite3.Error, OSError) as error:
+            return f"Cannot copy the saved games in {old_home}: {error}. The next start will try again."
+        (old_home / _MARKER).write_text(f"{outcome}\n", "utf-8")
+    return outcome
+
+
+def _adopt(old_home: Path, home: Path) -> str:
+    database = old_home / _DATABASE
+    if database.exists() and _used_by_a_bot(database):
+        return f"Your earlier games were not copied, because a bot also uses {database}. They remain there."
+    homes = itertools.chain([home], (home / f"earlier-{number}" for number in itertools.count(1)))
+    vacant = next(each for each in homes if not any((each / FOLDER).glob("*")))
+    _copy(old_home, vacant / FOLDER)
+    if vacant == home:
+        return f"Copied your saved games from {old_home} to {home / FOLDER}."
+    return (
+        "You also have saved games from an earlier version. To play those, run: "
+        f"CODEMOJEX_HOME={shlex.quote(str(vacant))} codemojex play"
+    )
+
+
+def _used_by_a_bot(database: Path) -> bool:
+    """Return whether a bot has claimed the database, or it has a player that `play` did not create."""
+    with contextlib.closing(sqlite3.connect(database)) as connection:
+        tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
+        if "deployment" in tables and any(
+            id for (id,) in connection.execute("SELECT bot_id FROM deployment")
+        ):
+            return True
+        players = connection.execute("SELECT id FROM players WHERE id > 0")  # forgotten players are negative
+        return any(id != TERMINAL_PLAYER_ID and id not in PERSON_IDS for (id,) in players.fetchall())
+
+
+def _copy(source: Path, target: Path) -> None:
+    """Copy saved games atomically. The queue is left behind: it is rebuilt from the database."""
+    target.parent.mkdir(mode=0o700, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
+        staged = Path(scratch, FOLDER)
+        staged.mkdir(mode=0o700)
+        if (source / _DATABASE).exists():  # absent if DATABASE_URL was set
+            sqlite.copy(str(source / _DATABASE), str(staged / _DATABASE))
+        for name in (_COUNTERS, "page.json", "page.key"):
+            if (source / name).exists():
+                shutil.copy(source / name, staged)
+        staged.rename(target)
