@@ -14,6 +14,8 @@ import redis
 
 # A sorted-set score above this is a server time in milliseconds: a due time or a lease deadline.
 _FIRST_TIMESTAMP_MS = 10**12
+# Latin-1 maps every byte to one character, so binary payloads survive JSON.
+_ENCODING = "latin-1"
 
 
 def dump(url: str, file: Path) -> None:
@@ -34,14 +36,13 @@ def load(file: Path, url: str, *, age: timedelta) -> None:
     with _connect(url) as client:
         shift_ms = _now_ms(client) - age_ms - dumped["at_ms"]
         for key, entry in dumped["keys"].items():
-            _write(client, key, entry["type"], entry["value"], shift_ms)
+            _write(client, _raw(key), entry["type"], entry["value"], shift_ms)
             if entry["ttl_ms"] >= 0:
-                client.pexpire(key, entry["ttl_ms"] - age_ms)
+                client.pexpire(_raw(key), entry["ttl_ms"] - age_ms)
 
 
 def _connect(url: str) -> redis.Redis:
-    # Latin-1 maps every byte to one character, so binary payloads survive JSON.
-    return redis.Redis.from_url(url, decode_responses=True, encoding="latin-1")
+    return redis.Redis.from_url(url, decode_responses=True, encoding=_ENCODING)
 
 
 def _now_ms(client: redis.Redis) -> int:
@@ -65,18 +66,23 @@ def _read(client: redis.Redis, key: str) -> Any:
             raise ValueError(f"cannot dump {key}: unsupported type {other}")
 
 
-def _write(client: redis.Redis, key: str, kind: str, value: Any, shift_ms: int) -> None:
+def _raw(text: str) -> bytes:
+    """Encode explicitly: hiredis sends text as UTF-8 whatever the client's encoding is."""
+    return text.encode(_ENCODING)
+
+
+def _write(client: redis.Redis, key: bytes, kind: str, value: Any, shift_ms: int) -> None:
     match kind:
         case "string":
-            client.set(key, value)
+            client.set(key, _raw(value))
         case "hash":
-            client.hset(key, mapping=value)
+            client.hset(key, mapping={_raw(field): _raw(text) for field, text in value.items()})
         case "list":
-            client.rpush(key, *value)
+            client.rpush(key, *map(_raw, value))
         case "set":
-            client.sadd(key, *value)
+            client.sadd(key, *map(_raw, value))
         case "zset":
             for member, score in value.items():
-                client.zadd(key, {member: score + shift_ms if score > _FIRST_TIMESTAMP_MS else score})
+                client.zadd(key, {_raw(member): score + shift_ms if score > _FIRST_TIMESTAMP_MS else score})
         case other:
-            raise ValueError(f"cannot load {key}: unsupported type {other}")
+            raise ValueError(f"cannot load {key!r}: unsupported type {other}")

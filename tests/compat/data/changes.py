@@ -1,0 +1,42 @@
+"""The intended differences between what a release stored and what the current version stores.
+
+Any other difference fails the upgrade tests. A migration that moves or renames data adds its rule here.
+"""
+
+from __future__ import annotations
+
+from tests.compat.data.rows import Tables
+
+# Migration 0011: the same keyboards and rules under new names.
+_LEVELS = {"easy": "normal", "normal": "hard", "hard": "expert"}
+
+# Migration 0015: streaks are recounted into `days`. One missed day no longer ends a streak, so they may grow.
+STREAK_COLUMNS = ("streak", "best_streak", "streak_day")
+
+
+def migrated(release: str, tables: Tables) -> Tables:
+    """Return a release's tables as the current version must have them."""
+    if release != "80f80da":
+        return tables
+    tables = dict(tables)
+    tables["games"] = [game | {"level": _LEVELS[game["level"]]} for game in tables["games"]]
+    # Migrations 0017 and 0025: `seasons` holds ratings, and its former rows are in `points`.
+    tables["points"] = tables.pop("seasons")
+    tables["players"] = [
+        {name: value for name, value in player.items() if name not in STREAK_COLUMNS}
+        for player in tables.get("players", [])
+    ]
+    return tables
+
+
+def exported(release: str, export: Tables) -> Tables:
+    """Return the part of a release's export that the current export must repeat."""
+    # A guess's result message is exported as `guesses.told_at`. The export's own reply was still unsent.
+    messages = [each for each in export["messages"] if each["kind"] != "result" and each["sent_at"]]
+    return migrated(release, export) | {"messages": messages}
+
+
+def renamed_command(release: str, command: str) -> str:
+    """Return the command that now shows what ``command`` showed in a release."""
+    # 2272a5b had no daily or weekly leaderboards and showed the monthly one instead.
+    return "/top month" if release == "2272a5b" and command in ("/top today", "/top week") else command

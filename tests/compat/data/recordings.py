@@ -1,0 +1,36 @@
+"""Read the files that `record` wrote."""
+
+from __future__ import annotations
+
+import gzip
+import json
+from pathlib import Path
+from typing import Any
+
+_FOLDER = Path(__file__).parent.parent / "releases"
+
+RELEASES = sorted(folder.name for folder in _FOLDER.glob("[0-9a-f]*") if folder.is_dir())
+
+
+def data_of(release: str) -> Path:
+    """Return the folder with a release's recorded data."""
+    return _FOLDER / release / "data"
+
+
+def read(file: Path) -> bytes:
+    """Return a file's content, decompressed if necessary."""
+    return gzip.decompress(file.read_bytes()) if file.suffix == ".gz" else file.read_bytes()
+
+
+def read_json(file: Path) -> Any:
+    return json.loads(read(file))
+
+
+def unpack_saved_games(release: str, home: Path) -> None:
+    """Put into ``home`` what the release's `codemojex play` left in CODEMOJEX_HOME."""
+    recorded = data_of(release) / "play"
+    for packed in recorded.rglob("*.gz"):
+        file = home / packed.relative_to(recorded).with_suffix("")
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.touch(mode=0o600)
+        file.write_bytes(read(packed))

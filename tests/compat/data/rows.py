@@ -1,0 +1,44 @@
+"""Check that every row and value of an old database or export is still present in a new one."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection
+from typing import Any
+
+from sqlalchemy import MetaData, NullPool, create_engine
+
+Row = dict[str, Any]
+Tables = dict[str, list[Row]]
+
+
+def read_tables(database_url: str) -> Tables:
+    """Return all data in a database of any revision."""
+    with create_engine(database_url, poolclass=NullPool).connect() as connection:
+        found = MetaData()
+        found.reflect(connection, only=lambda name, _: name != "alembic_version")
+        return {
+            name: [dict(row) for row in connection.execute(table.select()).mappings()]
+            for name, table in found.tables.items()
+        }
+
+
+def losses(old: Tables, new: Tables, *, ignore: Collection[str] = ()) -> Tables:
+    """Return the rows of ``old`` that are missing from ``new`` or differ there.
+
+    Added tables, columns and rows are not losses.
+
+    Args:
+        ignore: tables, and columns as ``table.column``, that may change.
+    """
+    lost = {}
+    for table, rows in old.items():
+        if rows and table not in ignore:
+            columns = [name for name in rows[0] if f"{table}.{name}" not in ignore]
+            if missing := _count(rows, columns) - _count(new.get(table, []), columns):
+                lost[table] = [dict(row) for row in missing.elements()]
+    return lost
+
+
+def _count(rows: list[Row], columns: list[str]) -> Counter[tuple[tuple[str, Any], ...]]:
+    return Counter(tuple((name, row[name]) for name in columns if name in row) for row in rows)

@@ -1,0 +1,177 @@
+"""Jobs that a release left in the queue run exactly once, on Valkey and Redis 7. See recorders/jobs.py."""
+
+from __future__ import annotations
+
+import tempfile
+from datetime import date, timedelta
+from pathlib import Path
+
+import pytest
+import redis
+
+import emq
+from emq.errors import Cancelled
+from tests.compat.data import queue_dump
+from tests.compat.data.recorders.jobs import BINARY, LIMITED, PAUSED, WEIGHTED
+from tests.compat.data.recordings import RELEASES, data_of, read_json
+from tests.servers import Kind, ServerProcess, binary_of
+
+# Everything recorded for a minute has expired or is due; everything recorded for a day is still in force.
+DOWNTIME = timedelta(hours=1)
+IDS = {release: read_json(data_of(release) / "emq/report.json") for release in RELEASES}
+
+
+def releases_with(feature: str) -> pytest.MarkDecorator:
+    return pytest.mark.parametrize("release", [release for release in RELEASES if feature in IDS[release]])
+
+
+@pytest.fixture(scope="module", params=[Kind.REDIS7, Kind.VALKEY], ids=str)
+def server(request):
+    """A server for this module only, because the recorded queues have fixed names."""
+    if binary_of(request.param) is None:
+        pytest.skip(f"this machine has no {request.param}")
+    with tempfile.TemporaryDirectory(prefix="emq-") as folder:
+        server = ServerProcess(request.param, Path(folder)).start()
+        yield server
+        server.stop()
+
+
+@pytest.fixture
+def empty_server_url(server):
+    with redis.Redis.from_url(server.url) as client:
+        client.flushall()
+    return server.url
+
+
+@pytest.fixture
+async def conn(release, empty_server_url):
+    queue_dump.load(data_of(release) / "emq/queue.json", empty_server_url, age=DOWNTIME)
+    async with emq.connect(empty_server_url) as conn:
+        yield conn
+
+
+async def run_jobs(queue: emq.Queue) -> list[bytes]:
+    """Run every job that is ready; return the payloads, sorted."""
+    payloads = []
+
+    async def handle(job: emq.HeldJob) -> None:
+        payloads.append(job.payload)
+
+    await queue.reap()  # `until_empty` does not wait for expired leases to be reclaimed
+    await emq.Worker(queue, handle).run(until_empty=True)
+    return sorted(payloads)
+
+
+async def test_jobs_in_every_state_run_once(conn, release):
+    queue, ids = conn.queue("states"), IDS[release]["states"]
+    assert await queue.enqueue(ids["pending"], "sent again") == emq.DUPLICATE
+    await queue.complete(ids["held"], 1)  # its lease and fencing token are still valid
+
+    assert await run_jobs(queue) == [BINARY, b"abandoned", b"due", b"pending", b"retried"]
+    assert await run_jobs(queue) == []
+    assert await queue.admin.states([ids["tomorrow"], ids["dead"]]) == ["scheduled", "dead"]
+
+
+async def test_dead_letter_keeps_its_error_and_can_be_requeued(conn, release):
+    queue, id = conn.queue("states"), IDS[release]["states"]["dead"]
+    [letter] = await queue.dead_letters.browse()
+    assert (letter.id, letter.reason) == (id, "out of paper")
+    assert await queue.admin.logs(id) == ["printing"]
+
+    await queue.dead_letters.requeue(id)
+
+    assert [claim.id for claim in await queue.claim_batch(10)].count(id) == 1
+
+
+async def test_paused_queue_stays_paused_until_resumed(conn):
+    queue = conn.queue("paused")
+    assert await queue.claim() is None
+
+    await queue.admin.resume()
+
+    assert await run_jobs(queue) == [b"pending"]
+
+
+async def test_lanes_keep_their_limits_pauses_and_weights(conn, release):
+    queue = conn.queue("lanes")
+    assert await queue.lanes.depths() == {LIMITED: 2, PAUSED: 1, WEIGHTED: 3}
+
+    turn = await queue.lanes.claim_turn()
+    rest = await queue.lanes.claim_batch(10)
+    assert ([claim.group for claim in turn], [claim.group for claim in rest]) == ([WEIGHTED] * 2, [WEIGHTED])
+    await queue.lanes.complete_many([*turn, *rest])
+
+    assert await run_jobs(queue) == [b"due", b"limited 0", b"limited 1", b"limited 2"]
+    await queue.lanes.resume(PAUSED)
+    assert await run_jobs(queue) == [b"paused"]
+
+
+@releases_with("results")
+async def test_results_cancellations_and_checkpoints_are_kept(conn, release):
+    queue, ids = conn.queue("results"), IDS[release]["results"]
+
+    assert await queue.enqueue(ids["completed"], "sent again") == emq.DUPLICATE
+    assert await queue.result(ids["completed"]) == BINARY
+    with pytest.raises(Cancelled):
+        await queue.result(ids["cancelled"])
+    assert await queue.restore(ids["checkpointed"]) == b"page 7"
+    assert await run_jobs(queue) == [b"checkpointed"]
+
+
+@releases_with("keys")
+async def test_natural_keys_are_held_and_released(conn, release):
+    queue, ids = conn.queue("keys"), IDS[release]["keys"]
+    for key, id in ids.items():
+        assert await queue.enqueue("again", key=key) == (emq.DUPLICATE, id)
+
+    assert await run_jobs(queue) == [b"debounced", b"throttled", b"unique"]
+
+    assert [key for key in ids if await queue.admin.dedup_owner(key)] == ["throttled"]
+
+
+@releases_with("rates")
+async def test_rate_limits_still_apply(conn):
+    queue = conn.queue("rates")
+
+    assert len(await queue.lanes.claim_batch(10)) == 1
+    assert len(await queue.claim_batch(10)) == 2
+
+
+@releases_with("flows")
+async def test_parent_runs_with_results_from_before_and_after_the_upgrade(conn):
+    results = []
+
+    async def handle(job: emq.HeldJob) -> emq.Result:
+        if job.payload == b"parent":
+            results.extend((await job.children()).results.values())
+        return emq.Result(job.payload)
+
+    await conn.queue("flows.other").flows.deliver()
+    await emq.Worker(conn.queue("flows"), handle).run(until_empty=True)
+
+    assert sorted(results) == [b"completed", b"pending", b"remote"]
+
+
+@releases_with("repeats")
+async def test_missed_repeats_fire_once_and_stay_registered(release, empty_server_url):
+    queue_dump.load(data_of(release) / "emq/queue.json", empty_server_url, age=timedelta(days=7))
+    async with emq.connect(empty_server_url) as conn:
+        queue = conn.queue("repeats")
+
+        await queue.repeats.fire()
+
+        assert sorted(claim.payload for claim in await queue.claim_batch(10)) == [b"cron", b"interval"]
+        assert sorted(repeat.name for repeat in await queue.repeats.browse()) == ["cron", "interval"]
+
+
+@releases_with("tasks")
+async def test_task_receives_its_arguments(conn):
+    calls = []
+
+    @emq.task
+    async def send_letter(to: str, on: date, copies: int = 1) -> None:
+        calls.append((to, on, copies))
+
+    await emq.Worker(conn.queue("tasks"), emq.tasks(send_letter)).run(until_empty=True)
+
+    assert calls == [("Вера", date(2026, 5, 14), 2)]

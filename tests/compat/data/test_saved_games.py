@@ -1,0 +1,174 @@
+"""`codemojex play` continues each release's saved games and never takes over a bot's database."""
+
+from __future__ import annotations
+
+import fcntl
+import re
+import shlex
+import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from codemojex.local.access import recall
+from codemojex.local.saved_games import adopt
+from codemojex.local.telegram import LocalTelegram
+from codemojex.local.web import People, Storage
+from codemojex.settings import BadSettings
+from codemojex.store import revision
+from tests.commands import codemojex_here
+from tests.compat.data.changes import migrated
+from tests.compat.data.record import PLAY_SECRET
+from tests.compat.data.recordings import data_of, read, read_json, unpack_saved_games
+from tests.compat.data.rows import losses, read_tables
+
+DATABASE = "codemojex.sqlite3"
+
+
+@pytest.fixture
+def home(short_folder: Path) -> Path:
+    """A home folder with the saved games of 80f80da at its top level."""
+    unpack_saved_games("80f80da", short_folder)
+    return short_folder
+
+
+def files_in(folder: Path) -> dict[Path, bytes]:
+    return {file: file.read_bytes() for file in folder.rglob("*") if file.is_file()}
+
+
+def execute(folder: Path, statement: str) -> list[tuple]:
+    with closing(sqlite3.connect(folder / DATABASE)) as connection, connection:
+        return connection.execute(statement).fetchall()
+
+
+def win_the_open_game(home: Path, **settings: str) -> str:
+    """Send the recorded game's secret, assert that it wins as the second guess, and return stderr."""
+    run = codemojex_here("play", home=home, stdin=PLAY_SECRET, **settings)
+    assert run.returncode == 0, run.stderr
+    assert execute(home / "play", "SELECT guesses, won FROM finishes ORDER BY game_id") == [(1, 1), (2, 1)]
+    return run.stderr
+
+
+def test_play_continues_saved_games(release, short_folder, starts_processes):
+    unpack_saved_games(release, short_folder)
+    [database] = short_folder.rglob(DATABASE)
+    saved = migrated(release, read_tables(f"sqlite:///{database}"))
+
+    win_the_open_game(short_folder)
+
+    history = {name: saved[name] for name in ("guesses", "finishes", "notices")}
+    assert losses(history, read_tables(f"sqlite:///{short_folder}/play/{DATABASE}")) == {}
+
+
+async def test_web_page_keeps_its_address_people_and_messages(release, tmp_path):
+    unpack_saved_games(release, tmp_path)
+    [page] = tmp_path.rglob("page.json")
+    [saved_group], address = read_json(page)["groups"], read_json(page.with_name("page.key"))
+
+    adopt(tmp_path, tmp_path)
+
+    people = People(LocalTelegram())
+    Storage(people, tmp_path / "play/page.json").restore()
+    assert [person.name for person in people.people.values()] == ["Ada", "Bo", "Cy"]
+    restored = {message.message_id for message in people.groups[saved_group["id"]].messages}
+    assert restored == {message["message_id"] for message in saved_group["chat"]["messages"]}
+    assert recall(tmp_path / "play/page.key").key == address["key"]
+
+
+def test_play_finds_saved_games_that_predate_xdg_data_home(short_folder, starts_processes):
+    unpack_saved_games("80f80da", short_folder / ".local/share/codemojex")
+    (short_folder / "codemojex").mkdir()
+
+    folders = {"HOME": str(short_folder), "XDG_DATA_HOME": str(short_folder)}
+    win_the_open_game(short_folder / "codemojex", CODEMOJEX_HOME="", **folders)
+
+
+def test_both_sets_of_saved_games_stay_playable(home, starts_processes):
+    unpack_saved_games("2272a5b", home)
+
+    notice = win_the_open_game(home)
+
+    [other] = shlex.split(re.findall(r"CODEMOJEX_HOME=(.*) codemojex play", notice)[0])
+    assert win_the_open_game(Path(other)) == ""
+
+
+def test_adopt_leaves_the_originals_and_runs_once(home):
+    originals = files_in(home)
+
+    assert adopt(home, home) is not None
+    shutil.rmtree(home / "play")  # the user starts over
+
+    assert adopt(home, home) is None
+    assert not (home / "play").exists()
+    assert originals.items() <= files_in(home).items()
+
+
+def test_adopt_includes_commits_still_in_the_write_ahead_log(home):
+    with closing(sqlite3.connect(home / DATABASE, isolation_level=None)) as connection:
+        connection.execute("UPDATE players SET locale = 'ru'")
+        assert (home / f"{DATABASE}-wal").stat().st_size
+
+        adopt(home, home)
+
+    assert execute(home / "play", "SELECT DISTINCT locale FROM players") == [("ru",)]
+
+
+def test_adopt_ignores_a_home_that_play_never_used(release, tmp_path):
+    (tmp_path / DATABASE).write_bytes(read(data_of(release) / "sqlite/database.gz"))
+    before = files_in(tmp_path)
+
+    assert adopt(tmp_path, tmp_path) is None
+
+    assert files_in(tmp_path) == before
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "INSERT INTO players (id, first_name, created_at, seen_at) VALUES (42, 'Zoe', '2026-01-01', '2026-01-01')",
+        "INSERT OR REPLACE INTO deployment (id, bot_id) VALUES (1, 42)",
+    ],
+    ids=["real player", "claimed by a bot"],
+)
+def test_adopt_skips_a_database_shared_with_a_bot(home, statement):
+    if "deployment" in statement:
+        revision.upgrade(f"sqlite:///{home / DATABASE}")
+    execute(home, statement)
+    before = files_in(home)
+
+    assert str(home / DATABASE) in adopt(home, home)
+
+    assert not (home / "play").exists()
+    assert before.items() <= files_in(home).items()
+
+
+def test_adopt_copies_web_state_when_the_games_are_in_an_external_database(home):
+    (home / DATABASE).unlink()
+
+    adopt(home, home)
+
+    assert {file.name for file in (home / "play").iterdir()} == {"page.json", "page.key", "telegram.json"}
+
+
+def test_adopt_refuses_while_the_old_release_is_playing(home):
+    with (home / "play.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        with pytest.raises(BadSettings):
+            adopt(home, home)
+
+    assert not (home / "play").exists()
+
+
+def test_failed_copy_leaves_nothing_behind_and_is_retried(home):
+    intact = (home / DATABASE).read_bytes()
+    (home / DATABASE).write_bytes(b"damaged" * 1_000)
+    before = set(home.iterdir())
+
+    assert "not a database" in adopt(home, home)
+    assert set(home.iterdir()) == before
+
+    (home / DATABASE).write_bytes(intact)
+    adopt(home, home)
+    assert execute(home / "play", "SELECT count(*) FROM games") == [(2,)]
