@@ -558,7 +558,7 @@ def test_who_says_no_is_told_that_nothing_was_done() -> None:
 
 
 def test_the_version_is_told() -> None:
-    assert run_here(("--version",), "", 0).stdout == "emq 0.1.0, wire protocol echomq:3.0.0\n"
+    assert run_here(("--version",), "", 0).stdout == f"emq {emq.__version__}, wire protocol echomq:3.0.0\n"
 
 
 @pytest.mark.usefixtures("starts_processes")
