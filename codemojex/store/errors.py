@@ -15,6 +15,8 @@ from typing import NamedTuple
 from sqlalchemy import URL, make_url
 from sqlalchemy.exc import ArgumentError, DBAPIError
 
+from codemojex.support import version_problem
+
 
 class StoreError(Exception):
     """Something about the database that a person has to know."""
@@ -69,6 +71,7 @@ def database_url(text: str) -> URL:
 
     Raises:
         MalformedDatabaseUrl: anything else; the text names the cure and not the password.
+        StoreError: the SQLite library is too old.
     """
     _, _, place = text.partition("://")
     if place.count("@") > 1 and not place.startswith("/"):
@@ -105,6 +108,8 @@ def _with_options(url: URL) -> URL:
 
 
 def _sqlite(url: URL) -> URL:
+    if problem := version_problem("SQLite", sqlite3.sqlite_version):
+        raise StoreError(f"{problem}: use a Python built with a newer SQLite, or a PostgreSQL database.")
     if url.host:
         raise MalformedDatabaseUrl(
             f"DATABASE_URL has {url.host!r} where a host would stand, and SQLite has none. Write three "

@@ -138,7 +138,7 @@ class _Attempt:
         elif (found := await server_version(url)) is not None and found < OLDEST:
             raise NoServer(
                 f"{self._who} is version {found[0]}.{found[1]}, and the queue "
-                "needs Redis 7.0 or Valkey 8 or newer: install one, or set EMQ_SERVER to one"
+                "needs Redis 7.0 or Valkey 7.2 or newer: install one, or set EMQ_SERVER to one"
             )
         return url
 
