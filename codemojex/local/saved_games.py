@@ -57,14 +57,14 @@ def adopt(old_home: Path, home: Path) -> str | None:
     Raises:
         BadSettings: the old games are being played right now.
     """
-    if not (old_home / _COUNTERS).exists() or (old_home / _MARKER).exists():
+    if not (old_home / _COUNTERS).exists() or (home / _MARKER).exists():
         return None
     with locked(old_home):
         try:
             outcome = _adopt(old_home, home)
         except (sqlite3.Error, OSError) as error:
             return f"Cannot copy the saved games in {old_home}: {error}. The next start will try again."
-        (old_home / _MARKER).write_text(f"{outcome}\n", "utf-8")
+        (home / _MARKER).write_text(f"{outcome}\n", "utf-8")
     return outcome
 
 
