@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import gzip
 import json
+import sqlite3
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -34,3 +36,11 @@ def unpack_saved_games(release: str, home: Path) -> None:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.touch(mode=0o600)
         file.write_bytes(read(packed))
+        if file.suffix == ".sqlite3":
+            _backdate_cards(file)
+
+
+def _backdate_cards(database: Path) -> None:
+    """`play` uses the real clock. If that is behind the recording, edits of a card would wait for it to catch up."""
+    with closing(sqlite3.connect(database)) as connection, connection:
+        connection.execute("UPDATE cards SET shown_at = '2000-01-01 00:00:00.000000'")
