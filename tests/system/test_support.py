@@ -45,6 +45,7 @@ runpy.run_module("codemojex", run_name="__main__")
     assert re.fullmatch(r"codemojex: Windows is not supported: .+\n", done.stderr)
 
 
+@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("command", ["db upgrade", "play --ephemeral", "worker"])
 def test_an_old_sqlite_gets_one_sentence(command, short_folder, monkeypatch):
     monkeypatch.setattr(sqlite3, "sqlite_version", "3.34.1")

@@ -584,7 +584,7 @@ async def test_a_server_that_is_too_old_is_one_sentence(
     monkeypatch.setattr("emq.embedded.server.OLDEST", (99, 0))
 
     # when
-    with pytest.raises(NoServer, match=r"needs Redis 7\.0 or Valkey 8 or newer"):
+    with pytest.raises(NoServer, match=r"needs Redis 7\.0 or Valkey 7\.2 or newer"):
         await EmbeddedServer.start(short_folder)
 
     # then
