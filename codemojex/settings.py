@@ -199,6 +199,13 @@ class Settings(BaseSettings):
         return self.codemojex_home.expanduser()
 
     @property
+    def overlooked_home(self) -> Path | None:
+        """The default folder, if it has a database and XDG_DATA_HOME, which 80f80da ignored, leads to none."""
+        default = self.codemojex_home.expanduser()
+        there, here = (os.path.exists(folder / "codemojex.sqlite3") for folder in (default, self.home))
+        return default if self.database_url is None and there and not here else None
+
+    @property
     def listen_on(self) -> tuple[str, int]:
         """Host and port of WEBHOOK_LISTEN."""
         return _host_and_port(self.webhook_listen)

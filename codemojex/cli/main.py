@@ -202,6 +202,10 @@ def _settings(**overrides: object) -> Settings:
             log.warning("a name in .env is not read", name=unread.name, meant=unread.meant)
     for misspelt in misspelt_names():
         log.warning("a name in the environment is not read", name=misspelt.name, meant=misspelt.meant)
+    if folder := settings.overlooked_home:
+        log.warning(
+            "found a database outside XDG_DATA_HOME; set CODEMOJEX_HOME to use it", folder=str(folder)
+        )
     return settings
 
 

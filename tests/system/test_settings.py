@@ -192,3 +192,15 @@ def test_the_home_folder_is_where_the_machine_keeps_data(monkeypatch, tmp_path):
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
     assert read_settings(_env_file=None).home == tmp_path / "codemojex"
     assert read_settings(_env_file=None, codemojex_home="/elsewhere").home == Path("/elsewhere")
+
+
+def test_a_database_hidden_by_xdg_data_home_is_noticed(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "data"))
+    default = tmp_path / ".local/share/codemojex"
+    assert read_settings().overlooked_home is None
+
+    for folder, expected in ((default, default), (tmp_path / "data/codemojex", None)):
+        folder.mkdir(parents=True)
+        (folder / "codemojex.sqlite3").touch()
+        assert read_settings().overlooked_home == expected
