@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 T = TypeVar("T")
 
@@ -23,5 +23,5 @@ def with_keyword_only(current: type[T], *added: str) -> type[T]:
     def init(self: T, *args: Any, **kwargs: Any) -> None:
         current.__init__(self, **signature.bind(*args, **kwargs).arguments)
 
-    earlier: type[T] = Alias(current.__name__, (current,), {"__init__": init, "__signature__": signature})
-    return earlier
+    earlier: Any = Alias(current.__name__, (current,), {"__init__": init, "__signature__": signature})
+    return cast("type[T]", earlier)
