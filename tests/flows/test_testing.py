@@ -96,7 +96,7 @@ def test_a_flow_in_another_event_loop_than_its_game_is_told_the_setting(tmp_path
     assert "asyncio_default_fixture_loop_scope" in done.stdout
 
 
-def test_a_project_that_did_not_ask_has_no_such_fixture(tmp_path):
+def test_disabling_the_plugin_removes_the_game_fixture(tmp_path):
     done = run(tmp_path, "def test_it(game):\n    pass\n", asked=())
     assert "fixture 'game' not found" in done.stdout
 
