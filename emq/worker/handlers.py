@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import sys
 import traceback
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from functools import partial
@@ -18,6 +19,11 @@ from ..errors import EmqError, Gone, LeaseLost, MalformedArgument, NotActive, St
 from ..queue.jobs import Queue
 from ..results import DONE, Again, Children, Dead, Later, Outcome, Result, brief, described
 from .lease import Lease, now
+
+if sys.version_info >= (3, 14):
+    from inspect import iscoroutinefunction
+else:
+    from asyncio import iscoroutinefunction  # also recognizes autospec mocks on 3.11; deprecated in 3.14
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -289,8 +295,8 @@ def require_async(handler: object, name: str) -> None:
     called = handler
     while isinstance(called, partial):
         called = called.func
-    calls_async = callable(called) and asyncio.iscoroutinefunction(type(called).__call__)
-    if not calls_async and not asyncio.iscoroutinefunction(called):
+    calls_async = callable(called) and iscoroutinefunction(type(called).__call__)
+    if not calls_async and not iscoroutinefunction(called):
         raise MalformedArgument(
             f"{name}={handler!r:.80} is no async function: begin it with `async def`, and call what blocks in it "
             "with `await asyncio.to_thread(...)`"

@@ -55,7 +55,7 @@ import redis.asyncio, rich.live, rich.table, typer  # they know what they do on 
 for name in {NO_MODULES!r}.split():
     sys.modules[name] = None
 for module, name in (name.split(".") for name in {NO_NAMES!r}.split()):
-    delattr(sys.modules[module], name)
+    vars(sys.modules[module]).pop(name, None)  # newer Pythons have removed some
 import emq
 from emq.connection.urls import parse_url
 from emq.embedded.server import EmbeddedServer
