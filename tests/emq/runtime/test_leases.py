@@ -308,7 +308,7 @@ async def test_a_reply_that_comes_after_the_lease_lapsed_does_not_bring_it_back(
         # when: a claim was answered so late that its lease ends before the beat is answered
         proxy.delay(1)
         late = keeper.track(claims[1].id, claims[1].token, time.monotonic() - 29.5)
-        await until(lambda: keeper.beats == 2)
+        await until(lambda: keeper.beats >= 2 and keeper.lost > 0)
 
         # then: it is lost, although the server extended it
         assert not late.held
