@@ -353,11 +353,12 @@ def db_downgrade(
 ) -> None:
     """Return the schema to the previous release, keeping every game. Stop this version's processes first."""
     settings = _settings()
-    from codemojex.store import revision
+    from codemojex.store import backups, revision
 
+    backups.require_unused(settings.store_url)
     echo(revision.downgrade(settings.store_url, force=force))
     echo(
-        "That release deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0."
+        "Release 2272a5b deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0."
     )
 
 
@@ -412,7 +413,9 @@ def restore(
     found = backups.restore(settings.store_url, file, replace=replace)
     echo(f"the database is what it was when {file} was written")
     if found != revision.head():
-        echo(f"it is at revision {found}: `codemojex db upgrade` brings it to {revision.head()}")
+        echo(
+            f"it is at revision {found}: `codemojex db upgrade` brings it to {revision.head()}; skip that to roll back"
+        )
     if days := settings.games_kept_days:
         echo(
             f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."

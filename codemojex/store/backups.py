@@ -88,6 +88,34 @@ def restore(url: str, file: Path, *, replace: bool = False) -> str:
     return _restore_dump(target, file, replace)
 
 
+def require_unused(url: str) -> None:
+    """Raise a `StoreError` if another process is connected to the database, or if it does not answer."""
+    target = database_url(url)
+    try:
+        if target.get_backend_name() != "sqlite":
+            with psycopg.connect(_address(target, with_password=True)) as server:
+                _require_no_others(server, target)
+        elif not revision.is_missing(target):
+            with closing(sqlite3.connect(str(target.database), isolation_level=None)) as file:
+                _lock_file(file)
+    except sqlite3.OperationalError as error:
+        raise _in_use(target, str(error)) from None
+    except (psycopg.OperationalError, sqlite3.DatabaseError) as error:
+        raise StoreDown(f"Cannot open the database at {shown(target)}: {error}") from None
+
+
+def _lock_file(connection: sqlite3.Connection) -> None:
+    """Begin a transaction that fails if any other connection has the file open."""
+    connection.execute("PRAGMA locking_mode = EXCLUSIVE")
+    connection.execute("BEGIN EXCLUSIVE")
+
+
+def _require_no_others(connection: psycopg.Connection, target: URL) -> None:
+    ((others,),) = connection.execute(_OTHERS)
+    if others:
+        raise _in_use(target, f"{others} connections")
+
+
 def _restore_file(target: URL, file: Path, replace: bool) -> str:
     path = Path(target.database or "")
     with closing(sqlite3.connect(f"{file.absolute().as_uri()}?immutable=1", uri=True)) as backup:
@@ -101,9 +129,7 @@ def _restore_file(target: URL, file: Path, replace: bool) -> str:
         revision.must_know(target, found)
         with closing(sqlite3.connect(path, isolation_level=None)) as there:
             try:
-                # Nobody else has the file open, or this is refused.
-                there.execute("PRAGMA locking_mode = EXCLUSIVE")
-                there.execute("BEGIN EXCLUSIVE")
+                _lock_file(there)
                 ((tables,),) = there.execute("SELECT count(*) FROM sqlite_master")
                 there.execute("COMMIT")
                 _may_replace(target, bool(tables), replace)
@@ -122,9 +148,7 @@ def _restore_dump(target: URL, file: Path, replace: bool) -> str:
     saved = set(re.findall(r" TABLE \S+ (\w+) ", _run(target, "pg_restore", "--list", str(file))))
     try:
         with psycopg.connect(_address(target, with_password=True)) as there:
-            ((others,),) = there.execute(_OTHERS)
-            if others:
-                raise _in_use(target, f"{others} connections")
+            _require_no_others(there, target)
             names = there.execute(
                 "SELECT relname FROM pg_class WHERE relkind = 'r' AND pg_table_is_visible(oid)"
             )

@@ -373,13 +373,14 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
         _run_migrations(connection, tz)
     is_current = _revision(connection) == head()
     made = mend_indexes(connection) if is_current else []
+    dropped = " Dropped obsolete indexes." if found == head() and has_outlived_indexes(connection) else ""
     if is_current and found in (None, head()):
         drop_outlived_indexes(connection)
     again = _AGAIN if has_outlived_indexes(connection) else ""
     more = f"{kept}{again}"
     mended = f" Indexes that were missing are made: {', '.join(made)}." if made else ""
     if found == head():
-        return f"The database at {shown(target)} is at revision {found} already.{mended}"
+        return f"The database at {shown(target)} is at revision {found} already.{mended}{dropped}"
     return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{mended}{more}"
 
 

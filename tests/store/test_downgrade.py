@@ -6,7 +6,7 @@ import asyncio
 from datetime import timedelta
 
 import pytest
-from sqlalchemy import text
+from sqlalchemy import NullPool, create_engine, text
 
 from codemojex.game.keyboards import Level
 from codemojex.play.upkeep.audit import audit
@@ -14,6 +14,7 @@ from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
 from codemojex.upkeep.retention import Retention, RetentionTimes
+from tests.commands import codemojex_here
 from tests.play.histories import TZ, play_history
 from tests.play.makers import rows
 
@@ -69,3 +70,24 @@ async def test_downgrade_refuses_another_revision(store, own_database_url):
 
     with pytest.raises(SchemaError, match="found 9999"):
         await asyncio.to_thread(revision.downgrade, own_database_url)
+
+
+def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path):
+    def downgrade():
+        return codemojex_here("db", "downgrade", home=tmp_path, DATABASE_URL=own_database_url)
+
+    engine, version = (
+        create_engine(own_database_url, poolclass=NullPool),
+        text("SELECT * FROM alembic_version"),
+    )
+    with engine.connect() as other:
+        assert other.scalar(version) == revision.head()
+        other.rollback()
+        refused = downgrade()
+        assert (refused.returncode, other.scalar(version)) == (1, revision.head())
+        assert "Stop bots" in refused.stderr
+
+    # PostgreSQL lists a closed connection until its server process has exited.
+    assert any(downgrade().returncode == 0 for _ in range(20))
+    with engine.connect() as other:
+        assert other.scalar(version) == "0024"
