@@ -56,8 +56,9 @@ def record_interface(python, target):
     with tempfile.TemporaryDirectory() as folder:  # outside this checkout and its pytest configuration
         shutil.copytree(Path(__file__).with_name("probes"), Path(folder, "probes"))
         plugin = ["-p", "no:codemojex", "-p", "codemojex.testing.plugin"]
+        asyncio = ["-o", "asyncio_mode=auto", "-o", "asyncio_default_fixture_loop_scope=function"]
         subprocess.run(
-            [python, "-m", "pytest", "-q", *plugin, "-o", "asyncio_mode=auto", "probes/record.py"],
+            [python, "-m", "pytest", "-q", *plugin, *asyncio, "probes/record.py"],
             cwd=folder,
             env=os.environ | {"RECORD_TO": str(target)},
             check=True,

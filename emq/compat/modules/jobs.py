@@ -1,5 +1,9 @@
 """The import path ``emq.jobs``."""
 
+from emq.queue import batches
 from emq.queue.jobs import Jobs
+from emq.queue.verbs import MOVE_SLICE
 
-__all__ = ["Jobs"]
+__all__ = ["CLAIM_SLICE", "MOVE_SLICE", "Jobs"]
+
+CLAIM_SLICE: int = batches.CLAIM_SLICE["pending"]

@@ -1,5 +1,6 @@
 """The import path ``emq.leases``."""
 
+from emq.worker.lease import Lease
 from emq.worker.lease_keeper import LeaseKeeper
 
-__all__ = ["LeaseKeeper"]
+__all__ = ["Lease", "LeaseKeeper"]

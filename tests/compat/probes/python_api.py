@@ -15,6 +15,8 @@ MODULES = (
     "emq.console",
     "emq.errors",
     "emq.ids",
+    "emq.jobs",
+    "emq.leases",
     "emq.metrics",
     "emq.opentelemetry",
     "emq.prometheus",
