@@ -197,10 +197,12 @@ def test_the_home_folder_is_where_the_machine_keeps_data(monkeypatch, tmp_path):
 def test_a_database_hidden_by_xdg_data_home_is_noticed(tmp_path, monkeypatch):
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "data"))
+    for name in ("CODEMOJEX_HOME", "DATABASE_URL"):
+        monkeypatch.delenv(name, raising=False)
     default = tmp_path / ".local/share/codemojex"
-    assert read_settings().overlooked_home is None
+    assert read_settings(_env_file=None).overlooked_home is None
 
     for folder, expected in ((default, default), (tmp_path / "data/codemojex", None)):
         folder.mkdir(parents=True)
         (folder / "codemojex.sqlite3").touch()
-        assert read_settings().overlooked_home == expected
+        assert read_settings(_env_file=None).overlooked_home == expected
