@@ -118,7 +118,7 @@ async def test_each_time_is_one_job_and_done_once_though_all_who_fire_it_are_kil
             await asyncio.sleep(dice.random() / 100)
 
     # then each made one job each time
-    with worker("first") as first, worker("second"):
+    with worker("first") as first, worker("second") as second:
         await fired(0)
         ids = await conn.command("ZRANGE", keys.pending, 0, -1)
         made = await conn.pipeline([("HGET", keys.job(id.decode()), "payload") for id in ids])
@@ -126,8 +126,8 @@ async def test_each_time_is_one_job_and_done_once_though_all_who_fire_it_are_kil
 
         # and each of these is done once, though one of those who do them is killed as well
         await mail.admin.resume()
-        await until(lambda: first.given != [])
-        first.signal(9)
+        await until(lambda: bool(first.given or second.given))
+        (first if first.given else second).signal(9)
         while (counts := await mail.counts()).completed < len(made):
             await asyncio.sleep(0.01)
     assert (counts.completed, counts.waiting, counts.active) == (len(made), 0, 0)
