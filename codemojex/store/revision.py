@@ -378,10 +378,10 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
         drop_outlived_indexes(connection)
     again = _AGAIN if has_outlived_indexes(connection) else ""
     more = f"{kept}{again}"
-    mended = f" Indexes that were missing are made: {', '.join(made)}." if made else ""
+    created = f" Indexes that were missing are made: {', '.join(made)}." if made else ""
     if found == head():
-        return f"The database at {shown(target)} is at revision {found} already.{mended}{dropped}"
-    return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{mended}{more}"
+        return f"The database at {shown(target)} is at revision {found} already.{created}{dropped}"
+    return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{created}{more}"
 
 
 def _keep(target: URL, found: str) -> str:
