@@ -5,24 +5,20 @@ from __future__ import annotations
 import io
 import os
 import sys
-from dataclasses import asdict
 from functools import cache
 from importlib.metadata import version
-from pathlib import Path
 from typing import Annotated, Any, NoReturn
 
-import structlog
 import typer
 from typer.core import TyperGroup
 from typer.exceptions import TyperException
 from typer.main import get_command
 
 from codemojex import background
-from codemojex.cli import echo, records, setup
-from codemojex.settings import BadSettings, Settings, misspelt_names, read_settings, unread_names
+from codemojex.cli import checks, database, echo, records, setup
+from codemojex.cli.common import Json, load_settings
+from codemojex.settings import BadSettings, read_settings
 from codemojex.swarm import command
-
-log = structlog.get_logger(__name__)
 
 
 def run(app: typer.Typer) -> None:
@@ -105,8 +101,6 @@ def make_streams_usable() -> None:
             stream.reconfigure(encoding="utf-8", errors="replace")
 
 
-Json = Annotated[bool, typer.Option("--json", help="One JSON object instead of lines.")]
-
 # As `--help` lists them: what is needed most comes first.
 _ORDER = (
     "play",
@@ -152,13 +146,17 @@ app = typer.Typer(
     no_args_is_help=True,
     pretty_exceptions_enable=False,
 )
-db = typer.Typer(help="The database's schema.", no_args_is_help=True)
-app.add_typer(db, name="db")
+app.add_typer(database.db, name="db")
 app.add_typer(records.player_app, name="player")
 app.add_typer(records.game, name="game")
 app.add_typer(records.notices, name="notices")
 app.add_typer(records.updates, name="updates")
 app.add_typer(setup.webhook, name="webhook")
+app.command("backup")(database.backup)
+app.command("restore")(database.restore)
+app.command("doctor")(checks.doctor)
+app.command("audit")(checks.audit)
+app.command("repair")(checks.repair)
 app.command("trace")(records.trace)
 app.command("stats")(records.stats)
 app.command("broadcast")(records.broadcast)
@@ -192,25 +190,8 @@ def _options(
     """Crack a hidden code of emojis: a Telegram game, its workers and its tools."""
 
 
-def _settings(**overrides: object) -> Settings:
-    from codemojex.logs import start_logs
-
-    settings = read_settings(**overrides)
-    start_logs(settings)
-    for unread in unread_names():
-        if unread.meant is not None:
-            log.warning("a name in .env is not read", name=unread.name, meant=unread.meant)
-    for misspelt in misspelt_names():
-        log.warning("a name in the environment is not read", name=misspelt.name, meant=misspelt.meant)
-    if folder := settings.overlooked_home:
-        log.warning(
-            "found a database outside XDG_DATA_HOME; set CODEMOJEX_HOME to use it", folder=str(folder)
-        )
-    return settings
-
-
 def _run(*, upgrade: bool = False, **roles: bool) -> None:
-    settings = _settings()
+    settings = load_settings()
     from codemojex.process.run import Roles, run
 
     upgrade = upgrade and settings.database_url is None  # another one may serve other processes as well
@@ -328,203 +309,10 @@ def console(
 
     Whoever comes from another machine has to know a token: CONSOLE_TOKEN, or the one that is printed.
     """
-    settings = _settings()
+    settings = load_settings()
     from codemojex.process.console import serve_console
 
     background.run(lambda: serve_console(settings, listen, as_json))
-
-
-@db.command("upgrade")
-def db_upgrade() -> None:
-    """Create the schema, or bring it up to date. Safe to run again."""
-    settings = _settings()
-    from codemojex.store import revision
-
-    if settings.database_url is None:
-        settings.make_home()
-    echo(revision.upgrade(settings.store_url, settings.daily_tz))
-
-
-@db.command("downgrade")
-def db_downgrade(
-    force: Annotated[
-        bool, typer.Option("--force", help="Proceed even if points of deleted games are lost.")
-    ] = False,
-) -> None:
-    """Return the schema to the previous release, keeping every game. Stop this version's processes first."""
-    settings = _settings()
-    from codemojex.store import backups, revision
-
-    backups.require_unused(settings.store_url)
-    echo(revision.downgrade(settings.store_url, force=force))
-    echo(
-        "Release 2272a5b deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0."
-    )
-
-
-@db.command("check")
-def db_check() -> None:
-    """Say whether tables, indexes and constraints are what this version of the code needs; exit code 1 if not."""
-    settings = _settings()
-
-    async def check() -> str:
-        from codemojex.process.connections import open_database
-        from codemojex.store import revision
-
-        async with open_database(settings) as store:
-            await revision.check_indexes(store)
-            await revision.check_tables(store)
-            return f"the schema is {revision.head()}, as this version expects"
-
-    echo(background.run(check))
-
-
-BackupFile = Annotated[Path, typer.Argument(metavar="FILE", help="The backup: one file.", show_default=False)]
-
-
-@app.command()
-def backup(
-    file: BackupFile,
-    replace: Annotated[
-        bool, typer.Option("--replace", help="Take the place of a backup of that name.")
-    ] = False,
-) -> None:
-    """Write the database to a file, while everything runs."""
-    settings = _settings()
-    from codemojex.store import backups
-
-    backups.back_up(settings.store_url, file, replace=replace)
-    echo(f"{file} has what the database held just now")
-
-
-@app.command()
-def restore(
-    file: BackupFile,
-    replace: Annotated[
-        bool, typer.Option("--replace", help="Also where the database is not empty; what is in it is lost.")
-    ] = False,
-) -> None:
-    """Make the database what it was when a backup was written. Bots and workers have to be stopped."""
-    settings = _settings()
-    from codemojex.store import backups, revision
-
-    if settings.database_url is None:
-        settings.make_home()
-    found = backups.restore(settings.store_url, file, replace=replace)
-    echo(f"the database is what it was when {file} was written")
-    if found != revision.head():
-        echo(
-            f"it is at revision {found}: `codemojex db upgrade` brings it to {revision.head()}; skip that to roll back"
-        )
-    if days := settings.games_kept_days:
-        echo(
-            f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
-        )
-
-
-@app.command()
-def doctor(as_json: Json = False) -> None:
-    """Check settings, database, queue, token and privacy mode; say what to do about each finding.
-
-    Exit code 1 when a check failed.
-    """
-    settings = _settings()
-    from codemojex.cli.doctor import examine, say
-    from codemojex.cli.findings import Level
-    from emq.cli.shell import say_json
-
-    findings = background.run(lambda: examine(settings))
-    if as_json:
-        well = all(finding.level is not Level.FAILED for finding in findings)
-        say_json({"ok": well, "findings": [asdict(finding) for finding in findings]})
-    else:
-        well = say(findings)
-    if not well:
-        raise SystemExit(1)
-
-
-@app.command()
-def audit(
-    as_json: Json = False,
-    everything: Annotated[
-        bool, typer.Option("--all", help="Look at everything again, however often it was in order.")
-    ] = False,
-) -> None:
-    """Count admitted, queued, scored and told guesses, and name every promise that does not hold.
-
-    It looks at what is new since it last found everything in order, at games that are open, and at whatever waits.
-    Safe on a live system. Exit code 1 when a promise is broken.
-    """
-    settings = _settings()
-
-    async def examine() -> Any:
-        from codemojex.process.connections import examine as audit_all
-        from codemojex.process.connections import open_database
-        from codemojex.store.clock import SharedClock
-
-        async with open_database(settings) as store:
-            now = (await SharedClock.of(store))()
-            return await audit_all(store, settings, now, everything=everything)
-
-    from emq.cli.shell import say_json
-
-    report = background.run(examine)
-    if as_json:
-        say_json(report.as_dict())
-    else:
-        if report.since is None:
-            echo("looked at everything there is")
-        else:
-            echo(
-                f"looked at what can have changed since {report.since:%Y-%m-%d %H:%M} UTC; all the rest was in order"
-            )
-        for name, count in report.counts.items():
-            echo(f"{name:<16} {count:>9}")
-        for bad in report.violations:
-            echo(f"BROKEN {bad.name}: {bad.count} (for example {', '.join(map(str, bad.samples))})")
-        if report.unasked:
-            echo(f"the queue was not asked: {report.unasked}")
-        echo(f"it took {report.took_s:.1f} s")
-        if not report.violations:
-            echo("every promise holds")
-    if report.violations:
-        raise SystemExit(1)
-
-
-@app.command()
-def repair(
-    apply: Annotated[
-        bool, typer.Option("--apply", help="Make the repairs instead of only listing them.")
-    ] = False,
-    as_json: Json = False,
-) -> None:
-    """List stuck games, jobs and messages, and repair them with --apply.
-
-    Running bots and workers make the same repairs every ten minutes. Safe on a live system, and safe to repeat.
-    """
-    from codemojex.process.connections import open_connections
-    from codemojex.store.clock import SharedClock
-    from codemojex.upkeep import repair as repairs
-    from emq.cli.shell import say_json
-
-    settings = _settings()
-
-    async def find() -> list[repairs.Repair]:
-        async with open_connections(settings) as opened:
-            now = (await SharedClock.of(opened.store))()
-            return await repairs.repair(opened.store, opened.queue, settings, now, apply=apply)
-
-    found = background.run(find)
-    if as_json:
-        say_json({"applied": apply, "repairs": [asdict(each) for each in found]})
-        return
-    for each in found:
-        examples = ", ".join(each.ids[:5]) + (" …" if each.ids[5:] else "")
-        echo(f"{each.line:<26} {len(each.ids):>6}  {each.deed}: {examples}")
-    if not found:
-        echo("Nothing to repair.")
-    elif not apply:
-        echo("Nothing was changed. Run `codemojex repair --apply` to make these repairs.")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,114 @@
+"""The `doctor`, `audit` and `repair` commands."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from typing import Annotated, Any
+
+import typer
+
+from codemojex import background
+from codemojex.cli import echo
+from codemojex.cli.common import Json, load_settings
+
+
+def doctor(as_json: Json = False) -> None:
+    """Check settings, database, queue, token and privacy mode; say what to do about each finding.
+
+    Exit code 1 when a check failed.
+    """
+    settings = load_settings()
+    from codemojex.cli.doctor import examine, say
+    from codemojex.cli.findings import Level
+    from emq.cli.shell import say_json
+
+    findings = background.run(lambda: examine(settings))
+    if as_json:
+        well = all(finding.level is not Level.FAILED for finding in findings)
+        say_json({"ok": well, "findings": [asdict(finding) for finding in findings]})
+    else:
+        well = say(findings)
+    if not well:
+        raise SystemExit(1)
+
+
+def audit(
+    as_json: Json = False,
+    everything: Annotated[
+        bool, typer.Option("--all", help="Look at everything again, however often it was in order.")
+    ] = False,
+) -> None:
+    """Count admitted, queued, scored and told guesses, and name every promise that does not hold.
+
+    It looks at what is new since it last found everything in order, at games that are open, and at whatever waits.
+    Safe on a live system. Exit code 1 when a promise is broken.
+    """
+    settings = load_settings()
+
+    async def examine() -> Any:
+        from codemojex.process.connections import examine as audit_all
+        from codemojex.process.connections import open_database
+        from codemojex.store.clock import SharedClock
+
+        async with open_database(settings) as store:
+            now = (await SharedClock.of(store))()
+            return await audit_all(store, settings, now, everything=everything)
+
+    from emq.cli.shell import say_json
+
+    report = background.run(examine)
+    if as_json:
+        say_json(report.as_dict())
+    else:
+        if report.since is None:
+            echo("looked at everything there is")
+        else:
+            echo(
+                f"looked at what can have changed since {report.since:%Y-%m-%d %H:%M} UTC; all the rest was in order"
+            )
+        for name, count in report.counts.items():
+            echo(f"{name:<16} {count:>9}")
+        for bad in report.violations:
+            echo(f"BROKEN {bad.name}: {bad.count} (for example {', '.join(map(str, bad.samples))})")
+        if report.unasked:
+            echo(f"the queue was not asked: {report.unasked}")
+        echo(f"it took {report.took_s:.1f} s")
+        if not report.violations:
+            echo("every promise holds")
+    if report.violations:
+        raise SystemExit(1)
+
+
+def repair(
+    apply: Annotated[
+        bool, typer.Option("--apply", help="Make the repairs instead of only listing them.")
+    ] = False,
+    as_json: Json = False,
+) -> None:
+    """List stuck games, jobs and messages, and repair them with --apply.
+
+    Running bots and workers make the same repairs every ten minutes. Safe on a live system, and safe to repeat.
+    """
+    from codemojex.process.connections import open_connections
+    from codemojex.store.clock import SharedClock
+    from codemojex.upkeep import repair as repairs
+    from emq.cli.shell import say_json
+
+    settings = load_settings()
+
+    async def find() -> list[repairs.Repair]:
+        async with open_connections(settings) as opened:
+            now = (await SharedClock.of(opened.store))()
+            return await repairs.repair(opened.store, opened.queue, settings, now, apply=apply)
+
+    found = background.run(find)
+    if as_json:
+        say_json({"applied": apply, "repairs": [asdict(each) for each in found]})
+        return
+    for each in found:
+        examples = ", ".join(each.ids[:5]) + (" …" if each.ids[5:] else "")
+        echo(f"{each.line:<26} {len(each.ids):>6}  {each.deed}: {examples}")
+    if not found:
+        echo("Nothing to repair.")
+    elif not apply:
+        echo("Nothing was changed. Run `codemojex repair --apply` to make these repairs.")
