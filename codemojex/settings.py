@@ -250,6 +250,12 @@ class Settings(BaseSettings):
         return self.telegram_token.get_secret_value().strip()
 
 
+def settings_file() -> Path | None:
+    """Return the absolute path of the settings file in use, or None if there is none."""
+    path = Path(".env")
+    return path.absolute() if path.is_file() or path.is_fifo() else None
+
+
 def read_settings(**overrides: object) -> Settings:
     """The settings of this process.
 
