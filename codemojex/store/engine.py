@@ -40,7 +40,8 @@ from codemojex.store.errors import (
     reason_of,
     shown,
 )
-from codemojex.store.sqlite import OpenFiles, WriteAheadLog, begin, in_thread, prepare
+from codemojex.store.sqlite import OpenFiles, begin, in_thread, prepare
+from codemojex.store.wal import WriteAheadLog
 
 __all__ = [
     "MalformedDatabaseUrl",
@@ -149,7 +150,7 @@ class Store:
         reading = {"codemojex_writes": False} if self._sqlite else _SNAPSHOT
         self._reading = self._engine.execution_options(**reading)
         self._files = OpenFiles(url.database or "") if self._sqlite else None
-        self._log = WriteAheadLog(url.database or "") if self._sqlite else None
+        self._log = WriteAheadLog(self.file, self._turn) if self.file and self._turn else None
         if self._files:
             event.listen(self._engine, "connect", self._files.opened)
 
@@ -177,19 +178,20 @@ class Store:
             attempts: how often at most.
             long: it looks at many rows, and is waited for much longer; on SQLite it has a thread of its own, so that
                 nothing else waits.
-            durable: False where all that it writes can be worked out again from what is on the disk: the commit does
-                not wait for the disk then, and a crash of the database may take it back, with nothing that is older.
-                On SQLite no commit waits for the disk.
+            durable: Return only when this commit and all earlier ones are on disk. Pass False if what it writes
+                can be recomputed: a power failure may then undo it.
 
         Raises:
             StoreDown: the database does not answer, or met others in every attempt.
             StoreLocked: somebody keeps a lock that it needs.
         """
-        if not (durable or self._sqlite):
+        if self._log:
+            self._log.check()
+        elif not durable:
             fn = postgres.without_disk_wait(fn)
         result = await self._until_alone(fn, attempts, self._engine, long)
         if self._log:
-            await self._log.committed()
+            await self._log.committed(durable=durable)
         return result
 
     async def read(self, fn: Use[T], *, attempts: int = 8, long: bool = False) -> T:
@@ -209,6 +211,8 @@ class Store:
         await greenlet_spawn(self._engine.dispose)
         if self._files:
             self._files.closed()
+        if self._log:
+            self._log.closed()
 
     async def _until_alone(self, fn: Use[T], attempts: int, engine: Engine, long: bool) -> T:
         retry, locked = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S), 0

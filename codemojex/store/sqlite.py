@@ -1,14 +1,11 @@
-"""How this program connects to SQLite: write-ahead log, explicit transactions, and nobody who stands in the way.
+"""SQLite connections: their settings, explicit transactions, and waiting for the file lock.
 
-A transaction takes less time than a trip to another thread, so it runs in the event loop's own. What may take longer
-does not: whoever finds the file locked sleeps in the loop and looks again, every millisecond (SQLite itself waits with
-ever longer sleeps, so some callers starve), and the disk is waited for in a thread, see `WriteAheadLog`.
+A typical transaction takes less time than a trip to another thread, so it runs on the event loop. When the file is
+locked, the caller yields to the loop and retries every millisecond; SQLite's own busy handler backs off and starves
+some callers. Commits do not wait for the disk: `wal` does that afterwards, in a thread.
 
-The driver begins nothing by itself; `begin` does, with BEGIN IMMEDIATE for writers. Otherwise
-two writers would meet at their first write, where waiting no longer helps.
-
-synchronous=NORMAL: a commit survives the death of any process. A power cut can take the last commits back and never
-damages the file.
+Writers begin with BEGIN IMMEDIATE. Otherwise two of them would conflict at their first write, when waiting no longer
+helps.
 """
 
 from __future__ import annotations
@@ -33,6 +30,7 @@ from codemojex.store.statements import PlainSavepoints
 T = TypeVar("T")
 
 BUSY_MS = 1_000  # then `Store` tries again, and counts it
+WAL_BYTES = 8 * 1024 * 1024  # a larger write-ahead log is checkpointed
 
 _BUSY = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
 _LOOK_S = 0.001
@@ -48,8 +46,8 @@ class Dialect(PlainSavepoints, SQLiteDialect_pysqlite):
 registry.register("sqlite.codemojex", __name__, "Dialect")
 
 
-def _patiently(statement: Callable[[], T], wait_ms: int) -> T:
-    """Run a statement, for a while again and again when the file is locked."""
+def retry_while_busy(statement: Callable[[], T], wait_ms: int) -> T:
+    """Run a statement, retrying for up to ``wait_ms`` while the file is locked."""
     until = time.monotonic() + wait_ms / 1_000
     while True:
         try:
@@ -91,7 +89,8 @@ _PRAGMAS = (
     "PRAGMA journal_mode = WAL",
     "PRAGMA synchronous = NORMAL",
     "PRAGMA foreign_keys = ON",
-    "PRAGMA wal_autocheckpoint = 0",  # see `WriteAheadLog`
+    "PRAGMA wal_autocheckpoint = 0",  # see `wal`
+    f"PRAGMA journal_size_limit = {WAL_BYTES}",
     "PRAGMA temp_store = MEMORY",  # else each page that changes behind a savepoint is first copied to a file
 )
 
@@ -107,7 +106,7 @@ def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
     try:
         for pragma in (f"PRAGMA busy_timeout = {busy_ms}", *_PRAGMAS):
             # SQLite does not wait by itself to leave the rollback journal while somebody else is about to write.
-            _patiently(partial(cursor.execute, pragma), busy_ms or BUSY_MS)
+            retry_while_busy(partial(cursor.execute, pragma), busy_ms or BUSY_MS)
     except BaseException:
         # Nobody else closes a connection that could not be set up.
         connection.close()
@@ -136,13 +135,14 @@ class OpenFiles:
 
     def __init__(self, path: str) -> None:
         self._path = path
+        self._log = f"{os.path.realpath(path)}-wal"
         self._file = 0
         self._gone = False
 
     def opened(self, _connection: Any, record: Any) -> None:
         """Note what a new connection has open; a listener for SQLAlchemy's "connect"."""
         self._file = self._file or _inode(self._path)
-        record.info[_FILE], record.info[_LOG] = self._file, _inode(f"{self._path}-wal")
+        record.info[_FILE], record.info[_LOG] = self._file, _inode(self._log)
 
     def are_there(self, info: dict[Any, Any]) -> bool:
         """Ask after a commit, and answer Telegram only then. Once they are not, nothing is kept until `closed`.
@@ -151,7 +151,7 @@ class OpenFiles:
             info: of the connection, which may have outlived `closed`. As long as it is open nobody takes the
                 write-ahead log away who may.
         """
-        log = _inode(f"{self._path}-wal")
+        log = _inode(self._log)
         info[_LOG] = info.get(_LOG) or log  # there is none before the first write
         self._gone = self._gone or (info[_FILE], info[_LOG]) != (_inode(self._path), log)
         return not self._gone
@@ -177,40 +177,9 @@ def begin(connection: Connection) -> None:
     driver: Any = connection.connection.driver_connection
     writes = connection.get_execution_options().get("codemojex_writes", True)
     try:
-        _patiently(partial(driver.execute, "BEGIN IMMEDIATE" if writes else "BEGIN"), BUSY_MS)
+        retry_while_busy(partial(driver.execute, "BEGIN IMMEDIATE" if writes else "BEGIN"), BUSY_MS)
         if not writes:  # it has not looked at the file yet, and nobody waits once the first statement runs
-            _patiently(partial(driver.execute, "PRAGMA schema_version"), BUSY_MS)
+            retry_while_busy(partial(driver.execute, "PRAGMA schema_version"), BUSY_MS)
     except sqlite3.Error as error:
         driver.rollback()
         raise DBAPIError.instance("BEGIN", None, error, sqlite3.Error) from error
-
-
-class WriteAheadLog:
-    """Brings what was committed from the log into the database, in a thread: that waits for the disk.
-
-    SQLite by itself does so in some commit or other, where everybody would wait.
-
-    Args:
-        path: of the database.
-    """
-
-    def __init__(self, path: str) -> None:
-        self._path = path
-        self._commits = 0
-
-    async def committed(self) -> None:
-        """Note a commit, and now and then see to the log."""
-        self._commits += 1
-        if self._commits >= _COMMITS:
-            self._commits = 0
-            await asyncio.to_thread(self._checkpoint)
-
-    def _checkpoint(self) -> None:
-        with (
-            contextlib.suppress(sqlite3.Error),
-            contextlib.closing(sqlite3.connect(self._path)) as connection,
-        ):
-            connection.execute("PRAGMA wal_checkpoint(PASSIVE)")
-
-
-_COMMITS = 200  # of some five pages of 4 kB

@@ -90,19 +90,3 @@ async def test_whoever_waits_for_a_locked_file_has_it_moments_after_it_is_free(f
     # then: it waited in the loop, and never for long
     assert await waiting
     assert max(pauses) < 0.01
-
-
-async def test_the_log_is_brought_into_the_database_now_and_then(file, sqlite_url, monkeypatch):
-    # given
-    monkeypatch.setattr(sqlite, "_COMMITS", 5)
-    path = sqlite_url.partition(":///")[2]
-    with open(path, "rb") as database:
-        before = database.read()
-
-        # when
-        for n in range(5):
-            await file.transact(lambda tx, n=n: tx.execute(text(f"CREATE TABLE t{n} (a INTEGER)")))
-
-        # then: while it is open
-        database.seek(0)
-        assert database.read() != before

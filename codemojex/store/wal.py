@@ -1,0 +1,140 @@
+"""SQLite's write-ahead log (WAL): sync it after durable commits, and checkpoint it so that it stays small.
+
+SQLite can do both inside COMMIT, but COMMIT runs on the event loop and would then wait for the disk. Here both run in
+threads, and a sync holds no lock.
+
+A checkpoint holds the write lock. SQLite's automatic checkpoints do not, which matters once two processes write:
+
+- The log is reused only if a checkpoint has copied all of it. Commits made during the checkpoint prevent that.
+- Before SQLite 3.51.3, a commit that races with a checkpoint can corrupt the database (the "WAL-reset bug").
+
+The FULL and RESTART modes are no substitute: they continue without the write lock when they cannot get it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sqlite3
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from functools import partial
+from pathlib import Path
+
+import structlog
+
+from codemojex.store.errors import StoreDown
+from codemojex.store.sqlite import BUSY_MS, WAL_BYTES, retry_while_busy
+
+log = structlog.get_logger(__name__)
+
+_RETRY_BYTES = 1024 * 1024  # growth of the log between two attempts
+_READER_WAIT_S = 0.1
+_READER_POLL_S = 0.002
+
+_fsync = getattr(os, "fdatasync", os.fsync)  # macOS has no fdatasync
+
+
+def _thread_pool() -> ThreadPoolExecutor:
+    """In the loop's default pool, a sync could queue behind pictures and coach searches."""
+    return ThreadPoolExecutor(4, "sqlite-wal")
+
+
+class WriteAheadLog:
+    """The log of one database.
+
+    Args:
+        database: The database file.
+        writers: The lock on which this process's writers queue.
+    """
+
+    def __init__(self, database: Path, writers: asyncio.Lock) -> None:
+        self._database = Path(os.path.realpath(database))  # SQLite keeps the log beside a symlink's target
+        self._path = f"{self._database}-wal"
+        self._writers = writers
+        self._threads = _thread_pool()
+        self._sync_error: OSError | None = None
+        self._attempted_size = 0
+        self._blocked_frame: int | None = None
+
+    async def committed(self, *, durable: bool) -> None:
+        """Finish a commit: wait for the disk if it is ``durable``, and run a checkpoint if one is due.
+
+        Raises:
+            StoreDown: The log could not be synced.
+        """
+        loop = asyncio.get_running_loop()
+        if durable:
+            await loop.run_in_executor(self._threads, self._sync)
+            self.check()
+        if self._checkpoint_is_due():
+            async with self._writers:
+                await loop.run_in_executor(self._threads, self._checkpoint)
+
+    def check(self) -> None:
+        """Raise `StoreDown` if a sync has failed. The kernel reports lost writes once, so a retry proves nothing."""
+        if self._sync_error:
+            raise StoreDown(
+                f"Cannot write {self._path} to disk: {self._sync_error.strerror}. "
+                "Updates are not being acknowledged. Fix the disk, then restart codemojex."
+            )
+
+    def closed(self) -> None:
+        """Stop the threads and forget a failed sync. The store may be used again."""
+        self._threads.shutdown(wait=False)
+        self._threads = _thread_pool()
+        self._sync_error = None
+
+    def _sync(self) -> None:
+        # Closing a file releases the process's POSIX locks on it, but SQLite takes none on the log.
+        try:
+            file = os.open(self._path, os.O_RDWR)
+        except FileNotFoundError:
+            return  # the last connection has closed, which moved the log into the database and synced that
+        except OSError as error:
+            raise StoreDown(f"Cannot open {self._path}: {error.strerror}.") from error
+        try:
+            _fsync(file)
+        except OSError as error:
+            self._sync_error = error
+        finally:
+            os.close(file)
+
+    def _checkpoint_is_due(self) -> bool:
+        """SQLite truncates the file to `WAL_BYTES` when it reuses the log, so a larger file is a full log."""
+        size = 0
+        with suppress(OSError):
+            size = os.stat(self._path).st_size
+        if size <= WAL_BYTES:
+            self._attempted_size = 0
+            return False
+        if 0 <= size - self._attempted_size < _RETRY_BYTES:
+            return False
+        self._attempted_size = size
+        return True
+
+    def _checkpoint(self) -> None:
+        # A connection cannot checkpoint inside a transaction, so a second one holds the lock.
+        try:
+            with self._connect() as holder, self._connect() as copier:
+                retry_while_busy(partial(holder.execute, "BEGIN IMMEDIATE"), BUSY_MS)
+                self._copy_frames(copier)
+        except sqlite3.Error as error:
+            log.warning("SQLite checkpoint failed and will be retried", error=str(error))
+
+    def _connect(self) -> closing[sqlite3.Connection]:
+        return closing(sqlite3.connect(f"{self._database.as_uri()}?mode=rw", timeout=0, uri=True))
+
+    def _copy_frames(self, connection: sqlite3.Connection) -> None:
+        """Copy the log into the database, waiting briefly for readers that still need older pages.
+
+        A long reader, such as a backup, delays writers only once. The log grows until it has finished.
+        """
+        deadline = time.monotonic() + _READER_WAIT_S
+        while True:
+            _, frames, copied = connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchone()
+            if copied in (frames, self._blocked_frame) or time.monotonic() >= deadline:
+                self._blocked_frame = None if copied == frames else copied
+                return
+            time.sleep(_READER_POLL_S)

@@ -1,0 +1,174 @@
+"""SQLite's write-ahead log: durable commits reach the disk, and the log stays small."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import os
+import sqlite3
+import threading
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from sqlalchemy import text
+
+from codemojex.store import wal
+from codemojex.store.engine import StoreDown, open_store
+from codemojex.store.sqlite import WAL_BYTES
+
+ROW_BYTES = 256 * 1024
+
+
+@pytest.fixture
+async def store(sqlite_url):
+    opened = open_store(sqlite_url)
+    await opened.transact(lambda tx: tx.execute(text("CREATE TABLE blobs (data BLOB)")))
+    yield opened
+    await opened.aclose()
+
+
+@pytest.fixture
+def log(store):
+    return Path(f"{store.file}-wal")
+
+
+@pytest.fixture
+def other(store):
+    """A connection that does not belong to the store."""
+    with closing(sqlite3.connect(store.file, 0, isolation_level=None, check_same_thread=False)) as connection:
+        yield connection
+
+
+def add_row(tx):
+    tx.execute(text("INSERT INTO blobs VALUES (zeroblob(:size))"), {"size": ROW_BYTES})
+
+
+def count(connection):
+    return connection.execute("SELECT count(*) FROM blobs").fetchone()[0]
+
+
+async def write(store, log, size):
+    """Write ``size`` bytes and return the largest size that the log had."""
+    sizes = []
+    for _ in range(size // ROW_BYTES):
+        await store.transact(add_row, durable=False)
+        sizes.append(log.stat().st_size)
+    return max(sizes)
+
+
+async def test_only_durable_transactions_sync_the_log_and_after_their_commit(store, log, other, monkeypatch):
+    synced = []
+    monkeypatch.setattr(wal, "_fsync", lambda file: synced.append((os.fstat(file).st_ino, count(other))))
+
+    await store.transact(add_row, durable=False)
+    await store.read(lambda tx: None)
+    await store.transact(add_row)
+
+    assert synced == [(log.stat().st_ino, 2)]
+
+
+async def test_a_durable_transaction_that_writes_nothing_still_syncs(store, monkeypatch):
+    """A redelivered update may find rows that a killed process committed but never synced."""
+    synced = []
+    monkeypatch.setattr(wal, "_fsync", synced.append)
+
+    await store.transact(lambda tx: None)
+
+    assert len(synced) == 1
+
+
+async def test_a_slow_sync_delays_only_its_own_transaction(store, monkeypatch):
+    syncing, finish = threading.Event(), threading.Event()
+    monkeypatch.setattr(wal, "_fsync", lambda _: (syncing.set(), finish.wait(30)))
+    durable = asyncio.create_task(store.transact(add_row))
+    assert await asyncio.to_thread(syncing.wait, 30)
+
+    await store.transact(add_row, durable=False)
+
+    assert not durable.done()
+    finish.set()
+    await durable
+
+
+async def test_after_a_failed_sync_nothing_is_confirmed_until_the_store_is_reopened(store, monkeypatch):
+    def fail(_):
+        raise OSError(errno.EIO, "Input/output error")
+
+    with monkeypatch.context() as broken_disk:
+        broken_disk.setattr(wal, "_fsync", fail)
+        with pytest.raises(StoreDown, match="Input/output error"):
+            await store.transact(add_row)
+
+    ran = []
+    with pytest.raises(StoreDown, match="Input/output error"):
+        await store.transact(ran.append)
+    assert ran == []
+
+    await store.aclose()
+    await store.transact(add_row)
+
+
+async def test_the_log_stays_bounded_under_two_stores_that_never_pause(store, log, other, sqlite_url):
+    second = open_store(sqlite_url)
+    try:
+        peaks = await asyncio.gather(*(write(each, log, WAL_BYTES) for each in [store, second] * 2))
+    finally:
+        await second.aclose()
+
+    assert max(peaks) < 2 * WAL_BYTES
+    assert count(other) == 4 * WAL_BYTES // ROW_BYTES
+    assert other.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
+
+
+async def test_a_long_reader_does_not_stop_writers_and_the_log_shrinks_after_it(store, log, other):
+    other.execute("BEGIN")
+    assert count(other) == 0
+    assert await write(store, log, 2 * WAL_BYTES) > 2 * WAL_BYTES
+    assert count(other) == 0
+    other.execute("COMMIT")
+
+    await write(store, log, WAL_BYTES // 2)
+
+    assert log.stat().st_size <= WAL_BYTES
+
+
+async def test_no_connection_can_write_during_a_checkpoint(store, log, other, monkeypatch):
+    """A commit that races with a checkpoint can corrupt the database before SQLite 3.51.3."""
+    outcomes = []
+    connect = sqlite3.connect
+
+    def try_writing(statement):
+        if "wal_checkpoint" in statement:
+            try:
+                other.execute("INSERT INTO blobs VALUES (1)")
+                outcomes.append("written")
+            except sqlite3.OperationalError as error:
+                outcomes.append(error.sqlite_errorname)
+
+    def traced(*args, **kwargs):
+        connection = connect(*args, **kwargs)
+        connection.set_trace_callback(try_writing)
+        return connection
+
+    monkeypatch.setattr(sqlite3, "connect", traced)
+    await write(store, log, WAL_BYTES)
+
+    assert set(outcomes) == {"SQLITE_BUSY"}
+    assert await store.read(lambda tx: tx.scalar(text("PRAGMA wal_autocheckpoint"))) == 0
+
+
+async def test_the_log_of_a_symlinked_database_is_synced_and_watched(store, log, tmp_path, monkeypatch):
+    link = tmp_path / "link.sqlite3"
+    link.symlink_to(store.file)
+    linked = open_store(f"sqlite:///{link}")
+    synced = []
+    monkeypatch.setattr(wal, "_fsync", lambda file: synced.append(os.fstat(file).st_ino))
+
+    await linked.transact(add_row)
+    assert synced == [log.stat().st_ino]
+
+    log.unlink()
+    with pytest.raises(StoreDown):
+        await linked.transact(add_row)
+    await linked.aclose()
