@@ -146,6 +146,10 @@ class Reactions:
         """Do what ``card``, a message that was just sent or edited, brings with it. Never waits and never fails."""
         self._start(self._tidy(chat_id, card, chores), "chores")
 
+    def in_flight(self) -> int:
+        """Return the number of unfinished reactions and clean-ups."""
+        return len(self._running)
+
     async def close(self) -> None:
         """Give up what is on its way."""
         for task in self._running:

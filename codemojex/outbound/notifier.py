@@ -167,6 +167,10 @@ class Notifier:
         """How many chats have, or may have, something to be told, as far as this notifier knows."""
         return self._schedule.waiting() + self._schedule.overflowed
 
+    def in_flight(self) -> int:
+        """Return the number of sends, reactions and clean-ups that have started and not finished."""
+        return len(self._turns) + self._reactions.in_flight()
+
     def away_s(self) -> float:
         """For how many seconds Telegram has answered nobody, though something waits; 0 while it does."""
         since = self._telegram.since

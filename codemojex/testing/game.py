@@ -293,7 +293,11 @@ class Game:
             self._take_answers()
             if self._presses:
                 return "a pressed button waits for its answer"
-        return await self.app.store.read(self._look)
+        if unfinished := await self.app.store.read(self._look):
+            return unfinished
+        # The notifier counts, logs, reacts and pins after the database shows the message as sent.
+        notifier = self.app.notifier
+        return "the notifier is still working" if notifier and notifier.in_flight() else None
 
     async def _taking(self) -> str | None:
         """What is not in the queue yet."""

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import re
+import time
 
 from prometheus_client import CollectorRegistry
 
 from codemojex.ops.figures import Durations
+from codemojex.store import wal
 from codemojex.store.clock import BOUNDS_S, Histogram
 from codemojex.testing.game import Game
 from tests.play.makers import NEAR
+from tests.system.deployment import until
 
 
 async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> None:
@@ -18,11 +21,15 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
     await ada.says("/new")
     await ada.guesses(NEAR)
 
+    async def queued():
+        return any("guesses are in the queue" in line for line in game.log.lines)
+
+    await until(queued, "the bot reads the verdict")  # a worker may score the guess before that
+
     # then: its id finds its way
     [guess] = await game.guesses_of(ada.chat.played)
     lines = [line for line in game.log.lines if f"guess={guess.id}" in line]
     way = ("an update is committed", "guesses are in the queue", "guesses are scored", "a message is told")
-    # A worker may have scored a guess before the bot has read that it is in the queue.
     committed, _, scored, told_line = (next(line for line in lines if said in line) for said in way)
     assert len(lines) == len(way)
     assert re.search(r"\bupdate=\d+", committed)
@@ -43,6 +50,15 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
     assert answer > scoring > 0  # type: ignore[operator]
     assert told.get_sample_value("codemojex_message_age_seconds_count") == 2  # the command as well
     assert told.get_sample_value("codemojex_send_seconds_count") == 2
+
+
+async def test_a_flow_step_waits_for_the_notifier_to_finish_after_its_commit(game, monkeypatch):
+    monkeypatch.setattr(wal, "_fsync", lambda _: time.sleep(0.1))  # a commit is visible before it returns
+    ada = await game.person("Ada")
+
+    await ada.says("/new")
+
+    assert game.app.notifier.counts.messages == 1
 
 
 def test_a_duration_is_counted_in_the_bucket_that_it_just_fits_into():
