@@ -1,0 +1,66 @@
+"""Size limits and the functions that apply them. docs/reference/limits.md lists every limit."""
+
+from __future__ import annotations
+
+from .errors import MalformedArgument, MalformedPayload
+
+KIB = 1 << 10
+MIB = 1 << 20
+
+VALUE_BYTES = 512 * MIB
+"""A payload, result or checkpoint: the server's default ``proto-max-bulk-len``."""
+
+NOTE_BYTES = MIB
+"""One line of a job's log, or its progress."""
+
+KEY_CHARS = 1_000_000
+"""A natural key."""
+
+REPEAT_CHARS = 10_000
+"""The name or the cron expression of a repeat."""
+
+FLOW_DEPTH = 5_000
+FLOW_JOBS = 1_000_000
+
+_LONGEST_CHARACTER = 4  # bytes of UTF-8
+
+
+def require_length(text: str, limit: int, what: str) -> None:
+    """Raise ``MalformedArgument`` if ``text`` has more than ``limit`` characters."""
+    if len(text) > limit:
+        raise MalformedArgument(f"{what} must be at most {limit:,} characters, not {len(text):,}")
+
+
+def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:
+    """Return at most ``limit`` bytes of ``value``, ending in a marker if anything was removed.
+
+    Args:
+        size: the original length, if ``value`` is already only the first ``limit`` bytes.
+    """
+    size = len(value) if size is None else size
+    if size <= limit:
+        return value
+    marker = f"… [truncated from {size:,} bytes]".encode()
+    end = limit - len(marker)
+    for _ in range(_LONGEST_CHARACTER - 1):
+        if value[end] & 0xC0 == 0x80:  # inside a UTF-8 sequence
+            end -= 1
+    return value[:end] + marker
+
+
+def note(text: str | bytes) -> bytes:
+    """Encode a log line or progress value. It is truncated, since refusing it would fail a healthy job.
+
+    Raises:
+        MalformedPayload: it is neither text nor bytes.
+    """
+    if isinstance(text, bytes):
+        return truncated(text, NOTE_BYTES)
+    if not isinstance(text, str):
+        raise MalformedPayload(f"a log line or progress value must be text, not {type(text).__name__}")
+    # Encoding in pieces measures a huge text without copying it.
+    pieces = (
+        text[at : at + NOTE_BYTES].encode(errors="backslashreplace") for at in range(0, len(text), NOTE_BYTES)
+    )
+    head = next(pieces, b"")
+    return truncated(head, NOTE_BYTES, len(head) + sum(map(len, pieces)))
