@@ -22,7 +22,7 @@ from pathlib import Path
 import psycopg  # noqa: F401
 import uvloop  # noqa: F401
 
-import codemojex.cli.records
+import codemojex.cli.players
 import codemojex.local.telegram.server
 import codemojex.process.bot
 import codemojex.process.run  # noqa: F401

@@ -15,8 +15,23 @@ from typer.exceptions import TyperException
 from typer.main import get_command
 
 from codemojex import background
-from codemojex.cli import checks, database, echo, records, setup
+from codemojex.cli import (
+    broadcast,
+    checks,
+    database,
+    echo,
+    games,
+    maintenance,
+    notices,
+    players,
+    setup,
+    stats,
+    trace,
+    updates,
+    webhook,
+)
 from codemojex.cli.common import Json, load_settings
+from codemojex.cli.settings import settings as show_settings
 from codemojex.settings import BadSettings, read_settings
 from codemojex.swarm import command
 
@@ -147,22 +162,22 @@ app = typer.Typer(
     pretty_exceptions_enable=False,
 )
 app.add_typer(database.db, name="db")
-app.add_typer(records.player_app, name="player")
-app.add_typer(records.game, name="game")
-app.add_typer(records.notices, name="notices")
-app.add_typer(records.updates, name="updates")
-app.add_typer(setup.webhook, name="webhook")
+app.add_typer(players.player_app, name="player")
+app.add_typer(games.game, name="game")
+app.add_typer(notices.notices, name="notices")
+app.add_typer(updates.updates, name="updates")
+app.add_typer(webhook.webhook, name="webhook")
 app.command("backup")(database.backup)
 app.command("restore")(database.restore)
 app.command("doctor")(checks.doctor)
 app.command("audit")(checks.audit)
 app.command("repair")(checks.repair)
-app.command("trace")(records.trace)
-app.command("stats")(records.stats)
-app.command("broadcast")(records.broadcast)
-app.command("maintenance")(records.maintenance)
+app.command("trace")(trace.trace)
+app.command("stats")(stats.stats)
+app.command("broadcast")(broadcast.broadcast)
+app.command("maintenance")(maintenance.maintenance)
 app.command("init")(setup.init)
-app.command("settings")(setup.settings)
+app.command("settings")(show_settings)
 app.command("swarm")(command.swarm)
 
 

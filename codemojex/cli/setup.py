@@ -1,25 +1,23 @@
-"""`codemojex init|settings|webhook`: from a token to a bot that can start, and where Telegram posts its updates."""
+"""The `init` command."""
 
 from __future__ import annotations
 
 import os
 import re
 import sys
-from collections.abc import Awaitable, Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, TypeVar
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 from dotenv import dotenv_values
 
 from codemojex import background
 from codemojex.cli import echo
+from codemojex.cli.bot_api import ask_telegram
 from codemojex.settings import BadSettings, Settings, read_settings
 
 if TYPE_CHECKING:
     from telegram import Bot
-
-T = TypeVar("T")
 
 _FILE = Path(".env")
 _TOKEN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
@@ -31,19 +29,6 @@ _HEAD = """\
 # DATABASE_URL=postgresql+psycopg://user:password@host/name
 # REDIS_URL=redis://host:6379/0
 """
-
-
-def settings() -> None:
-    """Print every setting with its unit and its default, as `.env` can have them."""
-    echo(explained().rstrip())
-
-
-def explained() -> str:
-    """The text of `.env.example`; a wheel carries it inside this package."""
-    installed = Path(__file__).with_name("env.example")
-    return (installed if installed.exists() else Path(__file__).parents[2] / ".env.example").read_text(
-        "utf-8"
-    )
 
 
 def init(
@@ -105,47 +90,7 @@ def _accepted(token: str) -> tuple[str, str]:
     async def name(bot: Bot) -> str:
         return str(bot.username)
 
-    return token, _of_telegram(settings, name)
-
-
-def _of_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) -> T:
-    """What Telegram answers to a question about the bot.
-
-    Raises:
-        BadSettings: there is no token, Telegram does not know it, refuses, or does not answer.
-    """
-    from telegram.error import BadRequest, InvalidToken, RetryAfter, TelegramError
-
-    from codemojex.process.connections import make_bot
-    from codemojex.telegram_http import trouble
-
-    settings.token()
-
-    async def ask() -> T:
-        bot = make_bot(settings)
-        try:
-            await bot.initialize()
-            return await question(bot)
-        finally:
-            await bot.shutdown()
-
-    try:
-        return background.run(ask)
-    except InvalidToken:
-        raise BadSettings(
-            "TELEGRAM_TOKEN: Telegram does not know it. Ask @BotFather for the current one."
-        ) from None
-    except BadRequest as error:
-        raise BadSettings(
-            f"WEBHOOK_URL: Telegram does not take it: {error.message}. "
-            "Give it https, a public name, and one of the ports 443, 80, 88 and 8443."
-        ) from None
-    except RetryAfter as error:
-        raise BadSettings(f"{trouble(error)}. Try again after that.") from None
-    except TelegramError as error:
-        raise BadSettings(
-            f"Telegram cannot be asked: {trouble(error)}. Check the network, or TELEGRAM_API_URL."
-        ) from None
+    return token, ask_telegram(settings, name)
 
 
 def _may_replace(names: list[str], replace: bool) -> None:
@@ -209,85 +154,3 @@ def _enable_retention() -> None:
         _write(new)
         echo(f"New database: wrote {', '.join(f'{name}={days}' for name, days in new.items())} to {_FILE}.")
         echo("Older data will be deleted. Set these to 0 to keep everything.")
-
-
-webhook = typer.Typer(help="Where Telegram posts updates.", no_args_is_help=True)
-
-
-@webhook.command("info")
-def webhook_info(
-    as_json: Annotated[bool, typer.Option("--json", help="One JSON object instead of lines.")] = False,
-) -> None:
-    """Say what Telegram has on record: the address, how many updates wait, what went wrong last, what is posted."""
-    from codemojex.cli.doctor import webhook_finding
-    from emq.cli.shell import say_json
-
-    settings = read_settings()
-    told = _of_telegram(settings, lambda bot: bot.get_webhook_info())
-    failed_at = told.last_error_date
-    if as_json:
-        say_json(
-            {
-                "url": told.url or None,
-                "waiting": told.pending_update_count,
-                "last_error": told.last_error_message,
-                "last_error_at": failed_at and failed_at.isoformat(),
-                "allowed_updates": list(told.allowed_updates or ()),
-            }
-        )
-        return
-    failed = failed_at and f"{failed_at:%Y-%m-%d %H:%M:%S} UTC, {told.last_error_message}"
-    for name, value in (
-        ("address", told.url or "none: whoever polls gets the updates"),
-        ("waiting updates", told.pending_update_count),
-        ("last error", failed or "none"),
-        ("allowed updates", ", ".join(told.allowed_updates or ()) or "what Telegram sends to every bot"),
-    ):
-        echo(f"{name:<16} {value}")
-    finding = webhook_finding(settings, told)
-    if finding.cure:
-        echo(f"{finding.seen.removesuffix(f'; {told.pending_update_count} waiting')}: {finding.cure}")
-
-
-@webhook.command("set")
-def set_webhook() -> None:
-    """Have Telegram post to WEBHOOK_URL from now on, as a bot does at its start. What waits is kept."""
-    from codemojex.bot.webhook import KEPT_IN, WebhookAddress, register
-
-    settings = read_settings()
-    if settings.webhook_url is None:
-        raise BadSettings("WEBHOOK_URL is not set. Set it to the address where Telegram reaches this bot.")
-    if settings.webhook_secret is None and not (settings.home / KEPT_IN).exists():
-        # A new one would have every post refused by the bots that run elsewhere.
-        raise BadSettings(
-            "WEBHOOK_SECRET: no bot has kept one here. Set the one that your bots have, "
-            "or start a bot: it sets the webhook."
-        )
-    door = WebhookAddress.of(settings)
-    _of_telegram(settings, lambda bot: register(bot, door))
-    echo(f"Telegram posts to {door.url}")
-
-
-@webhook.command("delete")
-def delete_webhook(
-    drop_waiting: Annotated[
-        bool,
-        typer.Option("--drop-waiting", help="Delete the updates that wait, too: nobody ever handles them."),
-    ] = False,
-) -> None:
-    """Have Telegram post nowhere. Updates wait there for a day, until a bot polls or the webhook is set again."""
-
-    async def delete(bot: Bot) -> int:
-        waiting = (await bot.get_webhook_info()).pending_update_count
-        await bot.delete_webhook(drop_pending_updates=drop_waiting)
-        return waiting
-
-    settings = read_settings()
-    waiting = _of_telegram(settings, delete)
-    echo(
-        f"Telegram posts nowhere now; updates that waited and are {'lost' if drop_waiting else 'kept'}: {waiting}"
-    )
-    if settings.webhook_url is not None:
-        echo(
-            "a bot that runs sets it again within 20 seconds; to poll instead, empty WEBHOOK_URL and restart"
-        )

@@ -9,7 +9,7 @@ from functools import partial
 import pytest
 from dotenv import dotenv_values
 
-from codemojex.cli.setup import explained
+from codemojex.cli.settings import explained
 from codemojex.local.telegram import LocalTelegram
 from tests.commands import codemojex_here
 from tests.system.deployment import until
