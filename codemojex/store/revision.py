@@ -159,7 +159,7 @@ __all__ = [
 ]
 
 # The newest migration, said here so that a start need not load them all.
-_HEAD = "0025"
+_HEAD = "0026"
 # The revision of the previous release, which `downgrade` returns to.
 _PREVIOUS = "0024"
 

@@ -558,6 +558,21 @@ deployment = Table(
     Column("guesses_folded", BigInteger, nullable=False, default=0, server_default=text("0")),
 )
 
+# One row for each role of each recent process. A restored or copied database starts without any.
+heartbeats = Table(
+    "heartbeats",
+    metadata,
+    Column("process_id", String(32), primary_key=True),  # random, because containers reuse hosts and pids
+    Column("role", String(16), primary_key=True),
+    Column("host", Text, nullable=False),
+    Column("pid", Integer, nullable=False),
+    Column("version", Text, nullable=False),
+    Column("state", String(16), nullable=False),  # see `heartbeats.ProcessState`
+    Column("reason", Text, nullable=False),  # why it is stalled; otherwise empty
+    Column("started_at", UtcDateTime, nullable=False),
+    Column("seen_at", UtcDateTime, nullable=False),
+)
+
 notices = Table(
     "notices",
     metadata,
