@@ -13,14 +13,17 @@ from aiohttp.web_request import BaseRequest
 
 from codemojex.settings import BadSettings
 
+HEADER_BYTES = 64 * 1024
+"""One request header. Browsers send the cookies of every application on a host, whatever its port."""
+
 # Nobody who has business here packs what they send.
 _AS_IT_COMES: dict[str, Any] = {"auto_decompress": False, "lingering_time": 0.0, "access_log": None}
 
 
-def app_runner(app: web.Application, stop_s: float) -> web.AppRunner:
-    """Serves an application; ``stop_s``: how long what is in hand may take at the end."""
+def app_runner(app: web.Application, stop_s: float, *, header_bytes: int = HEADER_BYTES) -> web.AppRunner:
+    """Return a runner for ``app`` that gives requests in flight ``stop_s`` seconds at shutdown."""
     app.on_response_prepare.append(_part)
-    return web.AppRunner(app, shutdown_timeout=stop_s, **_AS_IT_COMES)
+    return web.AppRunner(app, shutdown_timeout=stop_s, max_field_size=header_bytes, **_AS_IT_COMES)
 
 
 def server_runner(
@@ -35,7 +38,13 @@ def server_runner(
         await _part(request, response)
         return response
 
-    server = web.Server(answer, request_factory=make_request, handler_cancellation=True, **_AS_IT_COMES)
+    server = web.Server(
+        answer,
+        request_factory=make_request,
+        handler_cancellation=True,
+        max_field_size=HEADER_BYTES,
+        **_AS_IT_COMES,
+    )
     return web.ServerRunner(server, shutdown_timeout=stop_s)
 
 

@@ -59,6 +59,9 @@ KEPT_IN = "webhook.secret"
 """The file of the home folder that has the secret where WEBHOOK_SECRET has none."""
 SECRET_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - the header's name
 
+HEADER_BYTES = 8 * 1024
+"""One request header. This port is public, and Telegram sends no cookies."""
+
 _BATCH = 100
 _HELD = 1_000
 _BODY_S = 15.0
@@ -153,7 +156,7 @@ class Webhook:
         """
         app = web.Application(client_max_size=MAX_BYTES)
         app.router.add_post(self._door.path, self._answer)
-        runner = app_runner(app, _STOP_S)
+        runner = app_runner(app, _STOP_S, header_bytes=HEADER_BYTES)
         await runner.setup()
         try:
             await listen(runner, self._door.host, self._door.port, "WEBHOOK_LISTEN")

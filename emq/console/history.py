@@ -63,6 +63,10 @@ class History:
         self._finds = not queues
         self._find_at = 0.0
 
+    def includes(self, name: str) -> bool:
+        """Return whether the console may show and change this queue."""
+        return self._finds or name in self.looks
+
     async def run(self) -> None:
         """Look until cancelled."""
         while True:

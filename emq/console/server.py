@@ -14,19 +14,21 @@ from collections.abc import AsyncIterator, Mapping
 from email.message import Message
 from http import HTTPStatus
 from http.client import HTTPException, parse_headers
-from http.cookies import CookieError, SimpleCookie
 from io import BytesIO
 from pathlib import Path
 from urllib.parse import parse_qs, parse_qsl, unquote, urlencode, urlsplit
 
 from ..errors import MalformedArgument
+from ..limits import KIB
 from .markup import Html, tag
 from .site import Request, Site, frame
+
+HEADER_BYTES = 64 * KIB
+BODY_BYTES = 1_000_000
 
 _BEAT_S = 2.0
 _PATIENCE_S = 10.0
 _ANSWER_S = 60.0
-_MOST_BYTES = 1_000_000
 _MOST_INSIDE = 100
 _SHORTEST_TOKEN = 16
 _MONTH_S = 30 * 86_400
@@ -80,7 +82,7 @@ async def serving(
         token = made = secrets.token_urlsafe(24)
     server = _Server(site, token)
     try:
-        listening = await asyncio.start_server(server.serve, host, port, limit=32_768)
+        listening = await asyncio.start_server(server.serve, host, port, limit=HEADER_BYTES)
     except OSError as error:
         raise MalformedArgument(
             f"nothing can listen on {host}:{port} ({error.strerror}): name a port that is free"
@@ -145,7 +147,7 @@ class _Server:
                 return
             query = dict(parse_qsl(address.query))
             form = parse_qs(body.decode(errors="replace")) if method == "POST" else None
-            if self._token and not self._knows(headers):
+            if self._token and not self._logged_in(headers):
                 given = (form or {}).get("token", [""])[0] if address.path == "/" else ""
                 await self._let_in(writer, headers, given or query.get("token", ""))
                 return
@@ -157,7 +159,7 @@ class _Server:
                 writer,
                 Request(path, query, form),
                 address.path,
-                "text/event-stream" in headers.get("Accept", ""),
+                method == "GET" and "text/event-stream" in headers.get("Accept", ""),
             )
         except _Refusal as refusal:
             await _send(writer, refusal.status, f"{refusal}\n".encode(), _PLAIN)
@@ -209,12 +211,15 @@ class _Server:
         """Its name: browsers keep those of all ports of a machine together."""
         return "emq-console-" + "".join(filter(str.isdigit, headers.get("Host", "").rpartition(":")[2]))
 
-    def _knows(self, headers: Message) -> bool:
-        try:
-            kept = SimpleCookie(headers.get("Cookie", "")).get(self._cookie(headers))
-        except CookieError:
-            return False
-        return kept is not None and hmac.compare_digest(kept.value.encode(), self._pass.encode())
+    def _logged_in(self, headers: Message) -> bool:
+        """Return whether the request carries the login cookie.
+
+        Browsers also send the cookies of other applications on this host. ``http.cookies`` discards the whole header
+        if one of those is irregular, so the pairs are compared without being parsed.
+        """
+        expected = f"{self._cookie(headers)}={self._pass}".encode()
+        cookies = ";".join(headers.get_all("Cookie", [])).split(";")
+        return any(hmac.compare_digest(cookie.strip().encode(), expected) for cookie in cookies)
 
     async def _let_in(self, writer: asyncio.StreamWriter, headers: Message, given: str) -> None:
         """Give who knows the token a cookie and an address without it, and ask others for it."""
@@ -242,22 +247,32 @@ class _Server:
 
 
 async def _read(reader: asyncio.StreamReader) -> tuple[str, str, Message, bytes]:
-    """A request: its method, what it is for, its headers, its body.
+    """Read a request and return its method, target, headers and body.
 
     Raises:
-        _Refusal: it is none that a browser sends.
+        _Refusal: it is malformed or too large.
     """
     try:
         line, _, rest = (await reader.readuntil(b"\r\n\r\n")).partition(b"\r\n")
         method, target, _ = line.decode("latin-1").split(" ")
         headers = parse_headers(BytesIO(rest))
         length = int(headers.get("Content-Length", "0"))
-    except (ValueError, HTTPException, asyncio.LimitOverrunError) as error:
-        raise _Refusal(HTTPStatus.BAD_REQUEST, "That is no request.") from error
+        for url in (target, f"//{headers.get('Host', '')}", headers.get("Origin", "")):
+            urlsplit(url)  # raises ValueError if it is malformed
+    except asyncio.LimitOverrunError as error:
+        raise _Refusal(
+            HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
+            f"Request headers must be at most {HEADER_BYTES // KIB} KiB. Clear this host's cookies.",
+        ) from error
+    except (ValueError, HTTPException) as error:
+        raise _Refusal(HTTPStatus.BAD_REQUEST, "Malformed HTTP request.") from error
     if method not in ("GET", "POST"):
         raise _Refusal(HTTPStatus.METHOD_NOT_ALLOWED, "Pages are read with GET, and buttons sent with POST.")
-    if not 0 <= length <= _MOST_BYTES or "Transfer-Encoding" in headers:
-        raise _Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, "That is more than a form of the console has.")
+    if not 0 <= length <= BODY_BYTES or "Transfer-Encoding" in headers:
+        raise _Refusal(
+            HTTPStatus.REQUEST_ENTITY_TOO_LARGE,
+            f"A form must have a Content-Length of at most {BODY_BYTES:,} bytes.",
+        )
     return method, target, headers, await reader.readexactly(length)
 
 

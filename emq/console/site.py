@@ -80,7 +80,7 @@ class Site:
 
     Args:
         conn: how it reaches the queues; None while the server was never reached, see :attr:`History.conn`.
-        queues: the names of those to show; without any, all that the server has.
+        queues: the only queues it may show and change; by default, all on the server.
         name: whose console it is.
     """
 
@@ -143,6 +143,8 @@ class Site:
     # -- queues ------------------------------------------------------------------------------------
 
     async def _of_queue(self, request: Request) -> Answer:
+        if request.path and not self.known.includes(request.path[0]):
+            return _nothing("This console does not serve that queue. Name it when you start the console.")
         if not request.path and not any(self.known.looks.values()):
             await self.known.look_at_all()
         if self.known.conn is None or (self.known.trouble and not request.path):

@@ -21,7 +21,7 @@ from codemojex.local.web.storage import People
 _STATIC = Path(__file__).parent / "static"
 _HEARTBEAT_S = 20.0
 _LEAVE_S = 2.0
-_MOST_BYTES = 100_000
+BODY_BYTES = 100_000
 _PICTURES = frozenset({"image/png"})  # which no browser takes for a page
 # Nothing but what this server serves, and no way for a string to become markup or a script.
 _POLICY = "; ".join(
@@ -109,7 +109,7 @@ class Site:
         self._access.open(self._port)
 
     def _app(self) -> web.Application:
-        app = web.Application(middlewares=[self._guard], client_max_size=_MOST_BYTES)
+        app = web.Application(middlewares=[self._guard], client_max_size=BODY_BYTES)
         app.on_response_prepare.append(_add_headers)
         root = f"/{self._access.token}"
         app.router.add_get(f"{root}/", self._page)
@@ -164,7 +164,7 @@ class Site:
             raise web.HTTPBadRequest(text="after is a number\n") from None
         if request.query.get("life") != self.feed.life:
             after = NEVER  # that number was one of another run
-        socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S)
+        socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=BODY_BYTES)
         await socket.prepare(request)
         self._sockets[socket] = request
         telling = asyncio.create_task(self._tell(socket, after))
