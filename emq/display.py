@@ -2,25 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from datetime import UTC, datetime
 
+from .escaping import printable as printable
 from .ids import group_number, is_valid
 from .queue.views import Ages, Rate
 from .results import Counts
-
-# What moves the cursor, colours, renames windows, or turns the direction of a line; lines may end.
-_OBEYED = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]")
 
 
 def number_of(count: int, what: str) -> str:
     """``1 job``, ``2 jobs``."""
     return f"{count:,} {what}{'' if count == 1 else 's'}"
-
-
-def printable(text: str) -> str:
-    """``text`` with control characters spelled out, as in ``\\\\u001b[2J``; JSON stays JSON with the same meaning."""
-    return _OBEYED.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
 def lane_name(group: object) -> str:
@@ -34,9 +26,9 @@ _SMALL = 2**53
 """Numbers that people count with are smaller; digests of texts and ids that were minted are not."""
 
 
-def text(value: bytes | None, most: int = 200) -> str:
-    """Bytes as a reader sees them, cut where they are long."""
-    shown = (value or b"").decode(errors="backslashreplace")
+def text(value: bytes | str | None, most: int = 200) -> str:
+    """Return the first ``most`` characters of a value, followed by an ellipsis if there are more."""
+    shown = value.decode(errors="backslashreplace") if isinstance(value, bytes) else value or ""
     return shown if len(shown) <= most else shown[:most] + "…"
 
 

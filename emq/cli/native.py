@@ -64,7 +64,10 @@ def find_compiler() -> list[str]:
     Raises:
         NoNative: there is none.
     """
-    named = shlex.split(os.environ.get("CC", ""))
+    try:
+        named = shlex.split(os.environ.get("CC", ""))
+    except ValueError as error:
+        raise NoNative(f"CC must be a command line ({error}): correct it or unset it") from error
     if named:
         if shutil.which(named[0]):
             return named

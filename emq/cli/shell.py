@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import logging
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
@@ -19,8 +20,8 @@ from rich.table import Table
 
 from ..connection.connector import Connector, open_connector
 from ..connection.urls import parse_url
-from ..display import printable
 from ..errors import EmqError
+from ..escaping import SafeFormatter, printable
 from ..ids import gate, group
 from ..queue.batches import Progress
 
@@ -57,15 +58,26 @@ def on(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
 
 
 def host_and_port(address: str, option: str) -> tuple[str, int]:
-    """The parts of ``[HOST:]PORT``; this machine alone where there is no host.
+    """Split ``[HOST:]PORT``. The default host is loopback.
 
     Raises:
-        BadParameter: it has no port.
+        BadParameter: the host or the port is invalid.
     """
     host, _, port = address.rpartition(":")
     if not port.isdecimal() or int(port) > 65_535:
         raise typer.BadParameter(f"{address!r} has no port: say 9100 or 0.0.0.0:9100", param_hint=option)
+    try:
+        host.encode("idna")
+    except UnicodeError as error:
+        raise typer.BadParameter(f"{host!r:.60} is not a valid host name", param_hint=option) from error
     return host.strip("[]") or "127.0.0.1", int(port)
+
+
+def start_logging(level: int, layout: str) -> None:
+    """Log to stderr with control characters escaped, unless logging is already configured."""
+    handler = logging.StreamHandler()
+    handler.setFormatter(SafeFormatter(layout))
+    logging.basicConfig(level=level, handlers=[handler])
 
 
 def say_json(value: Mapping[str, object]) -> None:

@@ -36,9 +36,9 @@ from ..keys import Keyspace
 from ..queue.metrics import Metric, of_queue, of_worker
 from ..results import described
 from ..worker.handlers import require_async
-from ..worker.options import MAX_ATTEMPTS, WorkerOptions
+from ..worker.options import LONGEST_MS, MAX_ATTEMPTS, WorkerOptions
 from ..worker.worker import Worker
-from .shell import HERE, Json, Queue, Url, echo, host_and_port, say_json, tell
+from .shell import HERE, Json, Queue, Url, echo, host_and_port, say_json, start_logging, tell
 
 if TYPE_CHECKING:
     from ..console.site import Site
@@ -49,6 +49,14 @@ LEAVE_WITHIN_S = 9.0
 """From a signal on, whatever a handler or the server does meanwhile; Python takes a moment of its own to end."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
+
+
+def _in_range(value: float | None) -> float | None:
+    """Refuse a number that would overflow. Typer's ``max`` would clutter the help with the bound."""
+    largest = LONGEST_MS // 1_000
+    if value is not None and value > largest:
+        raise typer.BadParameter(f"must be at most {largest:,}, not {value}")
+    return value
 
 
 def work(
@@ -72,13 +80,20 @@ def work(
     ] = None,
     batch: Annotated[
         int | None,
-        typer.Option(min=1, help="Call it with a list of at most so many jobs.", show_default=False),
+        typer.Option(
+            min=1, callback=_in_range, help="Call it with a list of at most so many jobs.", show_default=False
+        ),
     ] = None,
-    lease: Annotated[float, typer.Option(min=0.1, help="Seconds until a lost worker's jobs come back.")] = 30,
+    lease: Annotated[
+        float, typer.Option(min=0.1, callback=_in_range, help="Seconds until a lost worker's jobs come back.")
+    ] = 30,
     timeout: Annotated[
         float | None,
         typer.Option(
-            min=0.001, help="Seconds after which a call has failed; none if not said.", show_default=False
+            min=0.001,
+            callback=_in_range,
+            help="Seconds after which a call has failed; none if not said.",
+            show_default=False,
         ),
     ] = None,
     attempts: Annotated[int, typer.Option(min=1, help="A job that failed so often is dead.")] = MAX_ATTEMPTS,
@@ -95,10 +110,11 @@ def work(
 ) -> None:
     """Have a function of yours work on a queue. SIGTERM or Ctrl-C ends it within ten seconds, a second one at once."""
     Keyspace(queue)  # a name that cannot be is said before any server is waited for
+    metrics_address = host_and_port(metrics, "--metrics") if metrics else None
     with contextlib.suppress(ValueError):  # another thread than the main one has no signals
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # until there is something in hand
     function = _load(handler)
-    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+    start_logging(logging.INFO, "%(asctime)s %(levelname)s %(name)s: %(message)s")
     options = WorkerOptions(
         lease_ms=round(lease * 1_000),
         batch=batch or WorkerOptions().batch,
@@ -114,7 +130,7 @@ def work(
         async with connect(url, within_s=None) as conn:
             worker = Worker(conn.queue(queue), **{"batch" if batch else "handler": function}, options=options)
             _stop_on_signals(worker.stop)
-            async with _watched(metrics, conn, queue, worker):
+            async with _watched(metrics_address, conn, queue, worker):
                 log.info("working on %s at %s", queue, parse_url(url).shown)
                 await worker.run(until_empty=until_empty)
             did = worker.stats
@@ -145,6 +161,8 @@ def _load(path: str) -> Any:
     module, _, name = path.partition(":")
     if not module or not name:
         raise typer.BadParameter(f"{path!r} is no MODULE:HANDLER; app.letters:send would be one")
+    if module.startswith(".") or "/" in module:
+        raise typer.BadParameter(f"{module!r} must be a module name such as app.letters, not a file path")
     sys.path.insert(0, os.getcwd())
     try:
         found = importlib.import_module(module)
@@ -156,7 +174,7 @@ def _load(path: str) -> Any:
     try:
         handler = attrgetter(name)(found)
     except AttributeError as error:
-        raise typer.BadParameter(f"{found.__file__} has no {name}") from error
+        raise typer.BadParameter(f"{getattr(found, '__file__', None) or module} has no {name}") from error
     from ..worker.tasks import Task, tasks  # no other verb needs them
 
     try:
@@ -203,12 +221,14 @@ def _leave() -> None:
 
 
 @contextlib.asynccontextmanager
-async def _watched(address: str, conn: Connector, queue: str, worker: Worker) -> AsyncIterator[None]:
+async def _watched(
+    address: tuple[str, int] | None, conn: Connector, queue: str, worker: Worker
+) -> AsyncIterator[None]:
     """Answer Prometheus on ``address``, if there is one."""
     if not address:
         yield
         return
-    host, port = host_and_port(address, "--metrics")
+    host, port = address
     try:
         from ..prometheus import serving
     except ModuleNotFoundError as error:
@@ -238,7 +258,11 @@ def server(
     as_json: Json = False,
 ) -> None:
     """Serve queues to the programs of this machine until Ctrl-C or SIGTERM. Jobs are kept for the next time."""
-    asyncio.run(_serve(port, folder.expanduser(), as_json))
+    try:
+        folder = folder.expanduser()
+    except RuntimeError as error:
+        raise typer.BadParameter(f"cannot find the home directory in {folder}", param_hint="--dir") from error
+    asyncio.run(_serve(port, folder, as_json))
 
 
 async def _serve(port: int, folder: Path, as_json: bool) -> None:
@@ -270,7 +294,8 @@ _console_log: logging.Logger = logging.getLogger("emq.console")
 
 def console(
     queues: Annotated[
-        list[str] | None, typer.Argument(metavar="[QUEUE]...", help="Those to show.", show_default="all")
+        list[str] | None,
+        typer.Argument(metavar="[QUEUE]...", help="The only queues to show and manage.", show_default="all"),
     ] = None,
     url: Url = HERE,
     listen: Listen = "9280",
@@ -284,7 +309,7 @@ def console(
 
     for name in queues or ():
         Keyspace(name)  # one that cannot be is said before anything is served
-    logging.basicConfig(level=logging.WARNING, format="emq: %(message)s")
+    start_logging(logging.WARNING, "emq: %(message)s")
     token = os.environ.get("EMQ_CONSOLE_TOKEN", "")
     asyncio.run(serve(Site(None, queues or []), url, listen, token, as_json))
 
@@ -293,11 +318,11 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
     """Serve the pages of ``site`` until Ctrl-C or SIGTERM, with the queues at ``url`` as soon as they are reached."""
     from ..console.server import serving
 
+    host, port = host_and_port(listen, "--listen")
     told, shown = asyncio.Event(), parse_url(url).shown
     for number in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(number, told.set)
     opening = functools.partial(open_connector, url, 4)
-    host, port = host_and_port(listen, "--listen")
     async with serving(site, port, host=host, token=token) as address:
         tell(as_json, f"the console is at {address} and Ctrl-C ends it", {"url": address}, "serving")
         reaching = asyncio.create_task(

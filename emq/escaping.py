@@ -1,0 +1,47 @@
+"""Make untrusted text safe to print: a terminal must display it, not interpret it."""
+
+from __future__ import annotations
+
+import logging
+import re
+
+RECORD_CHARS = 100_000
+"""The message of a log record, and its traceback."""
+
+# Control characters except tab and newline, text direction controls, and surrogates, which cannot be encoded.
+_UNSAFE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
+
+
+def printable(text: str) -> str:
+    r"""Return ``text`` with control characters escaped, as in ``\u001b[2J``. JSON keeps its meaning."""
+    return _UNSAFE.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+
+
+class SafeFormatter(logging.Formatter):
+    """Escapes control characters in every record."""
+
+    def format(self, record: logging.LogRecord) -> str:
+        """Return the formatted record, escaped."""
+        return printable(super().format(record))
+
+
+def sanitize_record(record: logging.LogRecord) -> bool:
+    """A logging filter that escapes and shortens a record, however the application has configured logging.
+
+    ``exc_info`` stays as it is for error trackers. Standard formatters print ``exc_text`` when it is set.
+    """
+    message = record.getMessage()
+    if (safe := _sanitized(message)) != message:
+        record.msg, record.args = safe, ()
+    if record.exc_info:
+        traceback = logging.Formatter().formatException(record.exc_info)
+        if (safe := _sanitized(traceback)) != traceback:
+            record.exc_text = safe
+    return True
+
+
+def _sanitized(text: str) -> str:
+    if len(text) > RECORD_CHARS:
+        half = RECORD_CHARS // 2
+        text = f"{text[:half]}… [{len(text) - RECORD_CHARS:,} characters truncated] …{text[-half:]}"
+    return printable(text)
