@@ -32,6 +32,9 @@ NO_CONNECTION = (
     aiohttp.ClientProxyConnectionError,
 )
 
+RESPONSE_BYTES = 64 << 20
+"""One Bot API response, decompressed. A hundred updates of the longest messages are a fraction of this."""
+
 _LONGEST = 200
 
 
@@ -47,6 +50,17 @@ class _Answer(bytes):
     """The body of an answer, with what it says."""
 
     said: dict[str, Any]
+
+
+async def _bounded_body(response: aiohttp.ClientResponse, url: str) -> bytes:
+    """Read a response, raising `NotTelegram` as soon as it exceeds `RESPONSE_BYTES`."""
+    chunks, size = [], 0
+    while chunk := await response.content.readany():
+        chunks.append(chunk)
+        size += len(chunk)
+        if size > RESPONSE_BYTES:
+            raise NotTelegram(f"the response from {_host(url)} is larger than {RESPONSE_BYTES >> 20} MiB")
+    return b"".join(chunks)
 
 
 class Calls(BaseRequest):
@@ -120,7 +134,7 @@ class Calls(BaseRequest):
                 allow_redirects=False,
                 proxy=_proxy(*url.split("/", 3)[:3]),
             ) as answer:
-                status, payload = answer.status, await answer.read()
+                status, payload = answer.status, await _bounded_body(answer, url)
         except TimeoutError as error:
             raise TimedOut(_why(error, url)) from error
         except (aiohttp.ClientError, OSError) as error:

@@ -139,14 +139,15 @@ def _chunks(stdin: TextIO) -> Iterator[str]:
 
 
 def _split(chunks: Iterator[str]) -> Iterator[str]:
-    pieces: list[str] = []
+    """Yield lines, keeping at most `_CHUNK` characters of each: far more than `prepare` lets into a message."""
+    line = ""
     for chunk in chunks:
         head, *rest = chunk.split("\n")
-        pieces.append(head)
+        line += head[: _CHUNK - len(line)]
         for piece in rest:
-            yield "".join(pieces).removesuffix("\r")
-            pieces = [piece]
-    if last := "".join(pieces).removesuffix("\r"):
+            yield line.removesuffix("\r")
+            line = piece[:_CHUNK]
+    if last := line.removesuffix("\r"):
         yield last
 
 
