@@ -148,6 +148,7 @@ __all__ = [
     "check",
     "check_indexes",
     "check_tables",
+    "create_schema",
     "current",
     "differences",
     "downgrade",
@@ -391,6 +392,18 @@ def _keep(target: URL, found: str) -> str:
     path = f"{target.database}.{found}"
     copy(str(target.database), path)
     return f" What it was before is kept in {path}."
+
+
+def create_schema(connection: Connection, wanted: str) -> None:
+    """Create the tables of revision ``wanted`` in an empty database, inside the caller's transaction."""
+    from alembic import command
+
+    if wanted == head() and connection.dialect.name == "sqlite":
+        _make_tables(connection)
+    else:
+        command.upgrade(_config(connection=connection), wanted)
+    if wanted == head():
+        drop_outlived_indexes(connection)
 
 
 def _make_tables(connection: Connection) -> None:
