@@ -3,6 +3,9 @@
 A queue's keys share the hash tag ``{<queue>}``, so all of them live in one cluster slot. docs/keys.md says what
 each holds.
 
+Every script call declares the queue's base, ``emq:{<queue>}:``, and at least one other key. The base never exists, so
+neither node runs the call while the slot is migrating. See "Slot migration" in docs/keys.md.
+
 The transitions: one Lua file each, read once, known to servers by its SHA-1.
 
 A line ``-- include: name`` in a script, or in what it includes, stands for ``lua/shared/name.lua``.
@@ -22,6 +25,9 @@ from .ids import gate, gate_group
 
 SHARED_BASE = "{emq}:"
 """What the keys begin with that belong to no queue; all are in one slot."""
+
+NODE_KEYS = (SHARED_BASE + "node:", SHARED_BASE)
+"""The KEYS of lua/lease_node.lua."""
 
 VERSION_KEY = SHARED_BASE + "version"
 VERSION = "echomq:3.0.0"

@@ -21,7 +21,7 @@ from .compat.nodes import NodeLease, lease_node
 from .connection.wire import Reply, Word
 from .errors import EmqError, NoNode, ServerRefused, reason_of
 from .ids import NODES, process_minter, unix_ms
-from .keys import SHARED_BASE, Script, script
+from .keys import NODE_KEYS, Script, script
 from .results import Refused
 
 __all__ = ["NoNode", "NodeKeeper", "NodeLease", "lease_node"]
@@ -160,5 +160,5 @@ class NodeKeeper:
 
     async def _lease(self, numbers: Sequence[int], ttl_ms: int) -> int | None:
         """The first of ``numbers`` that is free, or this process's already, for so many ms from now."""
-        place = await self._run(script("lease_node"), (SHARED_BASE,), (self._process.name, ttl_ms, *numbers))
+        place = await self._run(script("lease_node"), NODE_KEYS, (self._process.name, ttl_ms, *numbers))
         return numbers[place - 1] if place else None

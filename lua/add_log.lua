@@ -3,13 +3,14 @@ add_log: a job's log has a line more, and keeps so many of the last.
 
 KEYS   1 row      hash    the job
        2 logs     list    its lines, oldest first
+       3 base     string  emq:{q}:
 ARGV   1 line     bytes
        2 keep     int     how many stay, 1 to 10000
 REPLY  {lines}            how many there are now
        0                  no row
        EMQARG             keep is malformed
 ]]
-local row, logs = KEYS[1], KEYS[2]
+local row, logs, base = KEYS[1], KEYS[2], KEYS[3]
 local line, keep = ARGV[1], ARGV[2]
 
 -- include: number

@@ -3,6 +3,7 @@ checkpoint: a holder keeps how far its work has come, for the next attempt to go
 
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job
+       3 base     string  emq:{q}:
 ARGV   1 id       string
        2 token    int     the fence returned by the claim
        3 lease    int     ms from now
@@ -13,7 +14,7 @@ REPLY  1                  kept, and the lease now ends at now + lease
        EMQIDLE            the job is not in flight: reaped, scheduled or dead
        EMQARG             lease is malformed
 ]]
-local active, row = KEYS[1], KEYS[2]
+local active, row, base = KEYS[1], KEYS[2], KEYS[3]
 local id, token, lease, data = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number

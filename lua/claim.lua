@@ -9,10 +9,10 @@ more than 100: they take longest, and nobody else is to wait for that.
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 ring       list    rota of groups that can be served
        3 active     zset    job id -> lease deadline, server ms
-ARGV   1 base       string  emq:{q}:
-       2 lease      int     ms from now
-       3 size       int     at most this many jobs, 1 to 1000
-       4 source     string  'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'
+       4 base       string  emq:{q}:
+ARGV   1 lease      int     ms from now
+       2 size       int     at most this many jobs, 1 to 1000
+       3 source     string  'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'
 BUILT  job:<id>     hash    state, and attempts, which is the token
        meta         hash    `paused` stops claims; `rate`, and `lane_rates` where a lane has one
        g:<group>:pending zset the lane
@@ -37,8 +37,8 @@ REPLY  {{id, payload, attempts, group, uncounted} ...}  served, lanes first; wit
        n                    none served after n looks in vain (0: nothing waits; 1000 or more: ask again)
        EMQARG               lease, size or source is malformed
 ]]
-local pending, ring, active = KEYS[1], KEYS[2], KEYS[3]
-local base, lease, size, source = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
+local lease, size, source = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: branded

@@ -5,8 +5,8 @@ KEYS   1 pending    zset    waiting jobs without a lane
        2 active     zset    jobs in flight
        3 schedule   zset    jobs that wait for their time
        4 dead       zset    dead jobs
-ARGV   1 base       string  emq:{q}:
-       2 limit      int     count the jobs of at most so many lanes, 1 to 1000
+       5 base       string  emq:{q}:
+ARGV   1 limit      int     count the jobs of at most so many lanes, 1 to 1000
 BUILT  ring         list    groups whose lane can be served
        groups       set     groups whose lane has jobs
        paused       set     parked groups
@@ -20,8 +20,8 @@ BUILT  ring         list    groups whose lane can be served
 REPLY  {pending, active, scheduled, dead, completed, failed, dropped, in_lanes, parents}  in_lanes is -1 with more lanes
        EMQARG               limit is malformed
 ]]
-local pending, active, schedule, dead = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local base, limit = ARGV[1], ARGV[2]
+local pending, active, schedule, dead, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
+local limit = ARGV[1]
 
 -- include: number
 

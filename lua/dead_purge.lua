@@ -4,11 +4,11 @@ dead_purge: jobs that died before a moment are gone, with all they had; their pa
 When a job died is in its row, and true if its last claim ended there; one that a foreign client buried is as old as its id.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
-ARGV   1 base       string  emq:{q}:
-       2 before     int     unix ms
-       3 first      string  the eleven base62 digits of the first id minted then
-       4 after      string  go on after this id; '' at the beginning
-       5 limit      int     look at so many, 1 to 1000
+       2 base       string  emq:{q}:
+ARGV   1 before     int     unix ms
+       2 first      string  the eleven base62 digits of the first id minted then
+       3 after      string  go on after this id; '' at the beginning
+       4 limit      int     look at so many, 1 to 1000
 BUILT  job:<id>     hash    dead_at, which is its last holder's where `spent` is `attempts`; and the parent
        job:<id>:logs list   its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -30,8 +30,8 @@ BUILT  job:<id>     hash    dead_at, which is its last holder's where `spent` is
 REPLY  {removed, looked, last}  how many are gone, how many were looked at, the last id of these
        EMQARG               before or limit is malformed
 ]]
-local dead = KEYS[1]
-local base, before, first, after, limit = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+local dead, base = KEYS[1], KEYS[2]
+local before, first, after, limit = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
 -- include: flow

@@ -3,8 +3,8 @@ dead_remove: a dead job is gone, with all it had; its parent goes on without it.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job
+       3 base       string  emq:{q}:
 ARGV   1 id         string
-       2 base       string  emq:{q}:
 BUILT  job:<id>     hash    its parent
        job:<id>:logs list   its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -27,8 +27,8 @@ REPLY  1                    gone
        0                    no row
        EMQSTATE             it is not dead
 ]]
-local dead, row = KEYS[1], KEYS[2]
-local id, base = ARGV[1], ARGV[2]
+local dead, row, base = KEYS[1], KEYS[2], KEYS[3]
+local id = ARGV[1]
 
 -- include: number
 -- include: flow

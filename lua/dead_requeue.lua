@@ -5,8 +5,8 @@ A parent waits for its children again, if any are left. Those that died are to b
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job
+       3 base       string  emq:{q}:
 ARGV   1 id         string
-       2 base       string  emq:{q}:
 BUILT  job:<id>:dependencies string how many children it still waits for
        job:<id>:failed hash child -> why it died: forgotten, so that it may die once more
        parents      zset    parents that wait for their children
@@ -24,8 +24,8 @@ REPLY  1                    it waits
        0                    no row
        EMQSTATE             it is not dead
 ]]
-local dead, row = KEYS[1], KEYS[2]
-local id, base = ARGV[1], ARGV[2]
+local dead, row, base = KEYS[1], KEYS[2], KEYS[3]
+local id = ARGV[1]
 
 -- include: branded
 -- include: lane

@@ -4,10 +4,10 @@ delay: the holder gives the job back for a while; its token is spent, its lane f
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 schedule   zset    job id -> due time, server ms
        3 row        hash    the job
+       4 base       string  emq:{q}:
 ARGV   1 id         string
        2 token      int     the fence returned by the claim
        3 delay      int     ms from now, 0 or more
-       4 base       string  emq:{q}:
 BUILT  pending      zset    where the id waits again after its lease was reaped
        g:<group>:pending zset the same for a job with a group
        gactive      hash    in-flight count of the group
@@ -22,8 +22,8 @@ REPLY  1                    the job waits for its time
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
        EMQARG               delay is malformed
 ]]
-local active, schedule, row = KEYS[1], KEYS[2], KEYS[3]
-local id, token, delay, base = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local active, schedule, row, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
+local id, token, delay = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: wake

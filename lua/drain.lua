@@ -2,10 +2,10 @@
 drain: jobs that wait in one set are removed, rows and logs too; those in flight and those of flows stay.
 
 KEYS   1 source     zset    pending, schedule or a lane
-ARGV   1 base       string  emq:{q}:
-       2 group      string  whose lane it is, '' for the others
-       3 skip       int     members to leave aside, 0 or more
-       4 limit      int     at most this many, 1 to 1000
+       2 base       string  emq:{q}:
+ARGV   1 group      string  whose lane it is, '' for the others
+       2 skip       int     members to leave aside, 0 or more
+       3 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    the job
        job:<id>:logs list   its log, and what it heard of its children, which all came to an end
        job:<id>:dependencies string how many children a parent still waits for
@@ -18,8 +18,8 @@ BUILT  job:<id>     hash    the job
 REPLY  {removed, kept}      how many are gone, how many belong to a flow and stay
        EMQARG               skip or limit is malformed
 ]]
-local source = KEYS[1]
-local base, group, skip, limit = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local source, base = KEYS[1], KEYS[2]
+local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: branded

@@ -1,7 +1,8 @@
 --[[
 flow_deliver: parents hear what their children in other queues came to; each word counts once, however often it is said.
 
-KEYS   1 base       string  emq:{q}:
+KEYS   1 pending    zset    where a parent waits once its children have finished
+       2 base       string  emq:{q}:
 ARGV   1.. parent, child, policy, words    '' and the result of a child that is done; 'fp' or 'id' and why it died
 BUILT  job:<id>     hash    the parent
        job:<id>:dependencies string how many children it still waits for
@@ -10,7 +11,6 @@ BUILT  job:<id>     hash    the parent
        job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
        flow:outbox  list    what the parent's own parent in another queue is to hear
        parents      zset    parents that wait for their children
-       pending      zset    where a parent waits once it has heard of all
        dead         zset    where a parent goes whose child died
        metrics:failed hash  the count
        g:<group>:pending zset the same in its lane
@@ -24,7 +24,7 @@ BUILT  job:<id>     hash    the parent
 REPLY  {verdict ...}        one for each, in input order; a server's own error on one is its verdict
        1                    it was said, to whoever may still want to hear it
 ]]
-local base = KEYS[1]
+local pending, base = KEYS[1], KEYS[2]
 
 -- include: number
 -- include: trouble

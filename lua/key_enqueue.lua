@@ -5,14 +5,14 @@ then a job that waits is given the new payload, and waits anew.
 KEYS   1 row       hash    the job
        2 pending   zset    waiting jobs, all at score 0
        3 schedule  zset    job id -> due time, server ms
+       4 base      string  emq:{q}:
 ARGV   1 id        string  JOB id
        2 payload   bytes
        3 dedup     string  the key
-       4 base      string  emq:{q}:
-       5 ttl       int     ms that the job has the key, whatever becomes of it; 0: until it has ended
-       6 quiet     int     the last wins, and is due after so many ms without another; '': the first wins
-       7 remember  int     ms that the id stays taken whose payload another job was given; 0: it is free at once
-       8 group     string  the lane that it waits in, '' without one
+       4 ttl       int     ms that the job has the key, whatever becomes of it; 0: until it has ended
+       5 quiet     int     the last wins, and is due after so many ms without another; '': the first wins
+       6 remember  int     ms that the id stays taken whose payload another job was given; 0: it is free at once
+       7 group     string  the lane that it waits in, '' without one
 BUILT  de:<dedup>  string  the job that has the key
        job:<id>    hash    that job
        g:<group>:pending zset the lane
@@ -28,8 +28,8 @@ REPLY  {1, id}             the job is new, and has the key
        EMQKIND             the id is not JOB-namespaced
        EMQARG              a number is malformed
 ]]
-local row, pending, schedule = KEYS[1], KEYS[2], KEYS[3]
-local id, payload, dedup, base, ttl, quiet, remember, group = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]
+local row, pending, schedule, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
+local id, payload, dedup, ttl, quiet, remember, group = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
 
 -- include: number
 -- include: branded

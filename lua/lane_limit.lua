@@ -3,9 +3,9 @@ lane_limit: no more than so many jobs of a group are in flight from now on; thos
 
 KEYS   1 glimit   hash    limit of the group
        2 ring     list    rota of groups that can be served
+       3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
        2 limit    int     1 or more
-       3 base     string  emq:{q}:
 BUILT  g:<group>:pending zset the lane
        gactive    hash    in-flight count of the group
        paused     set     parked groups
@@ -15,8 +15,8 @@ BUILT  g:<group>:pending zset the lane
 REPLY  1                  limited
        EMQARG             limit is malformed
 ]]
-local glimit, ring = KEYS[1], KEYS[2]
-local group, limit, base = ARGV[1], ARGV[2], ARGV[3]
+local glimit, ring, base = KEYS[1], KEYS[2], KEYS[3]
+local group, limit = ARGV[1], ARGV[2]
 
 -- include: number
 -- include: lane

@@ -3,11 +3,12 @@ lane_pause: a lane is parked: its jobs wait until it is resumed, those in flight
 
 KEYS   1 paused   set     parked groups
        2 ring     list    rota of groups that can be served
+       3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
 REPLY  1                  parked
        0                  it was parked already
 ]]
-local paused, ring = KEYS[1], KEYS[2]
+local paused, ring, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
 redis.call('LLEN', ring) -- not a list: refused before anything is written

@@ -3,10 +3,10 @@ lane_reap: jobs of one group whose lease has lapsed wait in their lane again, an
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 lane       zset    the group's waiting jobs, all at score 0
-ARGV   1 base       string  emq:{q}:
-       2 group      string  branded id
-       3 skip       int     lapsed members to leave aside, 0 or more
-       4 limit      int     look at so many, 1 to 1000
+       3 base       string  emq:{q}:
+ARGV   1 group      string  branded id
+       2 skip       int     lapsed members to leave aside, 0 or more
+       3 limit      int     look at so many, 1 to 1000
 BUILT  job:<id>     hash    state, and lapses, their number
        g:<group>:pending zset the lane, by its name
        gactive      hash    in-flight count of the group
@@ -19,8 +19,8 @@ BUILT  job:<id>     hash    state, and lapses, their number
 REPLY  {moved, looked}      how many wait again, how many lapsed ones were looked at
        EMQARG               skip or limit is malformed
 ]]
-local active, lane = KEYS[1], KEYS[2]
-local base, group, skip, limit = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local active, lane, base = KEYS[1], KEYS[2], KEYS[3]
+local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: lane

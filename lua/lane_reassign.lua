@@ -3,9 +3,9 @@ lane_reassign: a job that is not in flight belongs to another lane; one that wai
 
 KEYS   1 row      hash    the job
        2 lane     zset    the waiting jobs of the group it goes to
+       3 base     string  emq:{q}:
 ARGV   1 id       string
        2 group    string  the group it goes to
-       3 base     string  emq:{q}:
 BUILT  active     zset    in flight: its group stays
        pending    zset    where a job without a lane waits
        g:<source>:pending zset the lane it leaves
@@ -22,8 +22,8 @@ REPLY  1                  it belongs to the group now
        -1                 no row
        EMQSTATE           it is in flight
 ]]
-local row, lane = KEYS[1], KEYS[2]
-local id, group, base = ARGV[1], ARGV[2], ARGV[3]
+local row, lane, base = KEYS[1], KEYS[2], KEYS[3]
+local id, group = ARGV[1], ARGV[2]
 
 -- include: lane
 -- include: lane_books

@@ -3,8 +3,8 @@ lane_resume: a parked lane is served again.
 
 KEYS   1 paused   set     parked groups
        2 lane     zset    the group's waiting jobs, all at score 0
+       3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
-       2 base     string  emq:{q}:
 BUILT  gactive    hash    in-flight count of the group
        glimit     hash    limit of the group
        ring       list    rota of groups that can be served
@@ -14,8 +14,8 @@ BUILT  gactive    hash    in-flight count of the group
 REPLY  1                  resumed
        0                  it was not parked
 ]]
-local paused, lane = KEYS[1], KEYS[2]
-local group, base = ARGV[1], ARGV[2]
+local paused, lane, base = KEYS[1], KEYS[2], KEYS[3]
+local group = ARGV[1]
 
 -- include: lane
 

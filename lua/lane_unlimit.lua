@@ -3,8 +3,8 @@ lane_unlimit: any number of jobs of a group may be in flight again.
 
 KEYS   1 glimit   hash    limit of the group
        2 lane     zset    the group's waiting jobs, all at score 0
+       3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
-       2 base     string  emq:{q}:
 BUILT  g:<group>:pending zset the lane, by its name
        gactive    hash    in-flight count of the group
        paused     set     parked groups
@@ -15,8 +15,8 @@ BUILT  g:<group>:pending zset the lane, by its name
 REPLY  1                  unlimited
        0                  it had no limit
 ]]
-local glimit, lane = KEYS[1], KEYS[2]
-local group, base = ARGV[1], ARGV[2]
+local glimit, lane, base = KEYS[1], KEYS[2], KEYS[3]
+local group = ARGV[1]
 
 -- include: lane
 -- include: lane_books

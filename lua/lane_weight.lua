@@ -2,12 +2,13 @@
 lane_weight: a turn of this lane is so many jobs from now on; 1 is what a lane without a weight has.
 
 KEYS   1 gweight  hash    jobs a turn
+       2 base     string  emq:{q}:
 ARGV   1 group    string  branded id
        2 weight   int     1 to 1000
 REPLY  1                  set
        EMQARG             weight is malformed
 ]]
-local gweight = KEYS[1]
+local gweight, base = KEYS[1], KEYS[2]
 local group, weight = ARGV[1], ARGV[2]
 
 -- include: number

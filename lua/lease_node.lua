@@ -1,7 +1,8 @@
 --[[
 lease_node: the first of some node ids that nobody else has becomes its owner's, or stays its owner's for so long from now.
 
-KEYS   1 base     string  {emq}:
+KEYS   1 nodes    string  {emq}:node:, never written; slot migration needs a second key
+       2 base     string  {emq}:
 ARGV   1 owner    string
        2 ttl      int     ms from now
        3.. number         0 to 1023
@@ -10,7 +11,7 @@ REPLY  n                  the nth of the numbers is the owner's until now + ttl
        0                  others have them all
        EMQARG             ttl is malformed
 ]]
-local base = KEYS[1]
+local nodes, base = KEYS[1], KEYS[2]
 local owner, ttl = ARGV[1], ARGV[2]
 
 -- include: number

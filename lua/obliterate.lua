@@ -5,10 +5,10 @@ The sets go first, so that nothing moves any more; then whatever key of the queu
 
 KEYS   1 meta       hash    `paused`
        2 active     zset    jobs in flight
-ARGV   1 base       string  emq:{q}:
-       2 force      string  'force': jobs in flight go too
-       3 cursor     string  '0' at the beginning, then what the last step answered
-       4 count      int     look at about so many keys of the server, 1 to 10000
+       3 base       string  emq:{q}:
+ARGV   1 cursor     string  '0' at the beginning, then what the last step answered
+       2 count      int     look at about so many keys of the server, 1 to 10000
+       3 force      string  'force': jobs in flight go too
 BUILT  pending      zset    gone
        schedule     zset    gone
        dead         zset    gone
@@ -18,8 +18,8 @@ REPLY  {cursor, removed}    '0' when nothing is left; how many keys this step re
        EMQSTATE             the queue is not paused, or jobs are in flight
        EMQARG               cursor or count is malformed
 ]]
-local meta, active = KEYS[1], KEYS[2]
-local base, force, cursor, count = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local meta, active, base = KEYS[1], KEYS[2], KEYS[3]
+local cursor, count, force = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 

@@ -2,9 +2,10 @@
 pause: claims of this queue hand out nothing until it is resumed.
 
 KEYS   1 meta     hash    `paused`
+       2 base     string  emq:{q}:
 REPLY  1                  paused
 ]]
-local meta = KEYS[1]
+local meta, base = KEYS[1], KEYS[2]
 
 -- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
 redis.call('PERSIST', meta)

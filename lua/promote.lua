@@ -7,8 +7,8 @@ One that belongs into a key that is no lane stays, and the step ends with the se
 
 KEYS   1 schedule   zset    job id -> due time, server ms
        2 pending    zset    waiting jobs, all at score 0
-ARGV   1 base       string  emq:{q}:
-       2 limit      int     at most this many, 1 to 1000
+       3 base       string  emq:{q}:
+ARGV   1 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    state
        g:<group>:pending zset where a job with a group waits
        gactive      hash    in-flight count of the group
@@ -24,8 +24,8 @@ BUILT  job:<id>     hash    state
 REPLY  {moved, dropped, ms} how many wait now, how many had no row; ms until the next job or repeat, a day at most, -1: none
        EMQARG               limit is malformed
 ]]
-local schedule, pending = KEYS[1], KEYS[2]
-local base, limit = ARGV[1], ARGV[2]
+local schedule, pending, base = KEYS[1], KEYS[2], KEYS[3]
+local limit = ARGV[1]
 
 -- include: number
 -- include: branded

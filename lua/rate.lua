@@ -3,10 +3,10 @@ rate: no period sees more jobs of a queue, or of one lane, handed out than so ma
 
 KEYS   1 meta     hash    `rate` of the queue, and `lane_rates` where a lane has one
        2 grate    hash    rate of the group
+       3 base     string  emq:{q}:
 ARGV   1 group    string  branded id; '' is the whole queue
        2 jobs     int     0 lifts the rate
        3 period   int     ms, a day at most
-       4 base     string  emq:{q}:
 BUILT  taken      string  what was handed out lately
        taken:<group> string the same of a lane
        resting    zset    lanes that their rates hold back
@@ -21,8 +21,8 @@ BUILT  taken      string  what was handed out lately
 REPLY  1                  set
        EMQARG             jobs or period is malformed
 ]]
-local meta, grate = KEYS[1], KEYS[2]
-local group, jobs, period, base = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local meta, grate, base = KEYS[1], KEYS[2], KEYS[3]
+local group, jobs, period = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: lane

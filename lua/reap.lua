@@ -5,8 +5,8 @@ One that belongs into a key that is no lane stays, and the step ends with the se
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 pending    zset    waiting jobs, all at score 0
-ARGV   1 base       string  emq:{q}:
-       2 limit      int     at most this many, 1 to 1000
+       3 base       string  emq:{q}:
+ARGV   1 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    state, and lapses, their number
        schedule     zset    asked about members that are not in flight
        dead         zset    asked about members that are not in flight
@@ -22,8 +22,8 @@ BUILT  job:<id>     hash    state, and lapses, their number
 REPLY  {moved, dropped}     how many wait again, how many were no job in flight
        EMQARG               limit is malformed
 ]]
-local active, pending = KEYS[1], KEYS[2]
-local base, limit = ARGV[1], ARGV[2]
+local active, pending, base = KEYS[1], KEYS[2], KEYS[3]
+local limit = ARGV[1]
 
 -- include: number
 -- include: branded

@@ -5,9 +5,9 @@ Whoever deletes a list, or changes a queue and keeps other books, leaves lanes t
 
 KEYS   1 active     zset    jobs in flight
        2 ring       list    rota of groups that can be served
-ARGV   1 base       string  emq:{q}:
-       2 cursor     string  '0' at the beginning, then what the last step answered
-       3 count      int     look at about so many keys of the server, 1 to 10000
+       3 base       string  emq:{q}:
+ARGV   1 cursor     string  '0' at the beginning, then what the last step answered
+       2 count      int     look at about so many keys of the server, 1 to 10000
 BUILT  job:<id>     hash    its group
        gactive      hash    in-flight count of each group: counted at the beginning
        glimit       hash    limit of the group
@@ -19,8 +19,8 @@ REPLY  {cursor, righted}    '0' when nothing is left; how many counts were wrong
        EMQARG               cursor or count is malformed
        EMQSTATE             more than 10,000 jobs are in flight
 ]]
-local active, ring = KEYS[1], KEYS[2]
-local base, cursor, count = ARGV[1], ARGV[2], ARGV[3]
+local active, ring, base = KEYS[1], KEYS[2], KEYS[3]
+local cursor, count = ARGV[1], ARGV[2]
 
 -- include: number
 -- include: branded

@@ -2,10 +2,10 @@
 remove: a job leaves the queue for good, wherever it is; the books of its lane are kept, and its parent goes on without it.
 
 KEYS   1 row        hash    the job
-ARGV   1 id         string
        2 base       string  emq:{q}:
-       3 dedup      string  a key that may name it and is not in its row, '' without one
-       4 remember   int     ms that the id of a cancelled job stays taken; '': it is removed, not cancelled
+ARGV   1 id         string
+       2 dedup      string  a key that may name it and is not in its row, '' without one
+       3 remember   int     ms that the id of a cancelled job stays taken; '': it is removed, not cancelled
 BUILT  job:<id>     hash    its parent, which goes on without it
        job:<id>:logs list   its log goes with it, and what it heard of its children
        job:<id>:dependencies string how many children a parent still waits for
@@ -34,8 +34,8 @@ REPLY  1                    removed, or cancelled
        EMQSTATE             it is dead, and cannot be cancelled
        EMQLOCK              a worker of a foreign client holds its lock
 ]]
-local row = KEYS[1]
-local id, base, dedup, remember = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local row, base = KEYS[1], KEYS[2]
+local id, dedup, remember = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: place

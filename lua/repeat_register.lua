@@ -1,27 +1,27 @@
 --[[
 repeat_register: a payload is enqueued again and again from now on; the same schedule again moves no time.
 
-KEYS   1 base     string  emq:{q}:
+KEYS   1 cron     zset    name -> next time of repeats with a cron expression
+       2 base     string  emq:{q}:
 ARGV   1 name     string  of the repeat
        2 field    string  'every_ms' or 'cron', which has the schedule
        3 schedule string
        4 first    int     when it is due first, server ms
        5 payload  bytes
        6 group    string  the lane that its jobs wait in, '' without one
-BUILT  repeat     zset    name -> next time of those with an interval
-       cron       zset    the same of those with a cron expression: a name is in one of the two
+BUILT  repeat     zset    name -> next time of repeats with an interval; a name is here or in cron
        repeat:<name> hash the repeat
        wake:emq   list    one token when it is due before the others
 REPLY  1                  it is new, or has another schedule than before
        0                  it was there; its payload and its lane are the new ones
 ]]
-local base = KEYS[1]
+local cron, base = KEYS[1], KEYS[2]
 local name, field, schedule, first, payload, group = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
 
 -- include: wake
 -- include: first_due
 
-local record, times, others = base .. 'repeat:' .. name, base .. 'repeat', base .. 'cron'
+local record, times, others = base .. 'repeat:' .. name, base .. 'repeat', cron
 if field == 'cron' then
   times, others = others, times
 end

@@ -3,13 +3,12 @@ resume: claims of this queue hand out jobs again.
 
 KEYS   1 meta     hash    `paused`
        2 pending  zset    waiting jobs
-ARGV   1 base     string  emq:{q}:
+       3 base     string  emq:{q}:
 BUILT  ring       list    rota of groups that can be served
        wake:emq   list    one token when something waits
 REPLY  1                  resumed
 ]]
-local meta, pending = KEYS[1], KEYS[2]
-local base = ARGV[1]
+local meta, pending, base = KEYS[1], KEYS[2], KEYS[3]
 
 -- include: wake
 

@@ -5,13 +5,13 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
        2 schedule   zset    job id -> due time, server ms
        3 dead       zset    dead jobs, all at score 0
        4 row        hash    the job
+       5 base       string  emq:{q}:
 ARGV   1 id         string
        2 token      int     the fence returned by the claim
        3 delay      int     ms from now, 0 or more
        4 max        int     attempts that count after which the job is dead, 1 or more
        5 reason     string  kept as last_error, its beginning as a line of history
-       6 base       string  emq:{q}:
-       7 trace      string  kept as traceback in place of the last one; '' when there is none
+       6 trace      string  kept as traceback in place of the last one; '' when there is none
 BUILT  job:<id>     hash    its parent, which hears of its death
        job:<id>:dependencies string how many children a parent still waits for
        job:<id>:processed hash child -> what came of it
@@ -36,8 +36,8 @@ REPLY  scheduled            the job waits for its time
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
        EMQARG               delay or max is malformed
 ]]
-local active, schedule, dead, row = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local id, token, delay, max, reason, base, trace = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
+local active, schedule, dead, row, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
+local id, token, delay, max, reason, trace = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
 
 -- include: number
 -- include: wake

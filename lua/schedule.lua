@@ -3,6 +3,7 @@ schedule: a new job waits for its time, then in its lane if it has a group; a kn
 
 KEYS   1 row       hash    the job
        2 schedule  zset    job id -> due time, server ms
+       3 base      string  emq:{q}:
 ARGV   1 id        string  JOB id
        2 payload   bytes
        3 group     string  branded id, '' without one
@@ -14,7 +15,7 @@ REPLY  1                   the job is scheduled
        EMQKIND             the id is not JOB-namespaced
        EMQARG              mode or ms is malformed
 ]]
-local row, schedule = KEYS[1], KEYS[2]
+local row, schedule, base = KEYS[1], KEYS[2], KEYS[3]
 local id, payload, group, mode, ms = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
 -- include: number
@@ -43,6 +44,5 @@ if group ~= '' then
   fields[7], fields[8] = 'group', group
 end
 redis.call('HSET', row, unpack(fields))
-local base = string.sub(schedule, 1, -9)
 wake_if_first(base, schedule, id)
 return 1

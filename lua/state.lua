@@ -2,8 +2,8 @@
 state: where a job is, by the set that holds it.
 
 KEYS   1 row        hash    the job
-ARGV   1 id         string
        2 base       string  emq:{q}:
+ARGV   1 id         string
 BUILT  pending      zset    waits
        active       zset    in flight
        schedule     zset    waits for its time
@@ -20,8 +20,8 @@ REPLY  pending              waits outside of lanes
        unknown              has a row and is in no set
        absent               has no row
 ]]
-local row = KEYS[1]
-local id, base = ARGV[1], ARGV[2]
+local row, base = KEYS[1], KEYS[2]
+local id = ARGV[1]
 
 local job = redis.call('HMGET', row, 'state', 'group')
 local state, group = job[1], job[2]

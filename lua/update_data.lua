@@ -2,11 +2,12 @@
 update_data: a job has another payload from now on; who holds it already has the old one.
 
 KEYS   1 row      hash    the job
+       2 base     string  emq:{q}:
 ARGV   1 payload  bytes
 REPLY  1                  done
        0                  no row
 ]]
-local row = KEYS[1]
+local row, base = KEYS[1], KEYS[2]
 local payload = ARGV[1]
 
 if redis.call('HEXISTS', row, 'payload') == 0 then

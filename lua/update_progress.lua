@@ -2,11 +2,12 @@
 update_progress: how far a job has come is kept in its row.
 
 KEYS   1 row      hash    the job
+       2 base     string  emq:{q}:
 ARGV   1 progress bytes
 REPLY  1                  done
        0                  no row
 ]]
-local row = KEYS[1]
+local row, base = KEYS[1], KEYS[2]
 local progress = ARGV[1]
 
 if redis.call('HEXISTS', row, 'payload') == 0 then

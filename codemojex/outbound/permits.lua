@@ -6,6 +6,7 @@ interval, and one that is gone is as good as new. So nothing is left behind, and
 
 KEYS   1 all        string  of all chats together
        2.. chat     string  the chat of each message
+       last base    string  the prefix of these keys; it never exists, so no node runs this on a migrating slot
 ARGV   1 interval   ms      that a message costs of all chats together
        2 ahead      ms      that may be spent before they have passed
        3 horizon    ms      for how long from now messages are given their time
@@ -21,7 +22,7 @@ end
 
 local interval, ahead, horizon = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
 local all, reply = left(KEYS[1]), {}
-for place = 2, #KEYS do
+for place = 2, #KEYS - 1 do
   local its_interval, its_ahead = tonumber(ARGV[2 * place]), tonumber(ARGV[2 * place + 1])
   local chat = left(KEYS[place])
   local word, wait = 0, math.max(all - ahead, 0)

@@ -221,7 +221,7 @@ class SharedBudgets:
         await self._asking.close()
 
     async def _ask_all(self, chat_ids: Sequence[int]) -> list[Permit]:
-        keys = [f"{self._keys}all", *(f"{self._keys}{id}" for id in chat_ids)]
+        keys = [f"{self._keys}all", *(f"{self._keys}{id}" for id in chat_ids), self._keys]
         spans = itertools.chain.from_iterable(_span(self._budgets.of(id)) for id in chat_ids)
         args = [*_span(self._budgets.overall), _HORIZON_MS, *spans]
         words = await self._answer(self._conn.run(_PERMITS, keys, args))

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from ..clock import now
 from ..errors import Closed, EmqError, MalformedArgument, NoNode
 from ..ids import NODES, Minter, process_minter
-from ..keys import SHARED_BASE, script
+from ..keys import NODE_KEYS, script
 
 if TYPE_CHECKING:
     from ..connection.connector import Connector
@@ -110,5 +110,5 @@ class NodeLease:
 
     async def _lease(self, numbers: Sequence[int], ttl_s: float) -> int | None:
         arguments: list[str | int] = [self._owner, math.ceil(ttl_s * 1000), *numbers]
-        position = await self._conn.run(script("lease_node"), (SHARED_BASE,), arguments)
+        position = await self._conn.run(script("lease_node"), NODE_KEYS, arguments)
         return numbers[position - 1] if position else None

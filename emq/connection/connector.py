@@ -7,8 +7,10 @@ threads of their own.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import logging
+import math
 from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, ParamSpec
@@ -22,7 +24,7 @@ from .delivery import Delivery, Frames, OnDemand
 from .native import Executor, NativeSupport, Wire, fill, is_missing, on_each_primary, scan
 from .subscription import Subscription, subscribe
 from .urls import parse_url
-from .wire import Call, Reply, Word, checked, pack, pack_items, pack_script
+from .wire import Call, Reply, ServerError, Word, checked, pack, pack_items, pack_script
 
 if TYPE_CHECKING:
     from ..queue.jobs import Queue
@@ -180,6 +182,7 @@ class Connector:
         self._topology = topology
         self._executors = executors
         self._timeout_s = timeout_s
+        self._migration_timeout_s = parse_url(url).migration_timeout_s
         self._loop = asyncio.get_running_loop()
         self._turns = asyncio.Semaphore(limit)
         self._node: NodeKeeper | None = None
@@ -217,6 +220,8 @@ class Connector:
             ServerRefused, NotSent, Uncertain: as their names say.
         """
         self._check()
+        if self._topology.clustered:
+            await self._topology.refresh()  # SCAN is never redirected, so it would miss a new primary
         seen: set[str] = set()
         async for keys in scan(self._topology, OF_QUEUES, self._timeout_s):
             for name in {queue_of(key) for key in keys} - seen:
@@ -252,7 +257,7 @@ class Connector:
             NotSent, Uncertain: as their names say.
         """
         frames = [pack(words) for words in commands]
-        return await self._deliver(frames, _slot_of(commands), None)
+        return await self._delivery(frames, _slot_of(commands), None).run()
 
     async def look_for_native(self) -> bool:
         """Whether leases are extended natively, found out now; otherwise the first extension does that.
@@ -268,7 +273,7 @@ class Connector:
         Raises:
             ServerRefused, NotSent, Uncertain: as their names say.
         """
-        (time,) = await self._deliver([pack(("TIME",))], slot(key), None)
+        (time,) = await self._delivery([pack(("TIME",))], slot(key), None).run()
         seconds, microseconds = checked(time)
         return int(seconds) * 1_000 + int(microseconds) // 1_000
 
@@ -281,15 +286,53 @@ class Connector:
         self._check()
         return await on_each_primary(self._topology, pack(words), self._timeout_s)
 
-    async def run(self, script: Script, keys: Sequence[str], args: Sequence[Word]) -> Reply:
-        """One script; loaded first where the server does not know it. Never executed twice.
+    async def run(
+        self,
+        script: Script,
+        keys: Sequence[str],
+        args: Sequence[Word],
+        *,
+        migration_timeout_s: float = math.inf,
+    ) -> Reply:
+        """Run one script, loading it first if the server does not have it. It is never executed twice.
+
+        Args:
+            migration_timeout_s: shortens the wait for a migrating slot that the URL's ``migration_timeout`` allows.
 
         Raises:
             Stale, NotActive, WrongKind, ServerRefused: the script or the server refused.
             NotSent, Uncertain: as their names say.
         """
-        (reply,) = await self.flush(script, [(keys, args)])
+        if script.twin is None:
+            frames = [pack_script(script.sha, keys, args)]
+            (reply,) = await self._delivery(frames, slot(keys[0]), script, migration_timeout_s).run()
+        else:
+            (reply,) = await self.flush(script, [(keys, args)])
         return checked(reply)
+
+    async def scan_with(
+        self, script: Script, keys: Sequence[str], args: Sequence[Word]
+    ) -> AsyncIterator[Reply]:
+        """Run a script that calls SCAN until the scan is complete, and yield the reply of each step.
+
+        The script receives the cursor before ``args`` and returns a list that starts with the next cursor. A cursor is
+        valid only on the server that issued it, so the scan restarts when the slot moves to another one.
+
+        Raises:
+            ServerRefused, NotSent, Uncertain: as for :meth:`run`.
+        """
+        cursor, issuer = b"0", None
+
+        def frame(_: int) -> bytes:
+            return pack_script(script.sha, keys, (cursor if step.server is issuer else b"0", *args))
+
+        while True:
+            step: Delivery = self._delivery(OnDemand(1, frame), slot(keys[0]), script)
+            (reply,) = await step.run()
+            cursor, issuer = checked(reply)[0], step.server
+            yield reply
+            if cursor == b"0":
+                return
 
     async def flush(
         self,
@@ -325,7 +368,7 @@ class Connector:
         self._executors.last = "native"
         packed = [pack_items((script.twin,), *call) for call in calls]
         frames = OnDemand(len(packed), packed.__getitem__, unanswered)
-        replies = await self._deliver(frames, slot(calls[0][0][0]), None)
+        replies = await self._delivery(frames, slot(calls[0][0][0]), None).run()
         places = [place for place, reply in enumerate(replies) if is_missing(script.twin, reply)]
         if places:
             self._executors.give_up()
@@ -355,7 +398,7 @@ class Connector:
         Raises:
             EmptyPipeline, NotSent, Uncertain: as for :meth:`flush`.
         """
-        return await self._deliver(frames, slot(key), script)
+        return await self._delivery(frames, slot(key), script).run()
 
     async def block_pop(self, key: str, timeout_s: float, *more: str) -> bytes | None:
         """Wait up to ``timeout_s`` seconds (0.01 or more) for an element of the list ``key`` or of ``more``; take it.
@@ -369,7 +412,9 @@ class Connector:
         self._check()
         frame = pack(("BLPOP", key, *more, f"{max(timeout_s, 0.01):.3f}"))
         patience_s = timeout_s + max(_BLOCK_MARGIN_S, self._timeout_s)
-        (reply,) = await Delivery(self._topology, slot(key), [frame], None, patience_s).run()
+        (reply,) = await Delivery(self._topology, slot(key), [frame], None, patience_s, timeout_s).run()
+        if isinstance(reply, ServerError) and reply.code == "TRYAGAIN":
+            return None  # the slot was migrating for the whole wait
         popped = checked(reply)
         return None if popped is None else bytes(popped[1])
 
@@ -415,14 +460,22 @@ class Connector:
         ).run()
         return checked(reply)
 
-    async def _deliver(self, frames: Frames, slot: int, script: Script | None) -> list[Reply]:
+    def _delivery(
+        self, frames: Frames, slot: int, script: Script | None, migration_timeout_s: float = math.inf
+    ) -> Delivery:
         if not frames:
             raise EmptyPipeline("there is nothing to send")
         self._check()
         load = _loading(script) if script else None
+        wait_s = min(migration_timeout_s, self._migration_timeout_s)
+        return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._turn)
+
+    @contextlib.asynccontextmanager
+    async def _turn(self) -> AsyncIterator[None]:
+        """Hold one of ``max_connections`` for an exchange."""
         async with self._turns:
-            self._check()  # it may have waited for its turn through the close
-            return await Delivery(self._topology, slot, frames, load, self._timeout_s).run()
+            self._check()  # the connector may have been closed during the wait
+            yield
 
     def _check(self) -> None:
         if self._closed:

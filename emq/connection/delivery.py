@@ -78,20 +78,30 @@ def in_parts(frames: Frames) -> Iterator[bytes]:
 
 
 _ASKING = pack(("ASKING",))
-_TURNS = 60  # nothing that heals takes that many; it ends a circle of redirections
-_PATIENCE_S = 2.0  # for a slot that is moving or that nobody serves; after that the item is refused, for now
+_TURNS = 60  # of NOSCRIPT replies and redirections in a row; ends a redirection loop
+_QUICK_TURNS = 4  # of those, without a pause: nodes that disagree for longer need time
+_PATIENCE_S = 2.0  # for a slot that no node serves
 _PAUSE_S = 0.02
 _LONGEST_PAUSE_S = 0.2
+_UNAVAILABLE = ("TRYAGAIN", "CLUSTERDOWN")
 
 
 @dataclass(frozen=True, slots=True)
 class _Attempt:
-    """Some of the commands, to be sent to one server in one exchange; ``cause`` is why they travel again."""
+    """Some of the commands, to be sent to one server in one exchange.
+
+    Attributes:
+        turn: how many NOSCRIPT replies and redirections in a row they received.
+        cause: the error code that they are resent for, or ``held``.
+        server: where to send them; by default the owner of the slot.
+        held: commands to send once these are answered. One command polls a migrating slot for a whole batch.
+    """
 
     places: Sequence[int]
     turn: int = 0
     cause: str = ""
     server: Server | None = None
+    held: Sequence[int] = ()
 
 
 class Delivery:
@@ -101,22 +111,37 @@ class Delivery:
         topology: where servers are found.
         slot: the slot of every command's keys.
         frames: the packed commands.
-        load: the packed SCRIPT LOAD that cures NOSCRIPT, if the commands are scripts.
+        load: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
         timeout_s: seconds without a byte after which an exchange is given up.
+        migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
+        gate: entered for each exchange, and not held during the pauses between them.
+
+    Attributes:
+        server: the server of the current or last exchange.
     """
 
     def __init__(
-        self, topology: Topology, slot: int, frames: Frames, load: bytes | None, timeout_s: float
+        self,
+        topology: Topology,
+        slot: int,
+        frames: Frames,
+        load: bytes | None,
+        timeout_s: float,
+        migration_timeout_s: float = _PATIENCE_S,
+        gate: Callable[[], contextlib.AbstractAsyncContextManager[None]] = contextlib.nullcontext,
     ) -> None:
         self._topology = topology
         self._slot = slot
         self._frames = frames
         self._load = load
         self._timeout_s = timeout_s
+        self._migration_timeout_s = migration_timeout_s
+        self._gate = gate
         self._replies: list[Reply] = [None] * len(frames)
-        self._patient_until = time.monotonic() + _PATIENCE_S
+        self._started_at = time.monotonic()
         self._sent = False
         self._demoted = False
+        self.server: Server | None = None
 
     async def run(self) -> list[Reply]:
         """Every reply in the order of the commands; error replies are values.
@@ -126,23 +151,24 @@ class Delivery:
             Uncertain: bytes left and the connection failed; ``.replies`` has ``None`` where it is not known
                 what happened.
         """
-        attempts = deque([_Attempt(range(len(self._frames)))])
+        attempts, pause_s = deque([_Attempt(range(len(self._frames)))]), 0.0
         while attempts:
             attempt = attempts.popleft()
-            if attempt.cause in ("TRYAGAIN", "CLUSTERDOWN"):
-                await asyncio.sleep(min(_PAUSE_S * attempt.turn, _LONGEST_PAUSE_S))
-            attempts.extend(await self._send(attempt))
+            if attempt.cause in _UNAVAILABLE or attempt.turn > _QUICK_TURNS:
+                pause_s = min(pause_s + _PAUSE_S, _LONGEST_PAUSE_S)
+                await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE else _PAUSE_S)
+            try:
+                async with self._gate():
+                    attempts.extend(await self._send(attempt))
+            except NotSent as error:
+                if not self._sent:
+                    raise
+                raise self._uncertain(error) from error
         return self._replies
 
     async def _send(self, attempt: _Attempt) -> list[_Attempt]:
-        try:
-            server = attempt.server or await self._topology.server(self._slot)
-            server, wire = await self._connected(server)
-        except NotSent as error:
-            if not self._sent:
-                raise
-            raise self._uncertain(error) from error
-        self._sent = True
+        server, wire = await self._connected(attempt.server or await self._topology.server(self._slot))
+        self.server, self._sent = server, True
         try:
             parts, expected = self._packed(attempt)
             got = await wire.exchange(parts, expected, self._timeout_s, most_unanswered(self._frames))
@@ -158,6 +184,8 @@ class Delivery:
             # Behind a sentinel, a proxy or a name, the next connection may lead to the server that takes writes.
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
+        if attempt.held and not again:
+            return [_Attempt(attempt.held, cause="held")]
         return [await self._next(attempt, server, error, places) for error, places in again.items()]
 
     async def _connected(self, server: Server) -> tuple[Server, Wire]:
@@ -172,7 +200,7 @@ class Delivery:
         return server, await server.take()
 
     def _packed(self, attempt: _Attempt) -> tuple[Iterable[bytes], int]:
-        if attempt.turn == 0:
+        if not attempt.cause:
             return in_parts(self._frames), len(self._frames)
         commands = [self._frames[place] for place in attempt.places]
         if attempt.cause == "ASK":
@@ -190,7 +218,7 @@ class Delivery:
             if isinstance(loaded, ServerError):
                 got = [loaded] * len(got)
         self._demoted |= any(map(_of_a_replica, got))
-        if attempt.turn == 0 and len(got) == len(self._frames) and ServerError not in map(type, got):
+        if not attempt.cause and len(got) == len(self._frames) and ServerError not in map(type, got):
             self._replies = got
             return {}
         again: dict[ServerError, list[int]] = {}
@@ -205,13 +233,18 @@ class Delivery:
         if error.code == "NOSCRIPT":
             return self._load is not None
         # A proxy in front of a cluster passes TRYAGAIN on; the rest makes sense only to those who know its nodes.
-        if error.code == "TRYAGAIN" or (error.code == "CLUSTERDOWN" and self._topology.clustered):
-            return time.monotonic() < self._patient_until
+        if error.code == "TRYAGAIN":
+            return time.monotonic() < self._started_at + self._migration_timeout_s
+        if error.code == "CLUSTERDOWN" and self._topology.clustered:
+            return time.monotonic() < self._started_at + _PATIENCE_S
         return self._topology.clustered and error.code in ("MOVED", "ASK")
 
     async def _next(
         self, attempt: _Attempt, asked: Server, error: ServerError, places: list[int]
     ) -> _Attempt:
+        if error.code == "TRYAGAIN":
+            # Start over at the owner: the migration may finish, or be called off.
+            return _Attempt(places[:1], cause=error.code, held=attempt.held or places[1:])
         server = asked
         if error.code in ("MOVED", "ASK"):
             server = self._topology.at(error.message.split()[1], asked)
@@ -221,7 +254,7 @@ class Delivery:
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
                 server = await self._topology.server(self._slot)
-        return _Attempt(places, attempt.turn + 1, error.code, server)
+        return _Attempt(places, attempt.turn + 1, error.code, server, attempt.held)
 
     def _uncertain(self, error: Exception) -> Uncertain:
         return Uncertain(f"bytes were sent and the connection failed: {error}", replies=self._replies)

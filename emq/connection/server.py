@@ -18,14 +18,11 @@ from redis.asyncio.retry import Retry
 from redis.asyncio.sentinel import MasterNotFoundError, Sentinel, SentinelConnectionPool
 from redis.backoff import NoBackoff
 
-from ..errors import HandshakeRefused, NotSent, Unreachable, VersionMismatch
-from ..keys import VERSION, VERSION_KEY
+from ..errors import HandshakeRefused, NotSent, Unreachable
+from .handshake import check_version
 from .redis_py import Parser, connection_options
 from .urls import Endpoint, Kind
-from .wire import Broken, Reply, ServerError, Wire, pack
-
-_READ_FENCE = pack(("GET", VERSION_KEY))
-_CLAIM_FENCE = pack(("SET", VERSION_KEY, VERSION, "NX")) + _READ_FENCE
+from .wire import Broken, Wire
 
 
 class Server:
@@ -124,25 +121,13 @@ class Server:
 
     async def _fence(self, wire: Wire) -> None:
         try:
-            (got,) = await wire.exchange([_READ_FENCE], 1, self._timeout_s)
-            if got is None:
-                claimed, got = await wire.exchange([_CLAIM_FENCE], 2, self._timeout_s)
-                got = claimed if isinstance(claimed, ServerError) else got
+            await check_version(
+                lambda frames: wire.exchange([b"".join(frames)], len(frames), self._timeout_s), self.shown
+            )
         except Broken as error:
             raise Unreachable(
                 f"{self.shown} accepted a connection and dropped it: {error}. Nothing was sent."
             ) from error
-        self._judge(got)
-
-    def _judge(self, got: Reply) -> None:
-        if isinstance(got, ServerError):
-            if got.code == "MOVED":
-                return  # a cluster node that does not hold the fence; its owner is asked
-            raise HandshakeRefused(got.code, f"{got.message} (reading {VERSION_KEY} at {self.shown})")
-        if got != VERSION.encode():
-            raise VersionMismatch(
-                got.decode(errors="replace") if isinstance(got, bytes) else repr(got), VERSION
-            )
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:

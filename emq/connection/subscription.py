@@ -5,13 +5,16 @@ some.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections import deque
+from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any
 
 import hiredis
 
-from ..errors import Unreachable
+from ..errors import NotSent, Uncertain, Unreachable
 from ..keys import slot
+from .delivery import Delivery
 from .wire import MORE, ServerError, Wire, pack, reader, refusal
 
 if TYPE_CHECKING:
@@ -20,6 +23,7 @@ if TYPE_CHECKING:
 
 MOST_WAITING = 10_000
 BEAT_S = 10.0
+OWNER_CHECK_S = 1.0
 
 
 class Subscription(asyncio.Protocol):
@@ -31,9 +35,20 @@ class Subscription(asyncio.Protocol):
         server: where the wire belongs.
         wire: open and idle.
         beat_s: seconds between signs of life; after two without any it is broken.
+        moved: on a cluster, returns whether the channel's slot has left ``server``. That ends the subscription,
+            because workers publish only while the slot's owner has a subscriber.
     """
 
-    def __init__(self, server: Server, wire: Wire, *, beat_s: float = BEAT_S) -> None:
+    def __init__(
+        self,
+        server: Server,
+        wire: Wire,
+        *,
+        beat_s: float = BEAT_S,
+        moved: Callable[[], Awaitable[bool]] | None = None,
+    ) -> None:
+        self._moved = moved
+        self._check_at = self._now() + OWNER_CHECK_S
         self._server = server
         self._wire = wire
         writer = wire.connection._writer
@@ -70,7 +85,13 @@ class Subscription(asyncio.Protocol):
             if self._broken:
                 return None
             self._something.clear()
-            await self._something.wait()
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout_at(self._check_at if self._moved else None):
+                    await self._something.wait()
+            if self._moved and self._now() >= self._check_at:
+                self._check_at = self._now() + OWNER_CHECK_S
+                if await self._moved():
+                    self._break("the slot moved to another node")
         return self._messages.popleft()
 
     async def aclose(self) -> None:
@@ -148,7 +169,16 @@ async def subscribe(topology: Topology, channel: str, timeout_s: float) -> Subsc
         await topology.refresh()  # another node may have been promoted
         server = await topology.server(slot(channel))
         wire = await server.take()
-    subscription = Subscription(server, wire)
+
+    async def moved() -> bool:
+        try:
+            # A MOVED reply updates the topology.
+            await Delivery(topology, slot(channel), [pack(("EXISTS", channel))], None, timeout_s).run()
+            return await topology.server(slot(channel)) is not server
+        except (NotSent, Uncertain):
+            return False
+
+    subscription = Subscription(server, wire, moved=moved if topology.clustered else None)
     try:
         await subscription.subscribe(channel, timeout_s)
     except BaseException:

@@ -7,8 +7,10 @@ from bisect import bisect_right
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from ..errors import NotSent, Unreachable
+from ..errors import NotSent, Uncertain, Unreachable
 from ..keys import VERSION_KEY, slot
+from .delivery import Delivery
+from .handshake import check_version
 from .server import SentinelServer, Server, at_address, one_server
 from .urls import Endpoint, Kind
 from .wire import Broken, Reply, ServerError, pack
@@ -202,7 +204,20 @@ async def discover(endpoint: Endpoint) -> Topology:
     try:
         server = await topology.server(slot(VERSION_KEY))
         await server.give_back(await server.take())
+        if topology.clustered:
+            await _check_cluster_version(topology, endpoint)
     except BaseException:
         await topology.close()
         raise
     return topology
+
+
+async def _check_cluster_version(topology: Topology, endpoint: Endpoint) -> None:
+    """Follow redirections to the version key: while its slot migrates, the owner may no longer have it."""
+    where, timeout_s = slot(VERSION_KEY), endpoint.socket_timeout_s
+    try:
+        await check_version(
+            lambda frames: Delivery(topology, where, frames, None, timeout_s).run(), endpoint.shown
+        )
+    except Uncertain as error:
+        raise Unreachable(f"cannot read {VERSION_KEY} at {endpoint.shown}: {error.cause}") from error

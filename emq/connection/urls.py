@@ -26,6 +26,7 @@ from ..errors import MalformedUrl
 
 SOCKET_TIMEOUT_S = 5.0
 CONNECT_TIMEOUT_S = 3.0
+MIGRATION_TIMEOUT_S = 60.0
 MAX_CONNECTIONS = 32
 
 _FORMS = (
@@ -52,6 +53,7 @@ class Endpoint:
         hosts: (host, port) of the server, of cluster seeds or of the sentinels; empty for a unix socket.
         options: keyword arguments for redis-py's connection.
         sentinel: keyword arguments for the connections to the sentinels.
+        migration_timeout_s: seconds that a call waits for a slot migration to finish.
     """
 
     kind: Kind
@@ -62,6 +64,7 @@ class Endpoint:
     max_connections: int = MAX_CONNECTIONS
     options: Mapping[str, Any] = field(default_factory=dict, repr=False)
     sentinel: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    migration_timeout_s: float = MIGRATION_TIMEOUT_S
 
     @property
     def socket_timeout_s(self) -> float:
@@ -106,6 +109,7 @@ _OPTIONS: Mapping[str, tuple[Callable[[str], Any], str]] = {
     "protocol": (_protocol, "2 or 3"),
     "socket_timeout": (_positive, "seconds above 0"),
     "socket_connect_timeout": (_positive, "seconds above 0"),
+    "migration_timeout": (_positive, "seconds above 0"),
     "max_connections": (_count, "a number above 0"),
     "client_name": (str, "a name"),
     "username": (str, "a name"),
@@ -242,7 +246,8 @@ def _endpoint(
     if sentinel and kind is not Kind.SENTINEL:
         raise MalformedUrl(f"{shown} has sentinel_ options: they belong to redis+sentinel://")
     limit = options.pop("max_connections", MAX_CONNECTIONS)
+    migration_timeout_s = options.pop("migration_timeout", MIGRATION_TIMEOUT_S)
     options.setdefault("protocol", 3)
     options.setdefault("socket_timeout", SOCKET_TIMEOUT_S)
     options.setdefault("socket_connect_timeout", CONNECT_TIMEOUT_S)
-    return Endpoint(kind, shown, tls, hosts, service, limit, options, sentinel)
+    return Endpoint(kind, shown, tls, hosts, service, limit, options, sentinel, migration_timeout_s)

@@ -54,7 +54,7 @@ class Admin:
 
         Source: lua/pause.lua
         """
-        await self._conn.run(script("pause"), (self._keys.meta,), ())
+        await self._conn.run(script("pause"), (self._keys.meta, self._keys.base), ())
 
     async def resume(self) -> None:
         """Claims hand out jobs again, and a parked worker is woken if something waits.
@@ -62,7 +62,7 @@ class Admin:
         Source: lua/resume.lua
         """
         k = self._keys
-        await self._conn.run(script("resume"), (k.meta, k.pending), (k.base,))
+        await self._conn.run(script("resume"), (k.meta, k.pending, k.base), ())
 
     async def paused(self) -> bool:
         """Whether claims are stopped."""
@@ -99,8 +99,8 @@ class Admin:
         Source: lua/counts.lua
         """
         k = self._keys
-        keys = (k.pending, k.active, k.schedule, k.dead)
-        figures = [int(figure) for figure in await self._conn.run(script("counts"), keys, (k.base, SAMPLE))]
+        keys = (k.pending, k.active, k.schedule, k.dead, k.base)
+        figures = [int(figure) for figure in await self._conn.run(script("counts"), keys, (SAMPLE,))]
         *_, in_lanes, _ = figures
         if in_lanes < 0:
             figures[-2] = sum((await self._lanes.depths()).values())
@@ -255,14 +255,15 @@ class Admin:
         Source: lua/obliterate.lua
         """
         k = self._keys
-        cursor, removed = "0", 0
+        args = (_STEP, "force" if force else "")
+        steps = self._conn.scan_with(script("obliterate"), (k.meta, k.active, k.base), args)
+        removed = 0
         while budget is None or removed < budget:
-            args = (k.base, "force" if force else "", cursor, _STEP)
-            answer, gone = await self._conn.run(script("obliterate"), (k.meta, k.active), args)
-            cursor, removed = answer.decode(), removed + int(gone)
+            cursor, gone = await anext(steps)
+            removed += int(gone)
             if progress is not None:
                 progress(removed)
-            if cursor == "0":
+            if cursor == b"0":
                 return True
         return False
 
@@ -284,7 +285,7 @@ class Admin:
         Source: lua/state.lua
         """
         k = self._keys
-        calls = [((k.job(id),), (id, k.base)) for id in ids]
+        calls = [((k.job(id), k.base), (id,)) for id in ids]
         replies = await self._conn.flush(script("state"), calls) if calls else []
         return [_state(checked(reply)) for reply in replies]
 
@@ -297,8 +298,8 @@ class Admin:
 
         Source: lua/update_data.lua
         """
-        key = self._keys.job(id)
-        require_row(await self._conn.run(script("update_data"), (key,), (encoded(payload),)), id)
+        keys = (self._keys.job(id), self._keys.base)
+        require_row(await self._conn.run(script("update_data"), keys, (encoded(payload),)), id)
 
     async def update_progress(self, id: str, progress: str) -> None:
         """Keep how far a job has come, and tell whoever listens to the events.
@@ -308,8 +309,8 @@ class Admin:
 
         Source: lua/update_progress.lua
         """
-        key = self._keys.job(id)
-        require_row(await self._conn.run(script("update_progress"), (key,), (encoded(progress),)), id)
+        keys = (self._keys.job(id), self._keys.base)
+        require_row(await self._conn.run(script("update_progress"), keys, (encoded(progress),)), id)
         await self._events.publish("progress", id, {"progress": progress})
 
     async def add_log(self, id: str, line: str, *, keep: int = LOG_KEEP) -> int:
@@ -325,7 +326,7 @@ class Admin:
         """
         k = self._keys
         args = (encoded(line), positive(keep, "keep"))
-        reply = await self._conn.run(script("add_log"), (k.job(id), k.logs(id)), args)
+        reply = await self._conn.run(script("add_log"), (k.job(id), k.logs(id), k.base), args)
         require_row(reply, id)
         return int(reply[0])
 
@@ -358,7 +359,7 @@ class Admin:
         """
         k = self._keys
         with about(id):
-            reply = await self._conn.run(script("remove"), (k.job(id),), (id, k.base, dedup_id or "", ""))
+            reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, dedup_id or "", ""))
         require_row(reply, id)
 
     async def dedup_owner(self, dedup_id: str) -> str | None:

@@ -13,7 +13,7 @@ from typing import Literal, TypeAlias, TypeVar, cast
 
 from ..connection.connector import Connector
 from ..connection.delivery import Frames, OnDemand
-from ..connection.wire import Call, Reply, ServerError, Word, checked, pack_items
+from ..connection.wire import Call, Reply, ServerError, checked, pack_items
 from ..errors import (
     EmqError,
     MalformedArgument,
@@ -344,7 +344,7 @@ async def claim_from(
     while len(claims) < size:
         wanted = min(size - len(claims), CLAIM_SLICE[source])
         try:
-            got, wait_ms = await _claim_slice(conn, keys, (keys.base, lease_ms, wanted, source))
+            got, wait_ms = await _claim_slice(conn, keys, source, wanted, lease_ms)
         except EmqError:
             if not claims:
                 raise
@@ -356,11 +356,13 @@ async def claim_from(
 
 
 async def _claim_slice(
-    conn: Connector, keys: Keyspace, args: Sequence[Word]
+    conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int
 ) -> tuple[list[Claim], int | None]:
     """The jobs of one call, which is repeated while it only cleared away what is no job."""
+    declared, args = (keys.pending, keys.ring, keys.active, keys.base), (lease_ms, size, source)
     while True:
-        reply = await conn.run(script("claim"), (keys.pending, keys.ring, keys.active), args)
+        # Callers count a lease from before the claim, so a longer wait would hand them jobs that seem expired.
+        reply = await conn.run(script("claim"), declared, args, migration_timeout_s=lease_ms / 4_000)
         if isinstance(reply, list):
             if reply and type(reply[0]) is int:
                 return [], reply[0]

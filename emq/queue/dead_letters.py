@@ -75,7 +75,7 @@ class DeadLetters:
         """
         k = self._keys
         with about(id):
-            reply = await self._conn.run(script("dead_requeue"), (k.dead, k.job(id)), (id, k.base))
+            reply = await self._conn.run(script("dead_requeue"), (k.dead, k.job(id), k.base), (id,))
         require_row(reply, id)
 
     async def requeue_many(self, ids: Iterable[str]) -> list[Requeued | Refused]:
@@ -93,7 +93,7 @@ class DeadLetters:
 
         def frame(place: int) -> bytes:
             id = asked[place]
-            return pack_script(how.sha, (k.dead, k.row + id), (id, k.base))
+            return pack_script(how.sha, (k.dead, k.row + id, k.base), (id,))
 
         return await flush_each(self._conn, how, k.base, frame, outcomes, _requeued)
 
@@ -108,7 +108,7 @@ class DeadLetters:
         """
         k = self._keys
         with about(id):
-            reply = await self._conn.run(script("dead_remove"), (k.dead, k.job(id)), (id, k.base))
+            reply = await self._conn.run(script("dead_remove"), (k.dead, k.job(id), k.base), (id,))
         require_row(reply, id)
 
     async def purge(self, *, before: datetime, progress: Progress | None = None) -> int:
@@ -126,8 +126,8 @@ class DeadLetters:
         first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
         k, removed, after = self._keys, 0, ""
         while True:
-            args = (k.base, max(0, before_ms), first, after, _STEP)
-            gone, looked, last = await self._conn.run(script("dead_purge"), (k.dead,), args)
+            args = (max(0, before_ms), first, after, _STEP)
+            gone, looked, last = await self._conn.run(script("dead_purge"), (k.dead, k.base), args)
             removed, after = removed + int(gone), last.decode()
             if progress is not None:
                 progress(removed)

@@ -444,7 +444,8 @@ class Outbox:
         _, parents, children, policies, words = map(list, zip(*signals, strict=True))
         columns: Any = (parents, children, policies, words)
         unknown: list[Reply] = [None] * len(signals)
-        how, keys = script("flow_deliver"), (Keyspace(queue).base,)
+        k = Keyspace(queue)
+        how, keys = script("flow_deliver"), (k.pending, k.base)
         try:
             replies = await flush_chunks(
                 self._conn, how, keys, columns, unknown, _as_it_is, payloads=columns[-1]

@@ -306,7 +306,7 @@ class Queue(QueueVerbs):
         """
         k = self._keys
         with about(id):
-            if not await self._conn.run(script("remove"), (k.job(id),), (id, k.base, "", self._remember_ms)):
+            if not await self._conn.run(script("remove"), (k.job(id), k.base), (id, "", self._remember_ms)):
                 raise Gone("there is no such job, or it was completed")
         await self.events.publish("cancelled", id)
 

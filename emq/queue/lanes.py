@@ -58,8 +58,8 @@ async def drain(
     """
     removed, kept = before, 0
     while True:
-        args = (keys.base, group, kept, DRAIN_SLICE)
-        gone, stayed = await conn.run(script("drain"), (source,), args)
+        args = (group, kept, DRAIN_SLICE)
+        gone, stayed = await conn.run(script("drain"), (source, keys.base), args)
         removed += int(gone)
         kept += int(stayed)
         if progress is not None:
@@ -70,8 +70,8 @@ async def drain(
 
 async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: int) -> None:
     """Set the rate of the lane of ``group``, or of the queue where that is empty."""
-    args = (group, whole(jobs, "jobs"), positive(per_ms, "per_ms"), keys.base)
-    await conn.run(script("rate"), (keys.meta, keys.grate), args)
+    args = (group, whole(jobs, "jobs"), positive(per_ms, "per_ms"))
+    await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
 
 def _refusals(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]:
@@ -316,7 +316,9 @@ class Lanes(QueueVerbs):
         Source: lua/lane_pause.lua
         """
         k = self._keys
-        return bool(await self._conn.run(script("lane_pause"), (k.paused, k.ring), (gate_group(group),)))
+        return bool(
+            await self._conn.run(script("lane_pause"), (k.paused, k.ring, k.base), (gate_group(group),))
+        )
 
     async def resume(self, group: str) -> bool:
         """Serve a parked lane again and wake a worker if it has work. False when it was not parked.
@@ -324,8 +326,8 @@ class Lanes(QueueVerbs):
         Source: lua/lane_resume.lua
         """
         k = self._keys
-        keys = (k.paused, k.lane(group))
-        return bool(await self._conn.run(script("lane_resume"), keys, (group, k.base)))
+        keys = (k.paused, k.lane(group), k.base)
+        return bool(await self._conn.run(script("lane_resume"), keys, (group,)))
 
     async def limit(self, group: str, at_most: int) -> None:
         """Let no more than ``at_most`` jobs of a lane be in flight from now on; those that are stay.
@@ -335,8 +337,8 @@ class Lanes(QueueVerbs):
         Source: lua/lane_limit.lua
         """
         k = self._keys
-        args = (gate_group(group), positive(at_most, "a limit"), k.base)
-        await self._conn.run(script("lane_limit"), (k.glimit, k.ring), args)
+        args = (gate_group(group), positive(at_most, "a limit"))
+        await self._conn.run(script("lane_limit"), (k.glimit, k.ring, k.base), args)
 
     async def unlimit(self, group: str) -> bool:
         """Let any number of jobs of a lane be in flight again. False when it had no limit.
@@ -344,8 +346,8 @@ class Lanes(QueueVerbs):
         Source: lua/lane_unlimit.lua
         """
         k = self._keys
-        keys = (k.glimit, k.lane(group))
-        return bool(await self._conn.run(script("lane_unlimit"), keys, (group, k.base)))
+        keys = (k.glimit, k.lane(group), k.base)
+        return bool(await self._conn.run(script("lane_unlimit"), keys, (group,)))
 
     async def rate(self, group: str, jobs: int, *, per_ms: int = 1_000) -> None:
         """Let no period of ``per_ms`` milliseconds see more than ``jobs`` jobs of a lane handed out; 0 lifts the rate.
@@ -365,7 +367,9 @@ class Lanes(QueueVerbs):
             raise MalformedArgument(
                 f"a weight is a whole number from 1 to {HEAVIEST:,}, not {jobs_a_turn!r:.40}"
             )
-        await self._conn.run(script("lane_weight"), (self._keys.gweight,), (gate_group(group), jobs_a_turn))
+        await self._conn.run(
+            script("lane_weight"), (self._keys.gweight, self._keys.base), (gate_group(group), jobs_a_turn)
+        )
 
     async def reassign(self, id: str, group: str) -> bool:
         """Make a job one of another lane; if it waits, it waits there, in the place of its age.
@@ -379,9 +383,9 @@ class Lanes(QueueVerbs):
         Source: lua/lane_reassign.lua
         """
         k = self._keys
-        keys = (k.job(id), k.lane(group))
+        keys = (k.job(id), k.lane(group), k.base)
         with about(id):
-            reply = await self._conn.run(script("lane_reassign"), keys, (id, group, k.base))
+            reply = await self._conn.run(script("lane_reassign"), keys, (id, group))
         if reply == -1:
             raise Gone(f"{id} has no row: it was completed or removed")
         return bool(reply == 1)
@@ -406,11 +410,11 @@ class Lanes(QueueVerbs):
         k = self._keys
         left, skip = positive(limit, "limit"), 0
         while left > 0:
-            args = (k.base, group, skip, min(left, MOVE_SLICE))
-            moved, looked = await self._conn.run(script("lane_reap"), (k.active, k.lane(group)), args)
+            args = (group, skip, min(left, MOVE_SLICE))
+            moved, looked = await self._conn.run(script("lane_reap"), (k.active, k.lane(group), k.base), args)
             left -= int(moved)
             skip += int(looked - moved)
-            if looked < args[3]:
+            if looked < args[-1]:
                 break
         return limit - left
 
@@ -428,13 +432,9 @@ class Lanes(QueueVerbs):
 
         Source: lua/recount.lua
         """
-        k, cursor, righted = self._keys, "0", 0
-        while True:
-            args = (k.base, cursor, _RECOUNT_STEP)
-            answer, some = await self._conn.run(script("recount"), (k.active, k.ring), args)
-            cursor, righted = answer.decode(), righted + int(some)
-            if cursor == "0":
-                return righted
+        k = self._keys
+        steps = self._conn.scan_with(script("recount"), (k.active, k.ring, k.base), (_RECOUNT_STEP,))
+        return sum([int(corrected) async for _, corrected in steps])
 
     async def depth(self, group: str) -> int:
         """How many jobs wait in a lane."""

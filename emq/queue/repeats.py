@@ -204,7 +204,7 @@ class Repeats:
     ) -> bool:
         lane = "" if group is None else gate_group(group)
         args = (name, field, schedule, first, encoded(payload), lane)
-        return bool(await self._conn.run(script("repeat_register"), (self._keys.base,), args))
+        return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
     async def _look(self, *, due: bool = False) -> tuple[int, list[_Entry]]:
         """What time it is, and the repeats that come next, or those of them that are due."""

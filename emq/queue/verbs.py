@@ -186,9 +186,11 @@ class QueueVerbs:
         k = self._keys
         text = error[:ERROR_LENGTH].encode(errors="replace")
         trace = traceback[-TRACEBACK_LENGTH:].encode(errors="replace")
-        args = (id, _digits(token), delay_ms, max_attempts, text, k.base, trace)
+        args = (id, _digits(token), delay_ms, max_attempts, text, trace)
         with about(id):
-            reply = await self._conn.run(script("retry"), (k.active, k.schedule, k.dead, k.job(id)), args)
+            reply = await self._conn.run(
+                script("retry"), (k.active, k.schedule, k.dead, k.job(id), k.base), args
+            )
             if reply == 0:
                 raise Gone(_GONE)
         return "dead" if reply == b"dead" else "scheduled"
@@ -206,9 +208,9 @@ class QueueVerbs:
         """
         whole(delay_ms, "delay_ms")
         k = self._keys
-        args = (id, _digits(token), delay_ms, k.base)
+        args = (id, _digits(token), delay_ms)
         with about(id):
-            if await self._conn.run(script("delay"), (k.active, k.schedule, k.job(id)), args) == 0:
+            if await self._conn.run(script("delay"), (k.active, k.schedule, k.job(id), k.base), args) == 0:
                 raise Gone(_GONE)
 
     async def extend_lock(self, id: str, token: int, lease_ms: int) -> None:
@@ -270,7 +272,7 @@ class QueueVerbs:
         k = self._keys
         args = (id, _digits(token), positive(lease_ms, "lease_ms"), encoded(data))
         with about(id):
-            if await self._conn.run(script("checkpoint"), (k.active, k.job(id)), args) == 0:
+            if await self._conn.run(script("checkpoint"), (k.active, k.job(id), k.base), args) == 0:
                 raise Gone(_GONE)
 
     async def restore(self, id: str) -> bytes | None:
@@ -349,7 +351,9 @@ class QueueVerbs:
         k, how = self._keys, script("schedule")
 
         def frame(_: int) -> bytes:
-            return pack_script(how.sha, (k.row + id, k.schedule), (id, body, *(group or ("",)), mode, ms))
+            return pack_script(
+                how.sha, (k.row + id, k.schedule, k.base), (id, body, *(group or ("",)), mode, ms)
+            )
 
         (verdict,) = await flush_each(self._conn, how, k.base, frame, verdicts, read_verdict)
         return admitted(id, verdict)
@@ -380,8 +384,8 @@ class QueueVerbs:
         k, how, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
 
         def frame(at: int) -> bytes:
-            args = (ids[at], bodies[at], names[at], k.base, ttl, quiet, self._remember_ms, lanes[at])
-            return pack_script(how.sha, (k.row + ids[at], k.pending, k.schedule), args)
+            args = (ids[at], bodies[at], names[at], ttl, quiet, self._remember_ms, lanes[at])
+            return pack_script(how.sha, (k.row + ids[at], k.pending, k.schedule, k.base), args)
 
         answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
         return await flush_each(self._conn, how, k.base, frame, answers, read_key_verdict)
@@ -392,7 +396,7 @@ class QueueVerbs:
         while left > 0:
             wanted = min(left, MOVE_SLICE)
             moved, dropped, *rest = await self._conn.run(
-                how, (source, self._keys.pending), (self._keys.base, wanted)
+                how, (source, self._keys.pending, self._keys.base), (wanted,)
             )
             total += moved
             left -= moved + dropped

@@ -36,7 +36,7 @@ async def test_what_was_kept_outlives_failures_and_death_and_not_the_job(jobs: e
 
     # when somebody lets it wait again
     await make.conn.run(
-        script("dead_requeue"), (make.keys.dead, make.keys.job(claim.id)), (claim.id, make.keys.base)
+        script("dead_requeue"), (make.keys.dead, make.keys.job(claim.id), make.keys.base), (claim.id,)
     )
     again = await jobs.claim()
 

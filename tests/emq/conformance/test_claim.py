@@ -103,10 +103,10 @@ async def test_the_scripts_take_digits_only_and_touch_nothing_else(make: Maker, 
     k = make.keys
 
     for verb, keys, args in (
-        ("claim", (k.pending, k.ring, k.active), (k.base, text, "5", "pending")),
-        ("claim", (k.pending, k.ring, k.active), (k.base, "5", text, "pending")),
-        ("promote", (k.schedule, k.pending), (k.base, text)),
-        ("reap", (k.active, k.pending), (k.base, text)),
+        ("claim", (k.pending, k.ring, k.active, k.base), (text, "5", "pending")),
+        ("claim", (k.pending, k.ring, k.active, k.base), ("5", text, "pending")),
+        ("promote", (k.schedule, k.pending, k.base), (text,)),
+        ("reap", (k.active, k.pending, k.base), (text,)),
     ):
         with pytest.raises(emq.ServerRefused) as refused:
             await make.conn.run(script(verb), keys, args)

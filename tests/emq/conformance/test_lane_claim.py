@@ -249,12 +249,12 @@ async def test_the_scripts_take_digits_only(lanes: emq.Lanes, make: Maker, text:
 
     for verb, keys, args in (
         *(
-            ("claim", (k.pending, k.ring, k.active), (k.base, *numbers, source))
+            ("claim", (k.pending, k.ring, k.active, k.base), (*numbers, source))
             for source in ("lanes", "turn", "lanes+pending", "pending+lanes")
             for numbers in ((text, "5"), ("5", text))
         ),
-        ("claim", (k.pending, k.ring, k.active), (k.base, "5", "5", text)),
-        ("lane_limit", (k.glimit, k.ring), (A, text, k.base)),
+        ("claim", (k.pending, k.ring, k.active, k.base), ("5", "5", text)),
+        ("lane_limit", (k.glimit, k.ring, k.base), (A, text)),
         ("lane_weight", (k.gweight,), (A, text)),
         ("schedule", (k.job(id), k.schedule), (id, "x", A, text, "5")),
     ):

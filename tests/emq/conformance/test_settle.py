@@ -162,11 +162,11 @@ async def test_numbers_out_of_range_settle_nothing(
 async def test_the_retry_script_takes_digits_only(make: Maker, text: str) -> None:
     claim = await make.active()
     k = make.keys
-    keys = (k.active, k.schedule, k.dead, k.job(claim.id))
+    keys = (k.active, k.schedule, k.dead, k.job(claim.id), k.base)
 
     for delay, most in ((text, "5"), ("5", text), ("5", "0")):
         with pytest.raises(emq.ServerRefused) as refused:
-            await make.conn.run(script("retry"), keys, (claim.id, "1", delay, most, "", k.base))
+            await make.conn.run(script("retry"), keys, (claim.id, "1", delay, most, "", ""))
         assert refused.value.code == "EMQARG"
 
     assert await make.score(k.active, claim.id) is not None

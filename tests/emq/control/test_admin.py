@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from unittest.mock import Mock
+
 import pytest
 
 import emq
@@ -72,20 +74,14 @@ async def test_counts_are_of_every_state_lanes_included_in_one_round_trip(
     await fill(lanes, C, 3)
     while (claim := await lanes.claim()) is not None and claim.group != C:
         await lanes.complete(claim.id, claim.token)
-    sent: list[object] = []
-    flush = make.conn.flush
-
-    async def counted(*call: object) -> object:
-        sent.append(call)
-        return await flush(*call)  # type: ignore[arg-type]
-
-    monkeypatch.setattr(make.conn, "flush", counted)
+    deliveries = Mock(wraps=make.conn._delivery)
+    monkeypatch.setattr(make.conn, "_delivery", deliveries)
 
     counts = await admin.counts()
 
     assert counts == Counts(1, 2, 1, 1, completed=8, failed=1, dropped=0, in_lanes=5)
     assert counts.waiting == 6
-    assert len(sent) == 1
+    assert deliveries.call_count == 1
 
 
 async def test_more_lanes_than_one_look_takes_in_are_counted_all_the_same(
@@ -254,19 +250,19 @@ async def test_the_scripts_take_digits_only(make: Maker, text: str) -> None:
     await make.conn.command("HSET", k.meta, "paused", "1")
 
     for verb, keys, args in (
-        ("drain", (k.pending,), (k.base, "", text, "5")),
-        ("drain", (k.pending,), (k.base, "", "0", text)),
-        ("obliterate", (k.meta, k.active), (k.base, "", text, "5")),
-        ("obliterate", (k.meta, k.active), (k.base, "", "0", text)),
+        ("drain", (k.pending, k.base), ("", text, "5")),
+        ("drain", (k.pending, k.base), ("", "0", text)),
+        ("obliterate", (k.meta, k.active, k.base), (text, "5", "")),
+        ("obliterate", (k.meta, k.active, k.base), ("0", text, "")),
         ("add_log", (k.job(id), k.logs(id)), ("x", text)),
-        ("counts", (k.pending, k.active, k.schedule, k.dead), (k.base, text)),
-        ("dead_purge", (k.dead,), (k.base, text, "0", "", "5")),
-        ("dead_purge", (k.dead,), (k.base, "5", "0", "", text)),
-        ("drain", (k.lane(A),), (k.base, A, text, "5")),
-        ("drain", (k.lane(A),), (k.base, A, "0", text)),
-        ("lane_reap", (k.active, k.lane(A)), (k.base, A, text, "5")),
-        ("lane_reap", (k.active, k.lane(A)), (k.base, A, "0", text)),
-        ("delay", (k.active, k.schedule, k.job(id)), (id, "1", text, k.base)),
+        ("counts", (k.pending, k.active, k.schedule, k.dead, k.base), (text,)),
+        ("dead_purge", (k.dead, k.base), (text, "0", "", "5")),
+        ("dead_purge", (k.dead, k.base), ("5", "0", "", text)),
+        ("drain", (k.lane(A), k.base), (A, text, "5")),
+        ("drain", (k.lane(A), k.base), (A, "0", text)),
+        ("lane_reap", (k.active, k.lane(A), k.base), (A, text, "5")),
+        ("lane_reap", (k.active, k.lane(A), k.base), (A, "0", text)),
+        ("delay", (k.active, k.schedule, k.job(id), k.base), (id, "1", text)),
     ):
         with pytest.raises(emq.ServerRefused) as refused:
             await make.conn.run(script(verb), keys, args)

@@ -37,6 +37,7 @@ def test_every_key_a_script_names_is_on_the_page(verb: str) -> None:
         "row",
         "job:<new>",
         "base",
+        "nodes",
         "node:<number>",
         "lane",
         "logs",

@@ -14,7 +14,7 @@ import hiredis
 import pytest
 
 import emq
-from emq.keys import SHARED_BASE, Keyspace, folder, script
+from emq.keys import NODE_KEYS, Keyspace, folder, script
 from emq.keys import slot as slot_of
 from emq.nodes import FEW, NodeKeeper
 from emq.queue.admin import Admin
@@ -167,9 +167,12 @@ class Recorder:
         self.there: dict[tuple[Any, ...], Any] = {}
         self.sent: list[tuple[str, Sequence[str], Sequence[Any]]] = []
 
-    async def run(self, script: emq.keys.Script, keys: Sequence[str], args: Sequence[Any]) -> Any:
+    async def run(self, script: emq.keys.Script, keys: Sequence[str], args: Sequence[Any], **_: Any) -> Any:
         self.sent.append((script.name, keys, args))
         return self.reply
+
+    async def scan_with(self, script: emq.keys.Script, keys: Sequence[str], args: Sequence[Any]) -> Any:
+        yield await self.run(script, keys, ("0", *args))
 
     async def command(self, *words: Any) -> list[bytes]:
         return [f"cm\0{ID}\0{ID}\0a result".encode()]  # what an outbox holds
@@ -320,7 +323,7 @@ async def test_a_coroutine_sends_the_keys_and_arguments_of_its_file(
         "source": keys.lane(GROUP) if owner == "Lanes" else keys.pending,
     }
     if owner == "NodeKeeper":
-        named["base"] = SHARED_BASE
+        named["nodes"], named["base"] = NODE_KEYS
     items = {"enqueue": 1, "complete": 1, "deliver": 1, "keep": 1 + FEW}.get(method, 2)
     assert ran == verb
     assert list(sent_keys) == [named[slot] for slot in head.keys.values()]

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 import emq
-from emq.connection import delivery, native
+from emq.connection import native
 from emq.errors import NoNative
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
@@ -55,12 +55,6 @@ def _native(kind: Kind, module: Path) -> Iterator[TestCluster]:
     finally:
         cluster.stop()
         shutil.rmtree(folder, ignore_errors=True)
-
-
-@pytest.fixture
-def patient(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A slot that is moving is waited for as long as its move takes here."""
-    monkeypatch.setattr(delivery, "_PATIENCE_S", 60.0)
 
 
 async def test_every_primary_runs_its_own_queues_natively(cluster: TestCluster) -> None:
@@ -147,7 +141,6 @@ async def test_a_primary_that_does_not_answer_costs_a_moment_and_the_leases_live
     wait_for(lambda: all("cluster_state:ok" in node.text("CLUSTER", "INFO") for node in cluster.primaries))
 
 
-@pytest.mark.usefixtures("patient")
 async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster) -> None:
     # given a lease whose slot is half way to another node, where its row is already
     queue = queues_by_node(cluster, "move")[0]
@@ -179,7 +172,6 @@ async def test_an_extension_waits_for_a_slot_that_is_moving(cluster: TestCluster
         assert conn.executor == "native"
 
 
-@pytest.mark.usefixtures("patient")
 async def test_one_address_that_says_try_again_is_tried_again(cluster: TestCluster) -> None:
     # given a connection that knows one address only, and a slot half away from there
     queue = queues_by_node(cluster, "back")[0]
