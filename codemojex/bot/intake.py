@@ -178,8 +178,12 @@ class Intake:
         return 1 + max(int(raw["update_id"]) for raw in usable)
 
     async def _ask(self) -> None:
-        """Find out who is let in, and deal with what waits where nothing speaks against it any more."""
+        """Reload the bans and the maintenance mode, and process held updates unless maintenance is on."""
         closed, self._gate = self._gate.closed_at, await self._store.read(gate)
+        if self._gate.closed_at and not closed:
+            log.warning("maintenance mode is on; holding incoming updates")
+        elif closed and not self._gate.closed_at:
+            log.info("maintenance mode is off; processing held updates")
         if self._gate.closed_at is None and (closed is not None or self._put_off != frozenset()):
             await self._take_up()
 

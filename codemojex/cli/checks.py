@@ -12,20 +12,31 @@ from codemojex.cli import echo
 from codemojex.cli.common import Json, load_settings
 
 
-def doctor(as_json: Json = False) -> None:
-    """Check settings, database, queue, token and privacy mode; say what to do about each finding.
+def doctor(
+    as_json: Json = False,
+    preflight: Annotated[
+        bool,
+        typer.Option("--preflight", help="Skip the check for running processes. Use this before a start."),
+    ] = False,
+) -> None:
+    """Check the settings, database, queue, Telegram and running processes, and suggest fixes.
 
-    Exit code 1 when a check failed.
+    Exits with 1 if a check fails.
     """
     settings = load_settings()
     from codemojex.cli.doctor import examine, say
     from codemojex.cli.findings import Level
+    from codemojex.cli.role_checks import check_roles
     from emq.cli.shell import say_json
 
     findings = background.run(lambda: examine(settings))
+    roles: dict[str, Any] = {}
+    if not preflight and any(each.what == "database" and each.level is Level.OK for each in findings):
+        role_findings, roles = background.run(lambda: check_roles(settings))
+        findings += role_findings
     if as_json:
         well = all(finding.level is not Level.FAILED for finding in findings)
-        say_json({"ok": well, "findings": [asdict(finding) for finding in findings]})
+        say_json({"ok": well, "findings": [asdict(finding) for finding in findings], "roles": roles})
     else:
         well = say(findings)
     if not well:

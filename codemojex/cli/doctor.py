@@ -1,7 +1,9 @@
-"""`codemojex doctor`: what is wrong with this installation, and what to do about each finding."""
+"""run `codemojex doctor`: check the installation and suggest a fix for each problem."""
 
 from __future__ import annotations
 
+import os
+import shlex
 import stat
 from collections.abc import Awaitable, Callable, Sequence
 from datetime import UTC, datetime
@@ -14,29 +16,31 @@ from telegram.error import InvalidToken, TelegramError
 import emq
 from codemojex.cli import echo
 from codemojex.cli.findings import Finding, Level
-from codemojex.cli.storage_checks import storage_findings
+from codemojex.cli.storage_checks import check_previous_database, storage_findings
 from codemojex.cli.support_checks import check_queue_version, check_support
 from codemojex.process import connections
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import BadSettings, Settings, UnknownName, misspelt_names, unread_names
+from codemojex.settings import BadSettings, Settings, UnknownName, misspelt_names, settings_file, unread_names
 from codemojex.store import deployment, revision
 from codemojex.store.clock import SharedClock, local_day
 from codemojex.store.engine import CONNECTIONS
 from codemojex.store.errors import StoreError
 from codemojex.telegram_http import trouble
+from emq.display import printable
 from emq.embedded.programs import look_up
 
 _NAMED = 5
-_POSTED_TO = {443, 80, 88, 8443}  # the ports of webhooks, says the Bot API
+_POSTED_TO = {443, 80, 88, 8443}  # the webhook ports that the Bot API supports
 
 
 async def examine(settings: Settings) -> list[Finding]:
-    """Look at everything; one part that is broken hides no other."""
+    """Run every check that does not need the game to be running. One failure does not hide the others."""
     findings: list[Finding] = []
     checks: list[Callable[[Settings], Awaitable[list[Finding]]]] = [
         check_support,
         _env_file,
         _database,
+        check_previous_database,
         _queue,
         _telegram,
         _calendar,
@@ -47,10 +51,10 @@ async def examine(settings: Settings) -> list[Finding]:
 
 
 def say(findings: Sequence[Finding]) -> bool:
-    """Print them for a person; whether nothing failed."""
+    """Print the findings and return whether none of them failed."""
     signs = {Level.OK: "ok    ", Level.NOTE: "note  ", Level.FAILED: "FAILED"}
     for finding in findings:
-        echo(f"{signs[finding.level]} {finding.what}: {finding.seen}")
+        echo(f"{signs[finding.level]} {finding.what}: {printable(finding.seen)}")
         if finding.cure:
             echo(f"         {finding.cure}")
     return all(finding.level is not Level.FAILED for finding in findings)
@@ -73,24 +77,29 @@ async def _database(settings: Settings) -> list[Finding]:
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", revision.INDEX_CURE)
         )
     if since is not None:
-        seen = f"updates have waited since {since:%Y-%m-%d %H:%M} UTC"
+        seen = f"on since {since:%Y-%m-%d %H:%M} UTC; incoming messages are held"
         findings.append(
-            Finding("maintenance", Level.NOTE, seen, "`codemojex maintenance off` when you are done")
+            Finding("maintenance", Level.NOTE, seen, "run `codemojex maintenance off` when you are done")
         )
     if free is not None:
         findings.append(connections_finding(free))
     bot_id = settings.telegram_token and settings.token().partition(":")[0]
     if owner is not None and bot_id and bot_id != str(owner):
-        cure = "set that bot's token, or DATABASE_URL to another database"
+        cure = "use the token of the database's bot, or set DATABASE_URL to another database"
         findings.append(
-            Finding("owner", Level.FAILED, f"it belongs to the bot {owner}, the token to {bot_id}", cure)
+            Finding(
+                "owner",
+                Level.FAILED,
+                f"the database belongs to bot {owner}, but the token to bot {bot_id}",
+                cure,
+            )
         )
     findings += [
         Finding(
             "audit",
             Level.FAILED,
             f"{bad.name}: {bad.count}",
-            "run `codemojex audit` for samples; docs/operations.md says what to do about each",
+            "run `codemojex audit` for examples, and see docs/operations.md for the fix",
         )
         for bad in report.violations
     ]
@@ -98,13 +107,11 @@ async def _database(settings: Settings) -> list[Finding]:
 
 
 def connections_finding(free: int) -> Finding:
-    """Whether PostgreSQL has connections left for another process; ``free``: how many."""
+    """Check that PostgreSQL has enough free connections for another process."""
     if free >= CONNECTIONS:
-        return Finding("connections", Level.OK, f"PostgreSQL has {free} left")
-    cure = (
-        "raise max_connections, or put PgBouncer in between; docs/operations.md says what each process needs"
-    )
-    seen = f"PostgreSQL has {free} left, and a process takes up to {CONNECTIONS}"
+        return Finding("connections", Level.OK, f"PostgreSQL has {free} free connections")
+    cure = "raise max_connections or use PgBouncer; see docs/operations.md"
+    seen = f"PostgreSQL has {free} free connections, and a process uses up to {CONNECTIONS}"
     return Finding("connections", Level.NOTE, seen, cure)
 
 
@@ -132,9 +139,9 @@ async def _queue(settings: Settings) -> list[Finding]:
 
 async def _one_queue(queue: emq.Queue) -> Finding:
     counts, paused, what = await queue.counts(), await queue.admin.paused(), f"queue {queue.name}"
-    seen = f"{counts.waiting} waiting, {counts.active} in hand, {counts.dead} dead"
+    seen = f"{counts.waiting} waiting, {counts.active} active, {counts.dead} dead"
     if paused:
-        cure = f"`codemojex queue resume {queue.name}` when you are done"
+        cure = f"run `codemojex queue resume {queue.name}` when you are done"
         return Finding(what, Level.NOTE, f"paused; {seen}", cure)
     if counts.dead:
         return Finding(what, Level.NOTE, seen, "read the dead jobs' last_error before deleting them")
@@ -142,24 +149,24 @@ async def _one_queue(queue: emq.Queue) -> Finding:
 
 
 async def _paused_players(lanes: GuessLanes) -> list[Finding]:
-    """Players whose guesses wait because somebody once wanted it so."""
+    """Report the players that an operator has paused."""
     paused = await lanes.paused()
     if not paused:
         return []
     waiting = sum([await lanes.waiting(player) for player in paused[:_NAMED]])
     named = ", ".join(map(str, paused[:_NAMED])) + (" and more" if len(paused) > _NAMED else "")
-    seen = f"{len(paused)} ({named}), {waiting} of their guesses wait"
-    return [Finding("paused players", Level.NOTE, seen, "`codemojex player resume ID` when you are done")]
+    seen = f"{len(paused)} ({named}); waiting guesses: {waiting}"
+    return [Finding("paused players", Level.NOTE, seen, "run `codemojex player resume ID` when you are done")]
 
 
 async def _eviction(conn: emq.Connector) -> list[Finding]:
-    """A server that may evict keys under memory pressure drops jobs; the sweep would have to find each."""
+    """Check the eviction policy: a server that evicts keys loses jobs."""
     try:
         reply = await conn.command("CONFIG", "GET", "maxmemory-policy")
     except emq.ServerRefused:
-        # Managed services hide CONFIG, and an account with few rights has none to it.
-        seen = "this account may not ask what a full server does"
-        return [Finding("queue memory", Level.NOTE, seen, "see to it that maxmemory-policy is noeviction")]
+        # Managed services hide CONFIG, and restricted accounts may not run it.
+        seen = "this account may not read the eviction policy"
+        return [Finding("queue memory", Level.NOTE, seen, "make sure that maxmemory-policy is noeviction")]
     words = [w.decode() if isinstance(w, bytes) else str(w) for w in _flat(reply)]
     policy = words[-1] if words else ""
     if policy in {"", "noeviction"}:
@@ -168,7 +175,7 @@ async def _eviction(conn: emq.Connector) -> list[Finding]:
 
 
 def _flat(reply: object) -> list[object]:
-    """CONFIG GET answers a list in RESP2 and a map in RESP3."""
+    """CONFIG GET returns a list in RESP2 and a map in RESP3."""
     if isinstance(reply, dict):
         return [word for pair in reply.items() for word in pair]
     return list(reply) if isinstance(reply, (list, tuple)) else []
@@ -183,7 +190,7 @@ async def _telegram(settings: Settings) -> list[Finding]:
     try:
         return await _of_bot(bot, settings)
     except InvalidToken:
-        cure = "ask @BotFather for the current one"
+        cure = "ask @BotFather for the current token"
         return [Finding("telegram", Level.FAILED, "Telegram rejects the token", cure)]
     except TelegramError as error:
         cure = "check the network and TELEGRAM_API_URL, and try again"
@@ -203,29 +210,27 @@ async def _of_bot(bot: Bot, settings: Settings) -> list[Finding]:
 
 
 def privacy_finding(reads_all: bool | None) -> Finding:
-    """What privacy mode means for groups; ``reads_all`` as Telegram tells it of the bot."""
+    """Explain the bot's privacy mode, given getMe's ``can_read_all_group_messages``."""
     if reads_all:
-        return Finding("privacy mode", Level.OK, "off: the bot sees every message of its groups")
-    cure = "to let plain guesses through in groups: @BotFather, /setprivacy, Disable, then add the bot again"
+        return Finding("privacy mode", Level.OK, "off: the bot sees every message in its groups")
+    cure = "to accept plain guesses in groups, send /setprivacy to @BotFather, choose Disable, and re-add the bot"
     return Finding("privacy mode", Level.NOTE, "on: in groups only commands and replies reach the bot", cure)
 
 
 def inline_finding(on: bool | None) -> Finding:
-    """Whether people can share by the bot's name in any chat; ``on`` as Telegram tells it of the bot."""
+    """Explain the bot's inline mode, given getMe's ``supports_inline_queries``."""
     if on:
-        return Finding(
-            "inline mode", Level.OK, "on: the bot's name offers results and challenges in any chat"
-        )
-    cure = "to let people share in any chat: @BotFather, /setinline, and a text like: daily, challenge"
-    return Finding("inline mode", Level.NOTE, "off: the bot's name offers nothing in other chats", cure)
+        return Finding("inline mode", Level.OK, "on: players can share results and challenges in any chat")
+    cure = "to enable it, send /setinline to @BotFather and enter a placeholder such as: daily, challenge"
+    return Finding("inline mode", Level.NOTE, "off: players cannot share by typing the bot's name", cure)
 
 
-def webhook_finding(settings: Settings, told: WebhookInfo) -> Finding:
-    """How updates come in, as it is set here and as Telegram has it; ``told`` by getWebhookInfo."""
-    waiting = f"{told.pending_update_count} waiting"
+def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
+    """Compare the webhook settings with the result of getWebhookInfo."""
+    waiting = f"{info.pending_update_count} waiting"
     if settings.webhook_url is None:
-        if told.url:
-            cure = "nothing, if this bot is to poll: it takes the webhook away at its start"
+        if info.url:
+            cure = "no action is needed for polling: the bot deletes the webhook when it starts"
             return Finding("updates", Level.NOTE, f"a webhook is set, WEBHOOK_URL is not; {waiting}", cure)
         return Finding("updates", Level.OK, f"polled; {waiting}")
     if _real(settings) and not settings.webhook_url.startswith("https://"):
@@ -235,42 +240,49 @@ def webhook_finding(settings: Settings, told: WebhookInfo) -> Finding:
     if _real(settings) and port not in _POSTED_TO:
         cure = "give WEBHOOK_URL one of the ports 443, 80, 88 and 8443"
         return Finding("updates", Level.FAILED, f"Telegram does not post to port {port}", cure)
-    if told.url != settings.webhook_url:
-        cure = "start the bot, which sets the webhook, or call `codemojex webhook set`"
+    if info.url != settings.webhook_url:
+        cure = "start the bot, which sets the webhook, or run `codemojex webhook set`"
         return Finding("updates", Level.NOTE, f"Telegram does not post to WEBHOOK_URL yet; {waiting}", cure)
-    if told.last_error_message and told.pending_update_count:
-        cure = "see that the address is reached from outside, and that posts are passed on to WEBHOOK_LISTEN"
-        seen = f"the last post failed: {told.last_error_message}; {waiting}"
+    if info.last_error_message and info.pending_update_count:
+        cure = "check that WEBHOOK_URL is publicly reachable and forwards to WEBHOOK_LISTEN"
+        seen = f"the last post failed: {info.last_error_message}; {waiting}"
         return Finding("updates", Level.FAILED, seen, cure)
     return Finding("updates", Level.OK, f"posted to WEBHOOK_URL; {waiting}")
 
 
 def _real(settings: Settings) -> bool:
-    """Whether this is Telegram's own server; one that somebody runs themselves posts to plain HTTP, too."""
+    """Return whether this is Telegram's own server. A self-hosted Bot API server also accepts HTTP webhooks."""
     return settings.telegram_api_url == "https://api.telegram.org"
 
 
 async def _env_file(_: Settings) -> list[Finding]:
-    """Who else can read ``.env``; and names in it that nothing reads: slips of the pen, or another program's."""
+    """Check the settings file's permissions, and report unknown setting names."""
     return [
-        *_readable_by_others(Path(".env")),
+        *_readable_by_others(settings_file()),
         *_unread(".env", unread_names()),
         *_unread("environment", misspelt_names()),
     ]
 
 
-def _readable_by_others(file: Path) -> list[Finding]:
-    if not file.exists() or not file.stat().st_mode & stat.S_IROTH:
+def _readable_by_others(file: Path | None) -> list[Finding]:
+    if file is None or not file.exists() or not file.stat().st_mode & stat.S_IROTH:
         return []
-    return [Finding(".env", Level.NOTE, "other users of this machine can read it", f"chmod 600 {file}")]
+    return [
+        Finding(
+            ".env",
+            Level.NOTE,
+            "other users of this machine can read it",
+            f"chmod 600 {shlex.quote(os.path.relpath(file))}",
+        )
+    ]
 
 
 def _unread(where: str, found: Sequence[UnknownName]) -> list[Finding]:
     if not found:
         return []
     named = ", ".join(f"{each.name} (for {each.meant}?)" if each.meant else each.name for each in found)
-    cure = "correct it, `codemojex settings` lists them; or leave it, if another program reads it"
-    return [Finding(where, Level.NOTE, f"not read here: {named}", cure)]
+    cure = "check the spelling against `codemojex settings`, unless another program uses the name"
+    return [Finding(where, Level.NOTE, f"unknown settings: {named}", cure)]
 
 
 async def _calendar(settings: Settings) -> list[Finding]:

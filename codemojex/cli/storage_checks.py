@@ -1,15 +1,18 @@
-"""The `codemojex doctor` findings about database size, growth and retention."""
+"""The `codemojex doctor` findings about database size, growth, retention and data left in another database."""
 
 from __future__ import annotations
 
+import shlex
 from datetime import datetime, timedelta
 
-from sqlalchemy import Connection, func, select
+from sqlalchemy import Connection, exists, func, select
 
 from codemojex.cli.findings import Finding, Level
 from codemojex.settings import Settings
-from codemojex.store import deployment
-from codemojex.store.schema import guesses
+from codemojex.store import deployment, revision
+from codemojex.store.engine import open_store
+from codemojex.store.errors import StoreError
+from codemojex.store.schema import guesses, players
 
 _WINDOW = timedelta(days=30)
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
@@ -40,3 +43,26 @@ def _retention_finding(settings: Settings) -> Finding:
         f"{what} for {days} days" if days else f"{what} forever" for what, days in periods.items()
     )
     return Finding("retention", Level.OK, f"keeping {kept}")
+
+
+async def check_previous_database(settings: Settings) -> list[Finding]:
+    """Warn if DATABASE_URL names an empty database while the default SQLite file has players."""
+    default_url = settings.model_copy(update={"database_url": None}).store_url
+    try:
+        if not await _has_players(default_url) or await _has_players(settings.store_url):
+            return []
+    except StoreError:
+        return []  # the database check reports a problem with the one in use
+    seen = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} has some"
+    cure = f"to move them, stop the bot and run `DATABASE_URL={shlex.quote(default_url)} codemojex db copy TARGET_URL`"
+    return [Finding("previous database", Level.NOTE, seen, cure)]
+
+
+async def _has_players(url: str) -> bool:
+    store = open_store(url)
+    try:
+        if revision.is_missing(store.url) or await revision.current(store) is None:
+            return False
+        return bool(await store.read(lambda tx: tx.scalar(select(exists().select_from(players)))))
+    finally:
+        await store.aclose()

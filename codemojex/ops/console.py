@@ -1,6 +1,6 @@
-"""The console's pages about the game: whether players are served, games, the way of guesses, who is paused.
+"""The game's console pages: Health, Games, Guesses and Players.
 
-They show times and ids: no code, no guess, no name.
+They show times and IDs, never a secret code, a guess or a name.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime
+from datetime import datetime
 from functools import partial
 from itertools import groupby
 
@@ -16,16 +16,16 @@ import aiohttp
 from sqlalchemy import Connection
 
 import emq
+from codemojex.ops.health import Health
+from codemojex.ops.health_panel import banners, processes
 from codemojex.play.admission.updates import replay
 from codemojex.play.outbox.outbox import drop_chat
 from codemojex.play.rooms.votes import end
 from codemojex.play.upkeep import reports
 from codemojex.play.upkeep.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
-from codemojex.play.upkeep.sweep import Backlog, backlog
 from codemojex.scoring.guess_lanes import GuessLanes, shard_names
 from codemojex.settings import Settings
 from codemojex.store.clock import SharedClock
-from codemojex.store.deployment import maintenance_at
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from emq.console.history import History
@@ -36,7 +36,7 @@ from emq.display import age, number_of
 from emq.ids import is_valid
 
 _CHARTED = 2_000
-"""Guesses that charts are drawn from; they reach back as far as these do, half an hour at most."""
+"""The charts cover this many of the newest guesses, or `_CHARTED_S` if that is shorter."""
 _CHARTED_S = 1_800.0
 _SHORTEST_S = 120.0
 _PARTS = 60
@@ -44,7 +44,6 @@ _SHOWN = 50
 _BURSTS = 5
 _PROBE_S = 2.0
 _VERDICT = re.compile(r'^codemojex_guesses_enqueued_total\{verdict="(\w+)"\} (\S+)', re.MULTILINE)
-_LATE_MS = 60_000
 _SLOW_MS = 10_000
 
 Pages = Callable[[Request], Awaitable[Answer]]
@@ -52,35 +51,33 @@ Pages = Callable[[Request], Awaitable[Answer]]
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """What one look at the database saw."""
+    """The data for the Health page, from one database snapshot."""
 
-    waits: Backlog
+    health: Health
     guesses: Sequence[GuessTimes]
     chats: Sequence[WaitingChat]
-    set_aside: Sequence[PoisonedUpdate]
+    failed_updates: Sequence[PoisonedUpdate]
     seen_at: datetime | None
-    maintenance_at: datetime | None
 
     @classmethod
     def read(cls, tx: Connection) -> Snapshot:
-        """Look."""
+        """Read the snapshot."""
         return cls(
-            backlog(tx),
+            Health.read(tx),
             reports.latest_guesses(tx, _CHARTED),
             reports.waiting_chats(tx, _SHOWN),
             reports.poisoned_updates(tx, _SHOWN),
             reports.last_seen(tx),
-            maintenance_at(tx),
         )
 
 
 @dataclass(frozen=True, slots=True)
 class ProcessReport:
-    """What the process at OPS_LISTEN says of itself.
+    """The readiness and enqueue counts of the process at OPS_LISTEN.
 
     Attributes:
         parts: each part's name, state and reason, as `/ready` has them, and whether it is ready.
-        verdicts: what the queue said to guesses of its bursts, with how often.
+        verdicts: each enqueue verdict and its count.
     """
 
     parts: Sequence[tuple[str, str, str, bool]]
@@ -88,7 +85,7 @@ class ProcessReport:
 
 
 async def ask_process(host: str, port: int) -> ProcessReport:
-    """Ask it; there is nothing in the report where nobody answers."""
+    """Query a process's `/ready` and `/metrics`. The report is empty if it does not respond."""
     address = f"http://[{host}]:{port}" if ":" in host else f"http://{host}:{port}"
     try:
         async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_PROBE_S)) as http:
@@ -105,17 +102,17 @@ async def ask_process(host: str, port: int) -> ProcessReport:
 
 
 class GamePages:
-    """What an operator asks about the game, beside its queues.
+    """The pages that the game adds to emq's console.
 
     Args:
-        known: what is known of the queues, and the way to them.
+        known: the queues' recent history and their connection.
     """
 
     def __init__(self, known: History, store: Store, settings: Settings) -> None:
         self._known, self._store, self._settings = known, store, settings
 
     def sections(self) -> list[Section]:
-        """The pages, as the menu of the console has them."""
+        """Return the pages in menu order."""
         pages: dict[str, Pages] = {
             "Health": self._health,
             "Games": self._games,
@@ -126,24 +123,24 @@ class GamePages:
 
     async def _health(self, request: Request) -> Answer:
         if request.form is not None:
-            return await self._mend(request)
+            return await self._health_action(request)
         seen = await self._store.read(Snapshot.read)
         process = await ask_process(*self._settings.ops_on) if self._settings.ops_on else None
-        return Page("Health", health(seen, self._depths(), datetime.now(UTC), process))
+        return Page("Health", health(seen, self._known, self._depths(), process))
 
     def _depths(self) -> Points:
-        """How many guesses waited in the queue, whatever its shards."""
+        """Return the guess queue's depth over time, summed across shards."""
         names = shard_names(self._settings.guess_queue, self._settings.guess_shards)
         looks = [found for name in names if (found := self._known.looks.get(name))]
         return [(some[0].at, sum(look.counts.waiting for look in some)) for some in zip(*looks, strict=False)]
 
-    async def _mend(self, request: Request) -> str:
+    async def _health_action(self, request: Request) -> str:
         if request.one("do") == "replay":
             found = await self._store.transact(replay)
-            return f"{number_of(found, 'update')} to be handled again, when the next bot starts."
+            return f"{number_of(found, 'update')} will be replayed when a bot next starts."
         chat, now = int(request.one("chat")), (await SharedClock.of(self._store))()
         dropped = await self._store.transact(lambda tx: drop_chat(tx, chat, "dropped by an operator", now))
-        return f"{number_of(dropped, 'notice')} of chat {chat} dropped."
+        return f"Discarded {number_of(dropped, 'pending message')} for chat {chat}."
 
     async def _games(self, request: Request) -> Answer:
         if "id" not in request.query:
@@ -153,9 +150,9 @@ class GamePages:
             now, tz = (await SharedClock.of(self._store))(), self._settings.daily_tz
             ended = await self._store.transact(lambda tx: end(tx, number, now, emq.mint, tz))
             return (
-                "It cannot be ended."
+                "This game cannot be ended."
                 if ended is None
-                else "The game is over; a bot that runs tells its players."
+                else "The game is over. Its players will be notified."
             )
         found, those = await self._store.read(
             lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, _SHOWN, number))
@@ -174,77 +171,65 @@ class GamePages:
 
     async def _players(self, request: Request) -> Answer:
         if self._known.conn is None:
-            return away("The queue server does not answer", self._known.trouble)
+            return away("The queue server is unavailable", self._known.trouble)
         lanes = await GuessLanes.of(self._known.conn, self._settings)
         if request.form is not None:
             player = int(request.one("player"))
             if request.one("do") == "resume":
                 await lanes.resume(player)
-                return f"Player {player} is served again."
+                return f"Resumed player {player}."
             await lanes.pause(player)
-            return f"Player {player} is paused: their guesses are admitted, and wait."
+            return f"Player {player} is paused. Their guesses are accepted but not scored."
         return Page("Players", players([(each, await lanes.waiting(each)) for each in await lanes.paused()]))
 
 
 async def _served(answer: Pages, request: Request) -> Answer:
-    """The page, or that the database is away."""
+    """Render a page, or explain a database outage or an invalid ID."""
     try:
         return await answer(request)
     except StoreError as error:
-        page = away("The database does not answer", str(error))
-        return page if request.form is None else f"That was not done: {error}"
+        page = away("The database is unavailable", str(error))
+        return page if request.form is None else f"The action failed: {error}"
     except (ValueError, OverflowError):
-        said = "That is no id."
+        said = "That is not a valid ID."
         return Page("Not found", tag("p", said, class_="empty"), 404) if request.form is None else said
 
 
-def health(seen: Snapshot, depths: Points, now: datetime, process: ProcessReport | None = None) -> Html:
-    """Whether players are served, and who is not."""
-    waits = seen.waits
+def health(seen: Snapshot, queues: History, depths: Points, process: ProcessReport | None = None) -> Html:
+    """Render the Health page."""
+    waits, now = seen.health.backlog, seen.health.now
     unscored, untold = _ms(waits.unscored_since, now), _ms(waits.untold_since, now)
-    notes = [
-        "Updates wait for the end of maintenance: `codemojex maintenance off`."
-        if seen.maintenance_at
-        else None,
-        f"A guess has waited for its score for {age(unscored)}: does a worker run? Is its player or the queue paused?"
-        if (unscored or 0) > _LATE_MS
-        else None,
-        f"A chat has waited for its message for {age(untold)}: does a bot run, and does Telegram take its messages?"
-        if (untold or 0) > _LATE_MS
-        else None,
-    ]
     facts: list[tuple[str, Inner]] = [
-        ("Games on", f"{waits.games_open:,}"),
+        ("Open games", f"{waits.games_open:,}"),
         (
-            "Without a score",
+            "Unscored guesses",
             [f"{waits.unscored:,}", tag("small", f" oldest {age(unscored)}") if unscored else None],
         ),
         (
-            "Notices to be sent",
+            "Pending messages",
             [f"{waits.untold:,}", tag("small", f" oldest {age(untold)}") if untold else None],
         ),
-        ("Last message taken", ago(_unix_ms(seen.seen_at)) or "none yet"),
+        ("Last update received", ago(_unix_ms(seen.seen_at)) or "none yet"),
     ]
-    told = [note for note in notes if note]
     return join(
         [
             live(
                 "health",
-                [tag("p", note, class_="note") for note in told]
-                or tag("p", "Nobody waits for a score or a message.", class_="note calm"),
+                banners(seen.health, queues, seen.failed_updates),
+                processes(seen.health.roles),
                 tag("div", charts(seen.guesses, depths, now), class_="charts"),
                 listed(facts),
                 _process(process) if process else None,
                 _bursts(seen.guesses),
             ),
             _chats([chat for chat in seen.chats if (_ms(chat.since, now) or 0) > _SLOW_MS]),
-            _set_aside(seen.set_aside),
+            _failed_updates(seen.failed_updates),
         ]
     )
 
 
 def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[Html]:
-    """How many guesses there are, how many wait, and how long nine of ten take to each stage."""
+    """Chart the guess rate, the queue depth and the 90th percentile latency of each stage."""
     ends = now.timestamp()
     lately = [guess for guess in newest if ends - guess.admitted_at.timestamp() < _CHARTED_S]
     began = min(lately[-1].admitted_at.timestamp() if lately else 0.0, ends - _SHORTEST_S)
@@ -256,30 +241,30 @@ def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[
     at = [began + (part + 1) * width for part in range(_PARTS)]
     pace: Points = [(when, len(part) * 60 / width) for when, part in zip(at, parts, strict=True)]
     made = [
-        chart("Guesses a minute", f"{pace[-1][1] or 0:,.3g}", [pace]),
-        chart("Waiting in the queue", f"{depths[-1][1] or 0:,.0f}" if depths else "-", [depths]),
+        chart("Guesses per minute", f"{pace[-1][1] or 0:,.3g}", [pace]),
+        chart("Queue depth", f"{depths[-1][1] or 0:,.0f}" if depths else "-", [depths]),
     ]
-    for title, stage in (("Scored", "scored_at"), ("Told", "told_at")):
+    for title, stage in (("Scoring", "scored_at"), ("Reply", "told_at")):
         line = [
             (when, slow)
             for when, part in zip(at, parts, strict=True)
-            if (slow := _slow(part, stage)) is not None
+            if (slow := _p90(part, stage)) is not None
         ]
-        newest_s = _slow(lately[:100], stage)
+        newest_s = _p90(lately[:100], stage)
         made.append(
             chart(
-                f"{title} within",
+                f"{title} latency, p90",
                 "-" if newest_s is None else _span(newest_s),
                 [[(began, None), *line, (ends, None)]],
                 _span,
-                "Nine of ten guesses, from their admission on.",
+                "90th percentile, measured from the admission of a guess.",
             )
         )
     return made
 
 
-def _slow(some: Sequence[GuessTimes], stage: str) -> float | None:
-    """Within how many seconds of their admission nine of ten reached a stage."""
+def _p90(some: Sequence[GuessTimes], stage: str) -> float | None:
+    """Return the 90th percentile of the seconds from admission to a stage."""
     took = sorted(
         (reached - guess.admitted_at).total_seconds()
         for guess in some
@@ -310,27 +295,27 @@ def _chats(waiting: Sequence[WaitingChat]) -> Html | None:
             tag(
                 "form",
                 tag("input", type="hidden", name="chat", value=chat.chat_id),
-                tag("details", tag("summary", "Drop"), button("Never tell them", "drop", class_="bad")),
+                tag("details", tag("summary", "Drop"), button("Discard messages", "drop", class_="bad")),
                 method="post",
             ),
         )
         for chat in waiting
     ]
-    columns = ("Chat", "Notices", "Waits since", "Handed to Telegram", "")
-    return tag("section", tag("h2", "Chats that wait for a message"), table(columns, rows)) if rows else None
+    columns = ("Chat", "Messages", "Oldest", "Send attempts", "")
+    return tag("section", tag("h2", "Chats with pending messages"), table(columns, rows)) if rows else None
 
 
-def _set_aside(found: Sequence[PoisonedUpdate]) -> Html | None:
+def _failed_updates(found: Sequence[PoisonedUpdate]) -> Html | None:
     rows = [
         (f"{each.update_id}", ago(_unix_ms(each.at)), str(each.player_id or ""), tag("code", each.error))
         for each in found
     ]
-    again = button("Handle them again", "replay", sure="Have them handled again when the next bot starts?")
+    again = button("Replay", "replay", sure="Replay these updates when a bot next starts?")
     return (
         tag(
             "section",
-            tag("h2", "Updates that could not be handled"),
-            table(("Update", "When", "Player", "What went wrong"), rows),
+            tag("h2", "Failed updates"),
+            table(("Update", "When", "Player", "Error"), rows),
             tag("form", again, method="post", class_="bar"),
         )
         if rows
@@ -339,7 +324,7 @@ def _set_aside(found: Sequence[PoisonedUpdate]) -> Html | None:
 
 
 def games(found: Sequence[OpenGame]) -> Html:
-    """The games that are on, the newest first."""
+    """Render the open games, newest first."""
     rows = [
         (
             _game_link(each.id),
@@ -353,12 +338,12 @@ def games(found: Sequence[OpenGame]) -> Html:
         for each in found
     ]
     columns = ("Game", "Room", "Chat", "Level and mode", "Guesses", "Opened", "Closes")
-    return live("games", table(columns, rows, "No game is on."))
+    return live("games", table(columns, rows, "No games in progress."))
 
 
 def game(number: int, found: OpenGame | None, those: Sequence[GuessTimes]) -> Html:
-    """One game, with when its guesses were scored and told."""
-    over = "Players are told that it is over, and see the code, as if they had given up. End it?"
+    """Render one game and the timing of its guesses."""
+    over = "End this game? Its players will see the code, as if they had given up."
     facts: list[tuple[str, Inner]] = (
         [
             ("Room", found.room),
@@ -369,7 +354,7 @@ def game(number: int, found: OpenGame | None, those: Sequence[GuessTimes]) -> Ht
             ("Closes", ago(_unix_ms(found.closes_at))),
         ]
         if found
-        else [("State", "not on")]
+        else [("State", "not in progress")]
     )
     return join(
         [
@@ -378,7 +363,7 @@ def game(number: int, found: OpenGame | None, those: Sequence[GuessTimes]) -> Ht
             if found
             else None,
             listed(facts),
-            live("guesses", _ways(those)),
+            live("guesses", _guess_table(those)),
         ]
     )
 
@@ -387,8 +372,8 @@ def _game_link(number: int) -> Html:
     return tag("a", f"{number}", href=f"/games?id={number}")
 
 
-def _ways(those: Sequence[GuessTimes]) -> Html:
-    """Guesses, with how long after their admission they reached each stage."""
+def _guess_table(those: Sequence[GuessTimes]) -> Html:
+    """Render guesses with their latency from admission to each stage."""
     rows = [
         (
             tag("a", guess.id, href=f"/guesses?id={guess.id}", class_="id"),
@@ -396,23 +381,25 @@ def _ways(those: Sequence[GuessTimes]) -> Html:
             _game_link(guess.game_id),
             ago(_unix_ms(guess.admitted_at)),
             *(
-                tag("em", "waits") if at is None else age(_ms(guess.admitted_at, at))
+                tag("em", "pending") if at is None else age(_ms(guess.admitted_at, at))
                 for at in (guess.scored_at, guess.told_at)
             ),
         )
         for guess in those
     ]
-    columns = ("Guess", "Player", "Game", "Admitted", "Scored after", "Told after")
+    columns = ("Guess", "Player", "Game", "Admitted", "Scored after", "Replied after")
     return table(columns, rows, "There are no guesses.")
 
 
 def guesses(newest: Sequence[GuessTimes]) -> Html:
-    """The newest guesses, and a way to any."""
+    """Render the newest guesses and a search form."""
     find = tag(
         "input", name="id", placeholder="JOB…", aria_label="Find a guess by its id", required=True, size=16
     )
-    form = tag("form", find, tag("button", "Follow"), class_="find")
-    return join([tag("header", tag("h1", "Guesses"), form, class_="title"), live("guesses", _ways(newest))])
+    form = tag("form", find, tag("button", "Trace"), class_="find")
+    return join(
+        [tag("header", tag("h1", "Guesses"), form, class_="title"), live("guesses", _guess_table(newest))]
+    )
 
 
 def _process(found: ProcessReport) -> Html:
@@ -424,13 +411,13 @@ def _process(found: ProcessReport) -> Html:
     return tag(
         "section",
         tag("h2", "The process at OPS_LISTEN"),
-        table(("Part", "State", "Why"), rows, "Nothing runs there: the process is starting, or it is gone."),
-        tag("p", f"The queue's verdicts on its bursts: {verdicts}.", class_="empty") if verdicts else None,
+        table(("Part", "State", "Reason"), rows, "No report. The process is starting or has stopped."),
+        tag("p", f"Enqueue verdicts: {verdicts}.", class_="empty") if verdicts else None,
     )
 
 
 def _bursts(newest: Sequence[GuessTimes]) -> Html | None:
-    """What workers have scored last, each in one transaction."""
+    """Render the latest scoring transactions."""
     scored = sorted(
         ((guess.scored_at, guess.admitted_at) for guess in newest if guess.scored_at), reverse=True
     )
@@ -440,11 +427,11 @@ def _bursts(newest: Sequence[GuessTimes]) -> Html | None:
         for at, some in bursts
     ]
     columns = ("Scored", "Guesses", "Longest wait")
-    return tag("section", tag("h2", "Last bursts"), table(columns, rows)) if rows else None
+    return tag("section", tag("h2", "Recent scoring batches"), table(columns, rows)) if rows else None
 
 
 def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
-    """One guess from its update to the message that told its result; ``queue`` has its job, if that is known."""
+    """Render a guess's steps from update to reply. ``queue`` is the queue that holds its job, if known."""
     if not steps:
         return tag("p", f"There is no guess {id} in this database.", class_="empty")
     first = next((step.at for step in steps if step.at), None)
@@ -463,16 +450,16 @@ def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
     return join(
         [
             tag("h1", id),
-            live("steps", table(("Step", "When, UTC", "After", "About"), rows)),
+            live("steps", table(("Step", "Time (UTC)", "Elapsed", "Details"), rows)),
             None
             if scored or not queue
-            else tag("p", tag("a", "Its job in the queue", href=f"/queue/{queue}/job?id={id}")),
+            else tag("p", tag("a", "View the job in the queue", href=f"/queue/{queue}/job?id={id}")),
         ]
     )
 
 
 def players(paused: Sequence[tuple[int, int]]) -> Html:
-    """Whose guesses wait because an operator wants it so."""
+    """Render the paused players and a form to pause another."""
     rows = [
         (
             f"{player}",
@@ -493,10 +480,10 @@ def players(paused: Sequence[tuple[int, int]]) -> Html:
         [
             tag(
                 "header",
-                tag("h1", "Players who are paused"),
+                tag("h1", "Paused players"),
                 tag("form", which, button("Pause", "pause"), method="post", class_="find"),
                 class_="title",
             ),
-            table(("Player", "Guesses", ""), rows, "Nobody is paused."),
+            table(("Player", "Guesses", ""), rows, "No players are paused."),
         ]
     )

@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import shutil
 import time
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from itertools import accumulate
 from pathlib import Path
@@ -17,9 +17,10 @@ from prometheus_client.core import HistogramMetricFamily
 from prometheus_client.registry import Collector
 
 import emq
+from codemojex.ops.health import Health
 from codemojex.ops.readiness import BotParts, Parts, PartState
+from codemojex.ops.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
-from codemojex.play.upkeep.sweep import Backlog
 from codemojex.store.clock import BOUNDS_S, Histogram
 from emq.queue import metrics
 from emq.queue.metrics import Metric, MetricKind
@@ -53,8 +54,13 @@ def of_process(watched: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
         yield from metrics.of_worker(watched.coach_queue, watched.coach.worker.stats)
 
 
-def of_database(found: Backlog, missing: Collection[str], now: datetime) -> Iterator[Metric]:
-    """What waits in the database, and what it lacks; the same from every process."""
+def of_database(health: Health, now: datetime) -> Iterator[Metric]:
+    """Yield the deployment-wide metrics, which are the same from every process."""
+    found, missing = health.backlog, health.missing_indexes
+    yield from _of_roles(health.roles)
+    yield _gauge(
+        "codemojex_maintenance", "1 while maintenance mode is on.", float(bool(health.maintenance_at))
+    )
     yield _gauge("codemojex_indexes_missing", "Indexes that the database lacks.", len(missing))
     yield _gauge("codemojex_games_open", "Games that are being played.", found.games_open)
     yield _gauge("codemojex_guesses_unqueued", "Guesses not known to be in the queue.", found.unqueued)
@@ -70,6 +76,15 @@ def of_database(found: Backlog, missing: Collection[str], now: datetime) -> Iter
         "Age of the oldest notice that waits to be sent; 0 without one.",
         _age_s(found.untold_since, now),
     )
+
+
+def _of_roles(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
+    down = {each.role.value: float(each.failed) for each in roles}
+    yield _gauge("codemojex_role_down", "1 while the role is down or stalled.", down, "role")
+    live = {each.role.value: len(each.live) for each in roles}
+    yield _gauge("codemojex_role_processes", "Processes that are sending heartbeats.", live, "role")
+    ages = {each.role.value: each.age_s(each.latest) for each in roles if each.latest}
+    yield _gauge("codemojex_heartbeat_age_seconds", "Age of the role's newest heartbeat.", ages, "role")
 
 
 def _of_store(watched: Parts) -> Iterator[Metric]:

@@ -9,24 +9,23 @@ import asyncio
 import contextlib
 import json
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from typing import Any, Generic, TypeVar
 
 import structlog
 from aiohttp import web
 from aiohttp.typedefs import Handler
 from prometheus_client.exposition import choose_encoder
-from sqlalchemy import Connection
 
 import emq
 from codemojex.http_server import app_runner, listen
 from codemojex.logs import redacted, secrets_of
 from codemojex.ops import figures, readiness
 from codemojex.ops.figures import Durations
+from codemojex.ops.health import Health
 from codemojex.ops.readiness import Parts, PartState
-from codemojex.play.upkeep.sweep import Backlog, backlog
 from codemojex.settings import Settings
-from codemojex.store import deployment, revision
+from codemojex.store import deployment
 from codemojex.store.errors import StoreError
 from emq.prometheus import registry
 from emq.queue.metrics import Metric, of_queue
@@ -93,13 +92,6 @@ class Probe(Generic[T]):
             self._asking = None
 
 
-_Found = tuple[Backlog, Mapping[str, bool]]
-
-
-def _look(tx: Connection) -> _Found:
-    return backlog(tx), revision.missing_indexes(tx)
-
-
 class Prober:
     """Says how each part of a process is, and its figures.
 
@@ -110,7 +102,7 @@ class Prober:
     def __init__(self, watched: Parts) -> None:
         self.durations = Durations(watched)
         self._watched = watched
-        self._database: Probe[_Found] = Probe(self._ask_database, _explain)
+        self._database: Probe[Health] = Probe(self._ask_database, _explain)
         self._queue: Probe[list[Metric]] = Probe(self._ask_queue, _explain)
 
     async def states(self) -> list[PartState]:
@@ -131,18 +123,18 @@ class Prober:
         states = await self.states()
         found = list(figures.of_process(self._watched, states))
         if self._database.found is not None:
-            found += figures.of_database(*self._database.found, self._watched.clock())
+            found += figures.of_database(self._database.found, self._watched.clock())
         return found + (self._queue.found or [])
 
     async def close(self) -> None:
         """Give up the questions on their way."""
         await asyncio.gather(self._database.close(), self._queue.close())
 
-    async def _ask_database(self) -> _Found:
-        """What waits there, and which indexes it lacks; only where it takes what is written."""
+    async def _ask_database(self) -> Health:
+        """Check that the database accepts writes, then read its health."""
         store, now = self._watched.store, self._watched.clock()
         await store.transact(lambda tx: deployment.prove_writable(tx, now))
-        return await store.read(_look)
+        return await store.read(Health.read)
 
     async def _ask_queue(self) -> list[Metric]:
         watched = self._watched
@@ -152,7 +144,9 @@ class Prober:
 
     def _of_database(self) -> PartState:
         server = readiness.of_server("database", self._database.trouble, self._database.good_at)
-        return readiness.of_indexes(server, self._database.found[1] if self._database.found else {})
+        return readiness.of_indexes(
+            server, self._database.found.missing_indexes if self._database.found else {}
+        )
 
     def _of_queue(self) -> PartState:
         server = readiness.of_server("queue", self._queue.trouble, self._queue.good_at)

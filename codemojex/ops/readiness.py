@@ -5,6 +5,7 @@ The parts of a process that can be looked at.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
@@ -17,6 +18,7 @@ from codemojex.scoring.coach import CoachWorker
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
+from codemojex.store.heartbeats import Role
 from codemojex.store.revision import INDEX_CURE
 from codemojex.upkeep.sweeper import Sweeper
 from emq.worker.options import WorkerStats
@@ -86,19 +88,19 @@ def _of_poller(poller: Poller, now: float) -> PartState:
     if good_at is None:
         return PartState("updates", False, "starting", f"Telegram has not answered yet{because}")
     if now - good_at > SILENT_S:
-        reason = f"Telegram has answered no getUpdates for {now - good_at:.0f} s{because}"
+        reason = f"Telegram has not answered getUpdates for {now - good_at:.0f} s{because}"
         return PartState("updates", False, "silent", reason, good_at)
-    reason = f"the last getUpdates failed, trying on{because}" if poller.trouble else ""
+    reason = f"the last getUpdates failed, retrying{because}" if poller.trouble else ""
     return PartState("updates", True, "polling", reason, good_at)
 
 
 def _of_webhook(webhook: Webhook, now: float) -> PartState:
     if not webhook.is_set:
         because = f" ({webhook.trouble})" if webhook.trouble else ""
-        reason = f"Telegram has not taken the webhook yet{because}"
+        reason = f"Telegram has not accepted the webhook yet{because}"
         return PartState("updates", False, "starting", reason, webhook.last_good_at)
     if webhook.checked_at is not None and now - webhook.checked_at > SILENT_S:
-        reason = f"Telegram has not said for {now - webhook.checked_at:.0f} s that it posts here"
+        reason = f"Telegram has not confirmed the webhook for {now - webhook.checked_at:.0f} s"
         return PartState("updates", False, "silent", reason, webhook.last_good_at)
     if webhook.trouble:
         return PartState(
@@ -118,7 +120,7 @@ def of_messages(away_s: float) -> PartState:
     """Whether Telegram takes messages; ``away_s``: for how long it has answered none, in seconds."""
     if away_s <= SILENT_S:
         return PartState("messages", True, "sends")
-    return PartState("messages", False, "silent", f"Telegram has taken no message for {away_s:.0f} s")
+    return PartState("messages", False, "silent", f"Telegram has accepted no message for {away_s:.0f} s")
 
 
 def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
@@ -159,15 +161,29 @@ def of_worker(shards: Sequence[WorkerStats], now: float) -> PartState:
     stats = min(shards, key=lambda each: each.claimed_at or 0.0, default=WorkerStats())
     at = stats.claimed_at
     if at is None:
-        return PartState("worker", False, "starting", "no claim was answered yet")
+        return PartState("worker", False, "starting", "the queue server has not answered a claim yet")
     if now - at <= UNCLAIMED_S:
         return PartState("worker", True, "claims", "", at)
     if stats.held:
         reason = (
-            f"{stats.held} guesses have been in hand for {now - at:.0f} s; it claims when they are settled"
+            f"{stats.held} guesses have been in flight for {now - at:.0f} s; it claims when they are settled"
         )
         return PartState("worker", False, "busy", reason, at)
-    return PartState("worker", False, "silent", f"no claim was answered for {now - at:.0f} s", at)
+    return PartState(
+        "worker", False, "silent", f"the queue server has not answered a claim for {now - at:.0f} s", at
+    )
+
+
+def of_roles(parts: Parts) -> dict[Role, PartState]:
+    """Return the readiness of each role that the process runs, without contacting any server."""
+    now, states = time.monotonic(), {}
+    if parts.bot is not None:
+        states[Role.BOT] = of_updates(parts.bot.entry, now)
+    if parts.worker is not None:
+        states[Role.WORKER] = of_worker(list(parts.worker.stats.values()), now)
+    if parts.outbound is not None:
+        states[Role.NOTIFIER] = of_messages(parts.outbound.notifier.away_s())
+    return states
 
 
 def ready(states: Sequence[PartState]) -> bool:

@@ -11,10 +11,13 @@ import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
 from typing import TYPE_CHECKING
 
 import emq
-from codemojex.ops.readiness import Parts
+from codemojex.logs import secrets_of
+from codemojex.ops.heartbeat import HeartbeatWriter
+from codemojex.ops.readiness import Parts, of_roles
 from codemojex.outbound.schedule import Budgets
 from codemojex.outbound.wakeups import Waker
 from codemojex.play.outbox.outbox import NoticeRef
@@ -125,6 +128,11 @@ class App:
             Part("scoring worker", worker.run, worker.stop),
             Part("coach", coach.run, coach.stop),
         ]
+
+    def heartbeat_part(self) -> Part:
+        """Return the part that reports this process's roles to the console and `doctor`."""
+        writer = HeartbeatWriter(self.store, partial(of_roles, self.watched), secrets_of(self.settings))
+        return Part("heartbeat", writer.run, writer.stop)
 
     def shared_parts(self) -> list[Part]:
         """What every process runs: the sweep, the clock, the embedded server's guard; wake-ups where no notifier is."""

@@ -18,7 +18,7 @@ from typing import Self
 from zoneinfo import ZoneInfo
 
 import structlog
-from sqlalchemy import func, select
+from sqlalchemy import Connection, func, select
 
 from codemojex.background import rest
 from codemojex.store.engine import Store, StoreDown
@@ -32,6 +32,14 @@ _OFF_S = 2.0  # between two looks, a clock that is steered does not wander so fa
 def machine_time() -> datetime:
     """What this machine believes, aware UTC."""
     return datetime.now(UTC)
+
+
+def database_time(tx: Connection) -> datetime:
+    """Return the database server's time in UTC. SQLite has no server, so its time is this machine's."""
+    if tx.dialect.name == "sqlite":
+        return machine_time()
+    now: datetime = tx.execute(select(func.clock_timestamp())).scalar_one()
+    return now.astimezone(UTC)
 
 
 class SharedClock:

@@ -1,4 +1,4 @@
-"""docs/operations.md and docs/emq/monitoring.md name the figures there are, and no others."""
+"""The two monitoring pages list exactly the metrics that a process exports."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def _section(page: str, heading: str) -> str:
     return text.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
 
 
-FIGURES = _section("operations.md", "Figures")
+FIGURES = _section("operating/monitor.md", "Metrics")
 EMQ = _section("emq/monitoring.md", "Metrics")
 
 ROW = re.compile(r"^\| (`(?:codemojex|process|emq)_[^|]+) \|([^|]*)\|([^|]*)\|$", re.MULTILINE)

@@ -2,4 +2,4 @@
 
 from __future__ import annotations
 
-from tests.databases import sqlite_url  # fixtures by import
+from tests.databases import database_url, postgres_url, sqlite_url, store  # fixtures by import

@@ -14,13 +14,16 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from sqlalchemy import text
 
 import emq
 from codemojex.bot.batch import Outcome
-from codemojex.ops import figures, listener
+from codemojex.ops import figures, health
 from codemojex.ops.listener import Prober
 from codemojex.play.upkeep.sweep import Backlog
+from codemojex.store import heartbeats
+from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from codemojex.testing.game import Game
 from codemojex.testing.setup import Servers, Setup, running_game
@@ -29,10 +32,12 @@ from emq.queue.admin import Admin
 from emq.queue.views import Ages
 from emq.results import Counts
 from emq.worker.options import LeaseStats, WorkerStats
-from tests.ops.alarms import ROOT, RULES, alarms, rules
+from tests.ops.makers import heartbeat
 from tests.ops.promql import Samples, evaluate, selectors
 from tests.play.makers import NEAR
 
+ROOT = Path(__file__).parents[2]
+RULES = yaml.safe_load((ROOT / "deploy/prometheus/rules.yaml").read_text("utf-8"))["groups"][0]["rules"]
 GONE = "sqlite+aiosqlite:////nowhere/at/all.sqlite3"
 Provoke = Callable[["Scene"], Awaitable[None] | None]
 
@@ -102,7 +107,7 @@ def _old(scene: Scene) -> None:
     def backlog(_: object) -> Backlog:
         return Backlog(1, 1, 1, since, 1, since)
 
-    scene.patch.setattr(listener, "backlog", backlog)
+    scene.patch.setattr(health, "backlog", backlog)
 
 
 async def _strange_job(scene: Scene) -> None:
@@ -131,7 +136,17 @@ def _full(scene: Scene) -> None:
     scene.patch.setattr(figures.shutil, "disk_usage", lambda _: usage(9, 9, 0))
 
 
+async def _heartbeats(scene: Scene, seen_s: float) -> None:
+    rows = [heartbeat(role, seen_s=seen_s) for role in heartbeats.Role]
+    await scene.parts.store.transact(lambda tx: heartbeats.record(tx, rows))
+
+
+async def _maintenance(scene: Scene) -> None:
+    await scene.parts.store.transact(lambda tx: set_maintenance(tx, scene.game.clock()))
+
+
 PROVOKED: dict[str, Provoke] = {
+    "RoleDown": partial(_heartbeats, seen_s=60),
     "NobodyTakesUpdates": _set("bot.entry.standby", True),
     "NobodyScores": _set("worker", None),
     "DatabaseAway": _set("store", partial(open_store, GONE)),
@@ -158,6 +173,7 @@ PROVOKED: dict[str, Provoke] = {
     "PartFails": lambda scene: scene.patch.setitem(scene.parts.restarts, "notifier", 1),
     "StillPaused": _pause,
     "IndexesMissing": _drop_index,
+    "MaintenanceOn": _maintenance,
 }
 
 
@@ -262,7 +278,7 @@ def _unknown(expression: str, samples: Samples) -> list[str]:
 async def test_every_alarm_rings_when_it_should_and_every_figure_is_provoked(
     codemojex_queue: str, codemojex_databases: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    known = {alarm.name: alarm.expression for alarm in alarms()}
+    known = {rule["alert"]: rule["expr"] for rule in RULES}
     assert set(known) == set(PROVOKED)
     with codemojex_databases.fresh() as url:
         servers = Servers(codemojex_queue, f"alarms.{tmp_path.name}", url, tmp_path)
@@ -275,6 +291,7 @@ async def test_every_alarm_rings_when_it_should_and_every_figure_is_provoked(
             await ada.says("/new")
             await ada.guesses(NEAR)
             told = defaultdict(bool)
+            await _heartbeats(Scene(game, monkeypatch), seen_s=0)
             well = await Scene(game, monkeypatch, told=told).scrape()
             assert [name for name, asks in known.items() if evaluate(asks, before, well)] == []
 
@@ -305,5 +322,9 @@ async def test_every_alarm_rings_when_it_should_and_every_figure_is_provoked(
             )
 
 
-def test_prometheus_is_given_the_alarms_of_the_page():
-    assert RULES.read_text("utf-8") == rules(), "python -m tests.ops.alarms"
+def test_the_manual_lists_the_alerts_of_the_rules_file():
+    rows = "".join(
+        f"| {rule['alert']} | {rule['labels']['severity']} | {rule['for']} | {rule['annotations']['summary']} |\n"
+        for rule in RULES
+    )
+    assert f"---|\n{rows}\n" in (ROOT / "docs/operating/monitor.md").read_text("utf-8"), rows

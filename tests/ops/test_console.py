@@ -58,13 +58,13 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
         # when, then
         assert "is paused" in await press(site, "players", "pause", player=str(ADA.id))
         assert str(ADA.id) in (await get(site, "players")).body
-        assert "served again" in await press(site, "players", "resume", player=str(ADA.id))
-        assert "no id" in await press(site, "players", "pause", player="Ada")
+        assert "Resumed player" in await press(site, "players", "resume", player=str(ADA.id))
+        assert "not a valid ID" in await press(site, "players", "pause", player="Ada")
         assert [(await get(site, path, id="9" * 30)).status for path in ("games", "guesses")] == [404, 200]
         assert "1 update" in await press(site, "health", "replay")
-        assert "1 notice " in await press(site, "health", "drop", chat=str(ADA.id))
+        assert "1 pending message " in await press(site, "health", "drop", chat=str(ADA.id))
         assert "over" in await press(site, "games", "end", {"id": number})
-        assert "No game is on" in (await get(site, "games")).body
+        assert "No games in progress" in (await get(site, "games")).body
     await store.aclose()
 
 
@@ -101,7 +101,7 @@ async def test_the_command_serves_it_while_the_database_is_away(valkey_url, shor
         page = await asyncio.to_thread(ask, json.loads(line)["url"])
 
         # then
-        assert (page.status, "The database does not answer" in page.read().decode()) == (503, True)
+        assert (page.status, "The database is unavailable" in page.read().decode()) == (503, True)
         assert systemd.recv(99) == b"READY=1"
     finally:
         assert program.stop() == 0

@@ -19,9 +19,10 @@ from codemojex.cli.doctor import (
 )
 from codemojex.local.telegram import LocalTelegram
 from codemojex.settings import Settings, read_settings
-from codemojex.store import deployment
+from codemojex.store import deployment, revision
 from codemojex.store.engine import open_store
 from tests.databases import own_postgres_url, sqlite_url  # noqa: F401  fixtures by import
+from tests.play.makers import seat
 
 HERE = "https://example.org/hook"
 
@@ -115,7 +116,7 @@ async def test_the_doctor_names_missing_indexes_and_whose_the_database_is(sqlite
     # then
     assert findings["indexes"].seen == "missing: uq_games_open_room"
     assert "codemojex db upgrade" in findings["indexes"].cure
-    assert findings["owner"].seen == "it belongs to the bot 7, the token to 8"
+    assert findings["owner"].seen == "the database belongs to bot 7, but the token to bot 8"
     assert findings["owner"].level is findings["indexes"].level is Level.FAILED
 
 
@@ -128,3 +129,25 @@ async def test_the_doctor_says_how_many_connections_postgresql_has_left(own_post
     assert findings["connections"].seen.startswith("PostgreSQL has ")
     few = connections_finding(7)
     assert (few.level, "max_connections" in few.cure) == (Level.NOTE, True)
+
+
+async def test_doctor_warns_about_players_left_in_the_default_database(sqlite_url, tmp_path):  # noqa: F811
+    async def add_player(url: str) -> None:
+        store = open_store(url)
+        await seat(store)
+        await store.aclose()
+
+    async def advice(url: str | None) -> str:
+        findings = await examine(settings(codemojex_home=home, database_url=url))
+        return "".join(finding.cure for finding in findings if finding.what == "previous database")
+
+    home = tmp_path / "home"
+    home.mkdir()
+    default_url = settings(codemojex_home=home).store_url
+    revision.upgrade(default_url)
+    await add_player(default_url)
+
+    assert await advice(None) == ""
+    assert "codemojex db copy" in await advice(sqlite_url)
+    await add_player(sqlite_url)
+    assert await advice(sqlite_url) == ""

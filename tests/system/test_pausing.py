@@ -179,7 +179,7 @@ async def test_the_audit_and_the_doctor_tell_a_paused_player_from_a_lost_guess(
         assert (late.count, late.samples) == (1, [(await table.guesses())[1].id])
         assert report.counts["waiting_paused"] == 1
         [finding] = [one for one in await examine_all(settings) if one.what == "paused players"]
-        assert finding.seen == f"1 ({ADA.id}), 1 of their guesses wait"
+        assert finding.seen == f"1 ({ADA.id}); waiting guesses: 1"
         assert "codemojex player resume" in finding.cure
 
     # and nobody to be asked is nobody paused

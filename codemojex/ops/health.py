@@ -1,0 +1,31 @@
+"""The deployment-wide state behind the console's Health page and the metrics."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from sqlalchemy import Connection
+
+from codemojex.ops.roles import RoleStatus, read_roles
+from codemojex.play.upkeep.sweep import Backlog, backlog
+from codemojex.store.clock import database_time
+from codemojex.store.deployment import maintenance_at
+from codemojex.store.revision import missing_indexes
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    """What the database shows about service to players at ``now``, which is the database's time."""
+
+    now: datetime
+    roles: Sequence[RoleStatus]
+    backlog: Backlog
+    maintenance_at: datetime | None
+    missing_indexes: Mapping[str, bool]
+
+    @classmethod
+    def read(cls, tx: Connection) -> Health:
+        """Read the current state."""
+        return cls(database_time(tx), read_roles(tx), backlog(tx), maintenance_at(tx), missing_indexes(tx))

@@ -1,0 +1,93 @@
+"""The top of the console's Health page: status banners and the table of processes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime, timedelta
+
+from codemojex.ops.health import Health
+from codemojex.ops.roles import RoleState, RoleStatus
+from codemojex.play.upkeep.reports import PoisonedUpdate
+from emq.console.history import History
+from emq.console.markup import Html, Inner, table, tag
+from emq.display import age
+
+_OVERDUE = timedelta(minutes=1)
+_RECENT_MINUTES = 15
+_ENDED_PROCESSES_SHOWN = 3
+
+
+def banners(health: Health, queues: History, failed: Sequence[PoisonedUpdate]) -> list[Html]:
+    """Render failures in red and warnings in amber, or one green banner if there are none."""
+    problems = [
+        *(_banner(text, "note bad") for text in _failures(health, queues)),
+        *(_banner(text, "note") for text in _warnings(health, queues, failed)),
+    ]
+    return problems or [_banner("All roles are running, and no score or message is overdue.", "note calm")]
+
+
+def _banner(text: str, style: str) -> Html:
+    parts = [tag("code", part) if index % 2 else part for index, part in enumerate(text.split("`"))]
+    return tag("p", parts, class_=style)
+
+
+def _failures(health: Health, queues: History) -> Iterator[str]:
+    for status in health.roles:
+        if status.failed:
+            yield f"The {status.role} is {status.summary}. {status.fix.capitalize()}."
+    if queues.trouble:
+        yield f"The queue server is unavailable: {queues.trouble}"
+    for name, error in queues.broken.items():
+        yield f"Queue {name} cannot be read: {error}"
+    if health.missing_indexes:
+        yield f"Database indexes are missing: {', '.join(health.missing_indexes)}. Run `codemojex db upgrade`."
+    if waited := _overdue(health.backlog.unscored_since, health.now):
+        yield f"A guess has waited for its score for {waited}. Check the workers, and for a paused player or queue."
+    if waited := _overdue(health.backlog.untold_since, health.now):
+        yield f"A message has been pending for {waited}. Check the notifier and its connection to Telegram."
+
+
+def _warnings(health: Health, queues: History, failed: Sequence[PoisonedUpdate]) -> Iterator[str]:
+    if health.maintenance_at:
+        yield (
+            f"Maintenance mode has been on since {health.maintenance_at:%Y-%m-%d %H:%M} UTC. "
+            "Incoming messages are held until you run `codemojex maintenance off`."
+        )
+    if all(status.state is RoleState.NOT_STARTED for status in health.roles):
+        yield "This deployment has not been started yet. Run `codemojex up`."
+    else:
+        for status in health.roles:
+            if not status.failed and status.state is not RoleState.RUNNING:
+                yield f"{status.role.capitalize()}: {status.summary}."
+    for name, snapshots in queues.looks.items():
+        if snapshots and snapshots[-1].paused:
+            yield f"Queue {name} is paused. Resume it with `codemojex queue resume {name}`."
+    if any(health.now - update.at < timedelta(minutes=_RECENT_MINUTES) for update in failed):
+        yield f"An update failed in the last {_RECENT_MINUTES} minutes. See Failed updates below."
+
+
+def _overdue(since: datetime | None, now: datetime) -> str | None:
+    return age((now - since) // timedelta(milliseconds=1)) if since and now - since > _OVERDUE else None
+
+
+def processes(roles: Sequence[RoleStatus]) -> Html:
+    """Render every live process, and the last few of each role that have ended."""
+    rows = [row for status in roles for row in _rows(status)]
+    columns = ("Role", "State", "Version", "Last seen", "Host", "PID")
+    return tag("section", tag("h2", "Processes"), table(columns, rows))
+
+
+def _rows(status: RoleStatus) -> Iterator[Sequence[Inner]]:
+    style, live = "bad" if status.failed else None, status.live
+    ended = [process for process in status.processes if process not in live]
+    for process in (*live, *ended[:_ENDED_PROCESSES_SHOWN]):
+        yield (
+            status.role,
+            tag("span", status.state_of(process), class_=style, title=process.reason or None),
+            process.version,
+            tag("time", status.last_seen(process), title=f"{process.seen_at:%Y-%m-%d %H:%M:%S} UTC"),
+            process.host,
+            str(process.pid),
+        )
+    if not status.processes:
+        yield status.role, tag("span", status.state, class_=style), None, "never", None, None

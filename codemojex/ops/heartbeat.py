@@ -1,0 +1,102 @@
+"""Write this process's heartbeats to the database."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import socket
+import time
+import uuid
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
+
+import structlog
+from sqlalchemy import Connection
+
+import emq
+from codemojex.background import rest, worth_telling
+from codemojex.logs import redacted
+from codemojex.ops.readiness import PartState
+from codemojex.store import heartbeats
+from codemojex.store.clock import database_time
+from codemojex.store.engine import Store
+from codemojex.store.errors import StoreError
+from codemojex.store.heartbeats import Heartbeat, ProcessState, Role
+
+log = structlog.get_logger(__name__)
+
+INTERVAL_S = 10.0
+_CHECK_S = 1.0
+_SHUTDOWN_S = 1.0
+_NOT_READY = {"starting": ProcessState.STARTING, "standing by": ProcessState.STANDBY}
+
+_Reports = Mapping[Role, tuple[ProcessState, str]]
+
+
+class HeartbeatWriter:
+    """Records the state of each role every `INTERVAL_S`, when it changes, and at shutdown.
+
+    It runs on the event loop, so a blocked loop stops the heartbeats too.
+
+    Args:
+        readiness: returns the current readiness of each role of this process.
+        secrets: values to remove from the stored reasons.
+    """
+
+    def __init__(
+        self, store: Store, readiness: Callable[[], Mapping[Role, PartState]], secrets: Iterable[str] = ()
+    ) -> None:
+        self._store = store
+        self._readiness = readiness
+        self._secrets = tuple(secrets)
+        self._id = uuid.uuid4().hex
+        self._failures = 0
+        self._stop = asyncio.Event()
+
+    async def run(self) -> None:
+        """Write heartbeats until `stop`, retrying while the database is unavailable."""
+        written: dict[Role, ProcessState] = {}
+        due = 0.0
+        while not self._stop.is_set():
+            reports = self._reports()
+            states = {role: state for role, (state, _) in reports.items()}
+            if (states != written or time.monotonic() >= due) and await self._write(reports):
+                written, due = states, time.monotonic() + INTERVAL_S
+            await rest(self._stop, _CHECK_S)
+        # A role that never became ready stays "starting", so that failed starts do not count as restarts.
+        started = [role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING]
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(_SHUTDOWN_S):
+                await self._write(dict.fromkeys(started, (ProcessState.STOPPED, "")))
+
+    def stop(self) -> None:
+        """Make `run` record the shutdown and return."""
+        self._stop.set()
+
+    def _reports(self) -> _Reports:
+        return {role: self._report(part) for role, part in self._readiness().items()}
+
+    def _report(self, part: PartState) -> tuple[ProcessState, str]:
+        if part.ready:
+            return ProcessState.RUNNING, ""
+        return _NOT_READY.get(part.state, ProcessState.STALLED), redacted(part.reason, self._secrets)
+
+    async def _write(self, reports: _Reports) -> bool:
+        try:
+            await self._store.transact(partial(self._record, reports), durable=False)
+        except StoreError as error:
+            self._failures += 1
+            if worth_telling(self._failures):
+                log.warning("cannot write heartbeat; retrying", error=str(error), tries=self._failures)
+            return False
+        self._failures = 0
+        return True
+
+    def _record(self, reports: _Reports, tx: Connection) -> None:
+        now, host, pid = database_time(tx), socket.gethostname(), os.getpid()
+        rows = [
+            Heartbeat(self._id, role, host, pid, emq.__version__, state, reason, started_at=now, seen_at=now)
+            for role, (state, reason) in reports.items()
+        ]
+        heartbeats.record(tx, rows)

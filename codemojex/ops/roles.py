@@ -1,0 +1,148 @@
+"""Decide from heartbeats whether each role is served. The console, `doctor` and the metrics share this verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from enum import StrEnum
+
+from sqlalchemy import Connection, exists, select
+
+from codemojex.store import heartbeats
+from codemojex.store.clock import database_time
+from codemojex.store.heartbeats import Heartbeat, ProcessState, Role
+from codemojex.store.schema import guesses, notices, updates
+from emq.display import age, number_of
+
+# Long enough for a restart or three missed heartbeats, short enough to report a failure within a minute.
+TIMEOUT = timedelta(seconds=40)
+
+_HAS_WORKED = {
+    Role.BOT: exists().select_from(updates),
+    Role.WORKER: exists().where(guesses.c.scored_at.is_not(None)),
+    Role.NOTIFIER: exists().where(notices.c.sent_at.is_not(None)),
+}
+
+
+class RoleState(StrEnum):
+    """The state of a role across all of its processes; see docs/operating/monitor.md."""
+
+    RUNNING = "running"
+    STANDBY = "standby"
+    RESTARTING = "restarting"
+    STARTING = "starting"
+    NOT_STARTED = "not started"
+    UNKNOWN = "unknown"
+    STALLED = "stalled"
+    DOWN = "down"
+
+
+_EXPLANATIONS = {
+    RoleState.STANDBY: "a process without a heartbeat is polling with this token",
+    RoleState.RESTARTING: "its last process has just stopped",
+    RoleState.UNKNOWN: "no heartbeat since the upgrade or restore",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class RoleStatus:
+    """A role's state and recent processes at ``now``, which is the database's time."""
+
+    role: Role
+    state: RoleState
+    processes: Sequence[Heartbeat]
+    now: datetime
+
+    @property
+    def failed(self) -> bool:
+        """Whether the role should be working and is not."""
+        return self.state in (RoleState.DOWN, RoleState.STALLED)
+
+    @property
+    def live(self) -> list[Heartbeat]:
+        """The processes that are still sending heartbeats."""
+        return [process for process in self.processes if _is_live(process, self.now)]
+
+    @property
+    def latest(self) -> Heartbeat | None:
+        """The newest heartbeat, if there is any."""
+        return max(self.processes, key=lambda process: process.seen_at, default=None)
+
+    def age_s(self, process: Heartbeat) -> float:
+        """Return the seconds since a process's last heartbeat."""
+        return max(0.0, (self.now - process.seen_at).total_seconds())
+
+    def last_seen(self, process: Heartbeat) -> str:
+        """Return the age of a heartbeat for display, such as "4 s ago"."""
+        return f"{age(int(self.age_s(process)) * 1_000)} ago"
+
+    def state_of(self, process: Heartbeat) -> str:
+        """Return a process's reported state, or "lost" if its heartbeats ended without a clean shutdown."""
+        stopped = process.state == ProcessState.STOPPED
+        return process.state if stopped or _is_live(process, self.now) else "lost"
+
+    @property
+    def summary(self) -> str:
+        """The state, its cause, the versions and the last heartbeat, on one line."""
+        parts: list[str] = [self.state]
+        if self.state in _EXPLANATIONS:
+            parts.append(_EXPLANATIONS[self.state])
+        if self.state is RoleState.STALLED:
+            parts.append(self.live[0].reason)
+        if self.latest:
+            versions = " and ".join(sorted({process.version for process in self.live or [self.latest]}))
+            count = f"{number_of(len(self.live), 'instance')}, " if self.live else ""
+            parts.append(f"{count}version {versions}, last seen {self.last_seen(self.latest)}")
+        elif self.failed:
+            parts.append(f"the bot was started without a {self.role}")
+        return "; ".join(parts)
+
+    @property
+    def fix(self) -> str:
+        """What to do about a failed role; empty for any other."""
+        if self.state is RoleState.DOWN:
+            return f"start `codemojex {self.role}` or `codemojex up`; if it is running, check its log"
+        return f"check the {self.role}'s log" if self.failed else ""
+
+
+def read_roles(tx: Connection) -> list[RoleStatus]:
+    """Return the status of every role."""
+    recent, now = heartbeats.read(tx), database_time(tx)
+    bot_started = any(each.role == Role.BOT and not _is_recent(each.started_at, now) for each in recent)
+    statuses = []
+    for role in Role:
+        processes = [each for each in recent if each.role == role]
+        if processes:
+            state = _state(processes, now)
+        elif tx.scalar(select(_HAS_WORKED[role])):
+            # Earlier releases and programs that embed `ScoreWorker` work without sending heartbeats.
+            state = RoleState.UNKNOWN
+        else:
+            state = RoleState.DOWN if bot_started else RoleState.NOT_STARTED
+        statuses.append(RoleStatus(role, state, processes, now))
+    return statuses
+
+
+def _state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
+    live = {process.state for process in processes if _is_live(process, now)}
+    for state in (RoleState.RUNNING, RoleState.STALLED, RoleState.STANDBY):
+        if state in live:
+            return state
+    # Starting does not extend the grace period. Otherwise a crash loop would never be reported.
+    absent_since = max(
+        (process.seen_at for process in processes if process.state != ProcessState.STARTING),
+        default=min(process.started_at for process in processes),
+    )
+    if _is_recent(absent_since, now):
+        return RoleState.STARTING if live else RoleState.RESTARTING
+    return RoleState.STALLED if live else RoleState.DOWN
+
+
+def _is_live(process: Heartbeat, now: datetime) -> bool:
+    return process.state != ProcessState.STOPPED and _is_recent(process.seen_at, now)
+
+
+def _is_recent(at: datetime, now: datetime) -> bool:
+    # After the clock is set back, a dead process's heartbeat lies in the future.
+    return abs(now - at) <= TIMEOUT

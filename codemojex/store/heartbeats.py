@@ -1,0 +1,71 @@
+"""Read and write process heartbeats."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+from datetime import datetime, timedelta
+from enum import StrEnum
+
+from sqlalchemy import Connection, select
+
+from codemojex.store.schema import heartbeats
+from codemojex.store.statements import upsert
+
+RETENTION = timedelta(minutes=10)
+
+
+class Role(StrEnum):
+    """A kind of work that players depend on. One process can have several roles."""
+
+    BOT = "bot"
+    WORKER = "worker"
+    NOTIFIER = "notifier"
+
+
+class ProcessState(StrEnum):
+    """What a process reports about one of its roles."""
+
+    STARTING = "starting"
+    RUNNING = "running"
+    STANDBY = "standby"
+    STALLED = "stalled"
+    STOPPED = "stopped"
+
+
+@dataclass(frozen=True, slots=True)
+class Heartbeat:
+    """The latest report of one process about one role.
+
+    ``role`` and ``state`` are plain strings, so that a newer version can add values during a rolling upgrade.
+    """
+
+    process_id: str
+    role: str
+    host: str
+    pid: int
+    version: str
+    state: str
+    reason: str
+    started_at: datetime
+    seen_at: datetime
+
+
+def record(tx: Connection, reports: Sequence[Heartbeat]) -> None:
+    """Store heartbeats and delete the expired ones of the same roles.
+
+    A role without a process therefore keeps its last heartbeat, however old.
+    """
+    insert = upsert(tx.dialect.name, heartbeats)
+    changes = {name: insert.excluded[name] for name in ("state", "reason", "seen_at")}
+    save = insert.on_conflict_do_update(index_elements=["process_id", "role"], set_=changes)
+    for report in reports:
+        tx.execute(save, asdict(report))
+        expired = heartbeats.c.seen_at < report.seen_at - RETENTION
+        tx.execute(heartbeats.delete().where(heartbeats.c.role == report.role, expired))
+
+
+def read(tx: Connection) -> list[Heartbeat]:
+    """Return all heartbeats, the most recently started process first."""
+    rows = tx.execute(select(heartbeats).order_by(heartbeats.c.started_at.desc()))
+    return [Heartbeat(**row) for row in rows.mappings()]

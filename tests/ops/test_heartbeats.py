@@ -1,0 +1,143 @@
+"""Writing heartbeats, the role states derived from them, and the console's banners."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from dataclasses import replace
+from datetime import UTC, datetime
+
+import pytest
+
+import emq
+from codemojex.ops.health import Health
+from codemojex.ops.health_panel import banners, processes
+from codemojex.ops.heartbeat import HeartbeatWriter
+from codemojex.ops.readiness import PartState
+from codemojex.ops.roles import read_roles
+from codemojex.play.upkeep.reports import PoisonedUpdate
+from codemojex.store import heartbeats
+from codemojex.store.engine import Store, StoreDown
+from codemojex.store.heartbeats import Heartbeat, Role
+from emq.console.history import History
+from tests.ops.makers import heartbeat
+from tests.play.makers import seat
+from tests.system.deployment import on_sqlite, until
+
+
+async def states_after(store: Store, *rows: Heartbeat) -> dict[str, str]:
+    await store.transact(lambda tx: heartbeats.record(tx, rows))
+    return {status.role: status.state for status in await store.read(read_roles)}
+
+
+@on_sqlite
+@pytest.mark.parametrize(
+    ("reports", "expected"),
+    [
+        pytest.param([], "not started", id="new deployment"),
+        pytest.param([("running", 10)], "running", id="healthy"),
+        pytest.param([("running", 41)], "down", id="killed"),
+        pytest.param([("stopped", 41)], "down", id="stopped"),
+        pytest.param([("stopped", 1)], "restarting", id="just stopped"),
+        pytest.param([("stopped", 2), ("starting", 0, 0)], "starting", id="restart"),
+        pytest.param([("stopped", 90), ("running", 90), ("running", 0)], "running", id="scaled down"),
+        pytest.param([("starting", 50, 50), ("starting", 0, 0)], "stalled", id="crash loop"),
+        pytest.param([("stalled", 0), ("standby", 0)], "stalled", id="stalled leader"),
+        pytest.param([("stalled", 0), ("running", 0)], "running", id="one of two stalled"),
+        pytest.param([("standby", 0)], "standby", id="older release polls"),
+        pytest.param([("running", -3_600)], "down", id="clock set back"),
+    ],
+)
+async def test_role_state_follows_its_processes(store, database_url, reports, expected):
+    rows = [heartbeat("bot", *report, pid=pid) for pid, report in enumerate(reports)]
+    assert (await states_after(store, *rows))["bot"] == expected
+
+
+@pytest.mark.parametrize(("started_s", "expected"), [(41, "down"), (0, "not started")])
+async def test_a_bot_needs_the_other_roles_after_a_grace_period(store, started_s, expected):
+    states = await states_after(store, heartbeat("bot", started_s=started_s))
+    assert states == {"bot": "running", "worker": expected, "notifier": expected}
+
+
+async def test_a_worker_of_an_older_release_is_unknown_until_the_first_heartbeat(store):
+    table = await seat(store)
+    await table.score(await table.guess())
+
+    assert (await states_after(store, heartbeat("bot")))["worker"] == "unknown"
+    assert (await states_after(store, heartbeat("worker", seen_s=41)))["worker"] == "down"
+
+
+async def test_old_heartbeats_expire_but_a_dead_role_keeps_its_last(store):
+    await states_after(store, heartbeat("bot", seen_s=700), heartbeat("worker", seen_s=700))
+    await states_after(store, heartbeat("worker", pid=2))
+
+    assert {(row.role, row.pid) for row in await store.read(heartbeats.read)} == {("bot", 1), ("worker", 2)}
+
+
+async def test_postgresql_heartbeats_ignore_the_clock_of_this_machine(store, monkeypatch):
+    monkeypatch.setattr("codemojex.store.clock.machine_time", lambda: datetime(2000, 1, 1, tzinfo=UTC))
+    states = await states_after(store, heartbeat("bot"))
+    assert states["bot"] == {"PostgreSQL": "running", "SQLite": "down"}[store.kind]
+
+
+async def test_writer_survives_an_outage_and_records_changes_without_secrets(store, monkeypatch):
+    async def fail_once(*_, **__):
+        monkeypatch.setattr(store, "transact", transact)
+        raise StoreDown("unavailable")
+
+    async def wait_for(state: str) -> Heartbeat:
+        async def is_written() -> bool:
+            return [row.state for row in await store.read(heartbeats.read)] == [state]
+
+        await until(is_written, f"the heartbeat says {state}")
+        return (await store.read(heartbeats.read))[0]
+
+    transact = store.transact
+    monkeypatch.setattr(store, "transact", fail_once)
+    monkeypatch.setattr("codemojex.ops.heartbeat._CHECK_S", 0.01)
+    monkeypatch.setattr("codemojex.ops.heartbeat._SHUTDOWN_S", 60)
+    readiness = {Role.BOT: PartState("updates", True, "polling")}
+    writer = HeartbeatWriter(store, lambda: readiness, ["the-bot-token"])
+    task = asyncio.create_task(writer.run())
+    try:
+        running = await wait_for("running")
+        readiness[Role.BOT] = PartState("updates", False, "silent", "cannot reach /the-bot-token")
+        stalled = await wait_for("stalled")
+    finally:
+        writer.stop()
+        await task
+
+    assert stalled.reason == "cannot reach /[secret]"
+    assert (await wait_for("stopped")).started_at == running.started_at
+
+
+@on_sqlite
+async def test_the_banner_is_green_only_while_players_are_served(store, database_url, valkey_url, queue):
+    def styles(health: Health, queues: History, *failed: PoisonedUpdate) -> list[str]:
+        return re.findall(r'class="([^"]+)"', "".join(banners(health, queues, failed)))
+
+    new = await store.read(Health.read)
+    await states_after(store, *map(heartbeat, Role))
+    healthy = await store.read(Health.read)
+    async with emq.connect(valkey_url) as conn:
+        queues = History(conn, [queue])
+        assert styles(healthy, queues) == ["note calm"]
+        assert styles(new, queues) == ["note"]
+        assert styles(replace(healthy, maintenance_at=healthy.now), queues) == ["note"]
+        assert styles(healthy, queues, PoisonedUpdate(1, None, healthy.now, "ValueError")) == ["note"]
+        assert styles(replace(healthy, missing_indexes={"ix": True}), queues) == ["note bad"]
+        assert styles(healthy, History(None, [queue])) == ["note bad"]
+
+        await conn.queue(queue).admin.pause()
+        await queues.look_at_all()
+        assert styles(healthy, queues) == ["note"]
+
+
+@on_sqlite
+async def test_the_console_escapes_what_a_process_reports(store, database_url):
+    await states_after(store, replace(heartbeat("bot", "stalled"), host="<script>", reason="`<script>`"))
+    health = await store.read(Health.read)
+
+    for html in (banners(health, History(None), ())[0], processes(health.roles)):
+        assert "&lt;script&gt;" in html
+        assert "<script>" not in html
