@@ -94,6 +94,7 @@ if TYPE_CHECKING:
     from .queue.dead_letters import DeadLetters
     from .queue.flows import Child, Flow
     from .queue.metrics import Metric
+    from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
     from .worker.tasks import task, tasks
 
@@ -154,6 +155,7 @@ __all__ = [
     "NodeLease",
     "NotActive",
     "NotSent",
+    "Orphan",
     "Outcome",
     "Queue",
     "Refused",
@@ -208,6 +210,7 @@ _LATER = {
     "Failure": "queue.views",
     "Flow": "queue.flows",
     "Metric": "queue.metrics",
+    "Orphan": "queue.repair",
     "State": "queue.views",
     "Throughput": "queue.views",
     "metrics": "metrics",

@@ -13,6 +13,7 @@ from ..errors import EmqError
 from ..keys import VERSION
 from . import inspect, native, operate
 from .inspect import watch
+from .repair import repair
 from .shell import echo
 from .work import console, server, work
 
@@ -21,7 +22,7 @@ for _verb in (
     inspect.queues, inspect.stats, inspect.peek, inspect.browse, inspect.job, inspect.dead, inspect.lanes,
     inspect.repeats, watch,
     operate.requeue, operate.remove, operate.cancel, operate.purge, operate.pause, operate.resume,
-    operate.limit, operate.rate, operate.recount, operate.drain, operate.obliterate, work, console, server,
+    operate.limit, operate.rate, operate.recount, repair, operate.drain, operate.obliterate, work, console, server,
 ):  # fmt: skip
     app.command()(_verb)
 app.add_typer(native.app, name="native")

@@ -15,6 +15,7 @@ from ..results import Counts
 from .batches import Progress, encoded, positive
 from .events import Events
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
+from .repair import Orphan, repair
 from .verbs import about
 from .views import FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
@@ -266,6 +267,18 @@ class Admin:
             if cursor == b"0":
                 return True
         return False
+
+    async def repair(self, *, apply: bool = False, progress: Progress | None = None) -> list[Orphan]:
+        """Return the orphaned jobs, whose rows belong to no set. Safe on a live queue.
+
+        Args:
+            apply: also put them back, and recount the lanes. Dead jobs stay dead. Scheduled jobs become pending
+                at once, because their due time was lost. The default is a dry run.
+            progress: called after each step with the number of orphans so far.
+
+        Source: lua/repair.lua
+        """
+        return await repair(self._conn, self._keys, apply, progress)
 
     async def job(self, id: str) -> dict[str, bytes] | None:
         """The row of a job, field to value; ``None`` when there is none."""

@@ -282,6 +282,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("counts", "Queue.counts", [0] * 8, lambda jobs, _: jobs.counts()),
     ("drain", "Admin.drain", [0, 0], lambda _, admin: admin.drain()),
     ("obliterate", "Admin.obliterate", [b"0", 1], lambda _, admin: admin.obliterate()),
+    ("repair", "Admin.repair", [b"0", []], lambda _, admin: admin.repair()),
     ("state", "Admin.state", b"lane", lambda _, admin: admin.state(ID)),
     ("update_data", "Admin.update_data", 1, lambda _, admin: admin.update_data(ID, b"")),
     ("update_progress", "Admin.update_progress", 1, lambda _, admin: admin.update_progress(ID, "")),

@@ -1,0 +1,53 @@
+"""Finds and repairs orphaned jobs: rows that belong to no set, which no worker would ever claim."""
+
+from __future__ import annotations
+
+import logging
+from dataclasses import dataclass
+
+from ..connection.connector import Connector
+from ..errors import WrongState
+from ..keys import Keyspace, script
+from .batches import Progress
+from .lanes import Lanes
+from .views import State
+
+STEP = 200
+"""Keys examined in one script call, so that other clients wait a few milliseconds at most."""
+
+log: logging.Logger = logging.getLogger("emq.repair")
+
+
+@dataclass(frozen=True, slots=True)
+class Orphan:
+    """A job whose row belongs to no set.
+
+    Attributes:
+        old_state: the state recorded in its row.
+        new_state: its state after the repair, pending or dead.
+        group: its lane, if it has one.
+    """
+
+    id: str
+    old_state: str
+    new_state: State
+    group: str | None
+
+
+async def repair(conn: Connector, keys: Keyspace, apply: bool, progress: Progress | None) -> list[Orphan]:
+    """Return the orphans of a queue by id, and put them back if ``apply`` is true."""
+    found: dict[str, Orphan] = {}  # SCAN may return a key twice
+    args = (STEP, "apply" if apply else "")
+    async for _, rows in conn.scan_with(script("repair"), (keys.pending, keys.base), args):
+        for row in rows:
+            id, old_state, new_state, group = (field.decode(errors="replace") for field in row)
+            found[id] = Orphan(id, old_state, State(new_state), group or None)
+        if progress is not None:
+            progress(len(found))
+    if apply:
+        try:
+            # An orphan that was active may still count against its lane's limit.
+            await Lanes(conn, keys.queue).recount()
+        except WrongState:
+            log.warning("too many active jobs to recount the lanes; run `emq recount %s` later", keys.queue)
+    return [found[id] for id in sorted(found)]
