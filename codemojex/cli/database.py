@@ -2,27 +2,38 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import asdict
+from datetime import UTC, datetime
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from codemojex import background
 from codemojex.cli import echo
-from codemojex.cli.common import load_settings
+from codemojex.cli.common import Json, load_settings
+from codemojex.settings import Settings, settings_file
 
-db = typer.Typer(help="The database's schema.", no_args_is_help=True)
+if TYPE_CHECKING:
+    from codemojex.store.backups.transfer import Progress
+
+db = typer.Typer(help="Upgrade, check or copy the database.", no_args_is_help=True)
+
+BackupFile = Annotated[Path, typer.Argument(metavar="FILE", help="The backup file.", show_default=False)]
 
 
 @db.command("upgrade")
-def db_upgrade() -> None:
+def db_upgrade(as_json: Json = False) -> None:
     """Create the schema, or bring it up to date. Safe to run again."""
-    settings = load_settings()
+    settings = _load_settings()
     from codemojex.store import revision
 
     if settings.database_url is None:
         settings.make_home()
-    echo(revision.upgrade(settings.store_url, settings.daily_tz))
+    message = revision.upgrade(settings.store_url, settings.daily_tz)
+    _report(settings, as_json, [message], {"revision": revision.head()})
 
 
 @db.command("downgrade")
@@ -30,71 +41,203 @@ def db_downgrade(
     force: Annotated[
         bool, typer.Option("--force", help="Proceed even if points of deleted games are lost.")
     ] = False,
+    as_json: Json = False,
 ) -> None:
     """Return the schema to the previous release, keeping every game. Stop this version's processes first."""
-    settings = load_settings()
+    settings = _load_settings()
+    from codemojex.process.connections import open_database
     from codemojex.store import backups, revision
 
+    async def current() -> str | None:
+        async with open_database(settings, any_revision=True) as store:
+            return await revision.current(store)
+
     backups.require_unused(settings.store_url)
-    echo(revision.downgrade(settings.store_url, force=force))
-    echo(
-        "Release 2272a5b deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0."
-    )
+    lines = [
+        revision.downgrade(settings.store_url, force=force),
+        "Release 2272a5b deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
+    ]
+    _report(settings, as_json, lines, {"revision": background.run(current)})
 
 
 @db.command("check")
-def db_check() -> None:
-    """Say whether tables, indexes and constraints are what this version of the code needs; exit code 1 if not."""
-    settings = load_settings()
+def db_check(as_json: Json = False) -> None:
+    """Check that tables, indexes and constraints match this version. Exit code 1 if they do not."""
+    settings = _load_settings()
+    from codemojex.process.connections import open_database
+    from codemojex.store import revision
 
-    async def check() -> str:
-        from codemojex.process.connections import open_database
-        from codemojex.store import revision
-
+    async def check() -> None:
         async with open_database(settings) as store:
             await revision.check_indexes(store)
             await revision.check_tables(store)
-            return f"the schema is {revision.head()}, as this version expects"
 
-    echo(background.run(check))
+    try:
+        background.run(check)
+    except revision.SchemaError as error:
+        if as_json:
+            _report(settings, as_json, [str(error)], {"ok": False})
+        raise
+    message = f"The schema of {_name(settings.store_url)} is {revision.head()}, as this version expects."
+    _report(settings, as_json, [message], {"ok": True, "revision": revision.head()})
 
 
-BackupFile = Annotated[Path, typer.Argument(metavar="FILE", help="The backup: one file.", show_default=False)]
+# The parser's own error for a second URL would print it, password included.
+@db.command("copy", context_settings={"allow_extra_args": True})
+def db_copy(
+    context: typer.Context,
+    target_url: Annotated[
+        str,
+        typer.Argument(metavar="TARGET_URL", help="postgresql://user@host/database or sqlite:///file."),
+    ],
+    replace: Annotated[bool, typer.Option("--replace", help="Overwrite a target that has data.")] = False,
+    as_json: Json = False,
+) -> None:
+    """Copy all data to another SQLite or PostgreSQL database. Stop bots and workers first.
+
+    The source is the configured database. The copy is committed only if its row counts and audit match the source's.
+    Pass the target's password in PGPASSWORD to keep it out of the process list.
+    """
+    if context.args:
+        context.fail("Give only the target URL; DATABASE_URL names the source")
+    settings = _load_settings()
+    from codemojex.play.upkeep.audit import audit
+    from codemojex.store import backups, revision
+
+    now = datetime.now(UTC)
+    with _progress_bar() as progress:
+        copied = backups.copy_database(
+            settings.store_url,
+            target_url,
+            lambda tx: {each.name: each.count for each in audit(tx, now).violations},
+            replace=replace,
+            progress=progress,
+        )
+    target = _name(target_url)
+    counts = ", ".join(f"{name}: {copied.rows[name]:,}" for name in ("players", "games", "guesses"))
+    verdict = "The audit is clean."
+    if copied.violations:
+        verdict = f"Source and copy have the same audit violations: {', '.join(copied.violations)}."
+    lines = [
+        f"Copied {_name(settings.store_url)} to {target} ({counts}).",
+        f"Row counts match in all {len(copied.rows)} tables. {verdict}",
+        "To use the copy, set DATABASE_URL to the target and start the bot.",
+    ]
+    _report(settings, as_json, lines, {"target": target, "revision": revision.head(), **asdict(copied)})
 
 
 def backup(
     file: BackupFile,
-    replace: Annotated[
-        bool, typer.Option("--replace", help="Take the place of a backup of that name.")
-    ] = False,
+    replace: Annotated[bool, typer.Option("--replace", help="Overwrite FILE if it exists.")] = False,
+    as_json: Json = False,
 ) -> None:
-    """Write the database to a file, while everything runs."""
-    settings = load_settings()
+    """Back up the database to a file. Safe while the bot is running."""
+    settings = _load_settings()
+    from rich.filesize import decimal
+
     from codemojex.store import backups
 
-    backups.back_up(settings.store_url, file, replace=replace)
-    echo(f"{file} has what the database held just now")
+    made = backups.back_up(settings.store_url, file, replace=replace)
+    source = _name(settings.store_url)
+    details = f"{decimal(made.size_bytes)}, schema {made.revision}, players: {made.players:,}"
+    lines = [f"Backed up {source} to {file} ({details})."]
+    if made.format == "sqlite" and not source.startswith("sqlite"):
+        lines.append(
+            "pg_dump is unsafe through a connection pooler, so this backup is a SQLite file. "
+            "`codemojex restore` loads it into PostgreSQL."
+        )
+    _report(settings, as_json, lines, {"file": file.absolute(), **asdict(made)})
 
 
 def restore(
     file: BackupFile,
     replace: Annotated[
-        bool, typer.Option("--replace", help="Also where the database is not empty; what is in it is lost.")
+        bool, typer.Option("--replace", help="Overwrite a database that is not empty. Its data is lost.")
     ] = False,
+    as_json: Json = False,
 ) -> None:
-    """Make the database what it was when a backup was written. Bots and workers have to be stopped."""
-    settings = load_settings()
+    """Restore the database from a backup. Stop bots and workers first.
+
+    A restore that fails or is interrupted changes nothing.
+    """
+    settings = _load_settings()
     from codemojex.store import backups, revision
 
     if settings.database_url is None:
         settings.make_home()
-    found = backups.restore(settings.store_url, file, replace=replace)
-    echo(f"the database is what it was when {file} was written")
-    if found != revision.head():
-        echo(
-            f"it is at revision {found}: `codemojex db upgrade` brings it to {revision.head()}; skip that to roll back"
-        )
+    done = backups.restore(settings.store_url, file, replace=replace)
+    lines = [
+        f"Restored {file} to {_name(settings.store_url)} (schema {done.revision}, players: {done.players:,})."
+    ]
+    if done.damaged_files:
+        lines.append(f"The previous database was damaged. Its files were moved to {done.damaged_files}.")
+    if needs_upgrade := done.revision != revision.head():
+        lines.append("Run `codemojex db upgrade` next, unless you are rolling back to an older release.")
     if days := settings.games_kept_days:
-        echo(
+        lines.append(
             f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
         )
+    _report(
+        settings, as_json, lines, {"file": file.absolute(), "needs_upgrade": needs_upgrade, **asdict(done)}
+    )
+
+
+def _load_settings() -> Settings:
+    """Load the settings, and warn if nothing chose the database, as when cron runs a command in the wrong folder."""
+    settings = load_settings()
+    chosen = settings.database_url or "codemojex_home" in settings.model_fields_set
+    if not chosen and settings_file() is None:
+        echo(
+            f"codemojex: warning: no settings file in {Path.cwd()}, so the default database {settings.store_url} "
+            "is used. To choose another, run `codemojex --env-file FILE ...`.",
+            err=True,
+        )
+    return settings
+
+
+def _name(url: str) -> str:
+    """Return a database URL for display: without a password, and with an absolute path for SQLite."""
+    from codemojex.store.errors import database_url, shown
+
+    parsed = database_url(url)
+    if parsed.get_backend_name() == "sqlite":
+        return f"sqlite:///{Path(parsed.database or '').absolute()}"
+    return shown(parsed)
+
+
+def _report(settings: Settings, as_json: bool, lines: list[str], fields: Mapping[str, object]) -> None:
+    """Print a command's result and the settings file it used."""
+    from emq.cli.shell import say_json
+
+    file = settings_file()
+    if as_json:
+        say_json(
+            {
+                "database": _name(settings.store_url),
+                "settings_file": file,
+                **fields,
+                "message": " ".join(lines),
+            }
+        )
+        return
+    for line in (*lines, f"Settings file: {file or 'none found'}"):
+        echo(line)
+
+
+@contextmanager
+def _progress_bar() -> Iterator[Progress]:
+    """Show a progress bar on stderr, if that is a terminal."""
+    from rich import progress
+    from rich.console import Console
+
+    console = Console(stderr=True)
+    columns = (
+        "{task.description:<22}",
+        progress.BarColumn(),
+        progress.TaskProgressColumn(),
+        "{task.completed:,} rows",
+        "{task.elapsed:.0f} s",  # rich's own clock would stop at the last row, before the audit
+    )
+    with progress.Progress(*columns, console=console, transient=True, disable=not console.is_terminal) as bar:
+        task = bar.add_task("Preparing", total=None)
+        yield lambda step, done, total: bar.update(task, description=step, completed=done, total=total)

@@ -1,0 +1,134 @@
+"""Blocking transactions that span a whole backup, restore or copy.
+
+Unlike a `Store`, they have no time limits and are never retried. They leave no session state behind, so they are safe
+behind a connection pooler.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import psycopg
+from sqlalchemy import URL, Connection, NullPool, create_engine
+from sqlalchemy.exc import DBAPIError
+
+from codemojex.store import postgres, revision
+from codemojex.store.backups.errors import BadBackup, InUse
+from codemojex.store.errors import Fault, StoreDown, database_url, explained, fault_of, reason_of, shown
+
+# How long a client that is disconnecting may take to disappear.
+DISCONNECT_S = 2.0
+
+_SETTINGS = """
+SET LOCAL statement_timeout = 0;
+SET LOCAL idle_in_transaction_session_timeout = 0;
+SET LOCAL lock_timeout = '30s'
+"""
+# PostgreSQL hides the backend_type of other roles' connections, but not their application_name.
+_OTHER_CLIENTS = """
+SELECT count(*) FROM pg_stat_activity
+WHERE datname = current_database() AND pid <> pg_backend_pid()
+  AND (backend_type = 'client backend' OR application_name = 'codemojex')
+"""
+
+
+def sqlite_path(url: URL) -> Path | None:
+    """Return the absolute path of a SQLite database, or None for PostgreSQL."""
+    return Path(url.database or "").resolve() if url.get_backend_name() == "sqlite" else None
+
+
+def sqlite_url(path: Path) -> URL:
+    """Return the URL of a SQLite file, whatever characters its name has."""
+    return URL.create("sqlite", database=str(path))
+
+
+def require_folder(file: Path) -> None:
+    """Raise `BadBackup` unless ``file`` can be a regular file in an existing folder."""
+    if not file.parent.is_dir():
+        raise BadBackup(f"The folder {file.parent.absolute()} does not exist.")
+    if file.exists() and not file.is_file():
+        raise BadBackup(f"{file} must be a file, not a folder or device.")
+
+
+@contextmanager
+def store_errors(url: URL) -> Iterator[None]:
+    """Turn driver errors into a `StoreError` that names ``url``."""
+    try:
+        yield
+    except (DBAPIError, psycopg.Error, sqlite3.Error) as caught:
+        error = caught if isinstance(caught, DBAPIError) else DBAPIError(None, None, caught)
+        if fault_of(error) in (Fault.STATEMENT, Fault.OPTION):
+            raise BadBackup(f"The database at {shown(url)} reported an error: {reason_of(error)}.") from None
+        raise StoreDown(explained(error, url)) from None
+
+
+@contextmanager
+def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
+    """Yield a transaction on one snapshot. It covers schema changes too, and commits unless the block raises.
+
+    Args:
+        exclusive: raise `InUse` if a SQLite file is open elsewhere, and keep other processes out of it.
+            For PostgreSQL, see `require_no_clients`.
+    """
+    options: dict[str, Any] = {"isolation_level": None, "timeout": DISCONNECT_S}
+    if not sqlite_path(url):
+        options = {name: value for name, value in postgres.OPTIONS.items() if name not in url.query}
+        options["prepare_threshold"] = None
+        options.pop("tcp_user_timeout", None)  # a server that is busy writing may stop reading for longer
+    engine = create_engine(url, poolclass=NullPool, connect_args=options, hide_parameters=True)
+    with store_errors(url), engine.begin() as tx:
+        if tx.dialect.name == "postgresql":
+            tx.exec_driver_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+            tx.exec_driver_sql(_SETTINGS)
+        elif exclusive:
+            lock_file(driver_of(tx), url)
+        else:
+            tx.exec_driver_sql("BEGIN")
+        yield tx
+
+
+def driver_of(tx: Connection) -> Any:
+    """Return the sqlite3 or psycopg connection under ``tx``."""
+    return tx.connection.driver_connection
+
+
+def lock_file(connection: sqlite3.Connection, url: URL) -> None:
+    """Begin a transaction and lock the file until the connection closes. Raises `InUse` if it is open elsewhere."""
+    try:
+        connection.execute("PRAGMA locking_mode = EXCLUSIVE")
+        connection.execute("BEGIN EXCLUSIVE")
+    except sqlite3.OperationalError as error:
+        if error.sqlite_errorname.startswith("SQLITE_BUSY"):
+            raise InUse(url, "another process has it open") from None
+        raise
+
+
+def is_pooled(tx: Connection) -> bool:
+    """Return whether a pooler is in front of PostgreSQL. Poolers give their clients a made-up process ID."""
+    return bool(tx.exec_driver_sql("SELECT pg_backend_pid()").scalar() != driver_of(tx).info.backend_pid)
+
+
+def require_no_clients(tx: Connection) -> None:
+    """Raise `InUse` if a PostgreSQL database has other clients. On SQLite, an exclusive transaction ensures that."""
+    if tx.dialect.name != "postgresql":
+        return
+    deadline = time.monotonic() + DISCONNECT_S
+    while others := tx.exec_driver_sql(_OTHER_CLIENTS).scalar_one():
+        if time.monotonic() >= deadline:
+            hint = "; restart the pooler to close its idle ones" if is_pooled(tx) else ""
+            raise InUse(tx.engine.url, f"other connections: {others}{hint}")
+        time.sleep(0.05)
+        tx.exec_driver_sql("SELECT pg_stat_clear_snapshot()")
+
+
+def require_unused(url: str) -> None:
+    """Raise a `StoreError` if another process is connected to the database, or if it is unavailable."""
+    target = database_url(url)
+    if not revision.is_missing(target):
+        with transaction(target, exclusive=True) as tx:
+            require_no_clients(tx)

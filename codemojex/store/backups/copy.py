@@ -1,0 +1,128 @@
+"""Move a deployment to another database: copy and verify everything in one transaction."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import TypeAlias
+
+from sqlalchemy import URL, Connection
+
+from codemojex.store import revision
+from codemojex.store.backups import tables
+from codemojex.store.backups.access import (
+    require_folder,
+    require_no_clients,
+    sqlite_path,
+    store_errors,
+    transaction,
+)
+from codemojex.store.backups.errors import BadBackup, NotEmpty
+from codemojex.store.backups.transfer import Progress, no_progress, transfer
+from codemojex.store.errors import SchemaBehind, SchemaMissing, StoreError, database_url, shown
+from codemojex.store.schema import deployment
+
+Audit: TypeAlias = Callable[[Connection], dict[str, int]]
+"""Returns the number of violations of each audit check that fails."""
+
+# Starting the bot fills these, even if it never serves a player.
+_BOOKKEEPING = {tables.VERSION, tables.HEARTBEATS, deployment.name}
+
+
+@dataclass(frozen=True, slots=True)
+class Copied:
+    """The result of a copy.
+
+    Attributes:
+        rows: the row count of each table, equal in both databases.
+        violations: audit violations that the source has too.
+    """
+
+    rows: dict[str, int]
+    violations: dict[str, int]
+
+
+def copy_database(
+    source_url: str, target_url: str, audit: Audit, *, replace: bool = False, progress: Progress = no_progress
+) -> Copied:
+    """Copy all data to another database. The source never changes, and the target only if the copy is verified.
+
+    Args:
+        replace: overwrite a target that has data.
+
+    Raises:
+        StoreError: a database is unavailable or in use, the target has data, or verification failed.
+    """
+    origin = database_url(source_url)
+    with _naming_the_argument():
+        destination = database_url(target_url)
+    path = sqlite_path(destination)
+    if origin == destination or (path and path == sqlite_path(origin)):
+        raise BadBackup(
+            f"Source and target are both {shown(origin)}; set DATABASE_URL to the database to copy from."
+        )
+    if path:
+        require_folder(path)
+
+    with (
+        _frozen(origin) as source,
+        _naming_the_argument(),
+        transaction(destination, exclusive=True) as target,
+    ):
+        if not replace:
+            _require_empty(target)
+        tables.drop_all(target)
+        rows = transfer(source, target, revision.head(), progress)
+        total = sum(rows.values())
+        progress("Auditing the copy", total, total)
+        if violations := audit(target):
+            progress("Auditing the source", total, total)
+            with store_errors(origin):
+                new = dict(violations.items() - audit(source).items())
+            if new:
+                raise BadBackup(
+                    f"The copy was rolled back: its audit differs from the source's ({', '.join(sorted(new))})."
+                )
+    return Copied(rows, violations)
+
+
+@contextmanager
+def _naming_the_argument() -> Iterator[None]:
+    """Make the store's advice refer to TARGET_URL rather than to the DATABASE_URL setting."""
+    try:
+        yield
+    except StoreError as error:
+        error.args = (str(error).replace("DATABASE_URL", "TARGET_URL"),)
+        raise
+
+
+@contextmanager
+def _frozen(url: URL) -> Iterator[Connection]:
+    """Open the source and block writes to it, which the copy would miss."""
+    if revision.is_missing(url):
+        raise SchemaMissing(f"There is no database to copy at {shown(url)}.")
+    # A separate transaction, so that the snapshot includes the last commit of a client that is disconnecting.
+    with transaction(url) as tx:
+        require_no_clients(tx)
+        found, names = tables.revision_of(tx), tables.existing(tx)
+    if found is None:
+        raise SchemaMissing(f"The database at {shown(url)} has no tables to copy.")
+    if found != revision.head():
+        revision.must_know(url, found)
+        raise SchemaBehind(
+            f"The database at {shown(url)} is at revision {found}; run `codemojex db upgrade` first."
+        )
+    with transaction(url, exclusive=True) as tx:
+        if tx.dialect.name == "postgresql":
+            tx.exec_driver_sql(f"LOCK TABLE {tables.quoted(tx, names)} IN SHARE MODE")
+        yield tx
+
+
+def _require_empty(target: Connection) -> None:
+    names, found = set(tables.existing(target)), tables.revision_of(target)
+    if found is not None:
+        revision.must_know(target.engine.url, found)
+    # Without a revision, the tables belong to another application.
+    if (names and found is None) or any(tables.count_rows(target, name) for name in names - _BOOKKEEPING):
+        raise NotEmpty(target.engine.url)

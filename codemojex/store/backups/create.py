@@ -1,0 +1,65 @@
+"""Back up a running database to one file."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+from codemojex.store import revision, sqlite
+from codemojex.store.backups import access, pg_archives, sqlite_files, tables
+from codemojex.store.backups.errors import BadBackup
+from codemojex.store.backups.staging import staged
+from codemojex.store.backups.transfer import transfer
+from codemojex.store.errors import database_url, shown
+
+
+@dataclass(frozen=True, slots=True)
+class Backup:
+    """What a new backup file holds."""
+
+    format: Literal["sqlite", "pg_dump"]
+    revision: str
+    players: int
+    size_bytes: int
+
+
+def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
+    """Write a snapshot of the database to ``file`` without blocking other clients.
+
+    Args:
+        replace: overwrite ``file``, once the new backup is complete and checked.
+
+    Raises:
+        StoreError: the file cannot be written, or the database is missing, damaged or unavailable.
+    """
+    source = database_url(url)
+    path = access.sqlite_path(source)
+    access.require_folder(file)
+    if revision.is_missing(source):
+        raise BadBackup(f"There is no database to back up at {shown(source)}.")
+    if path and file.resolve() in sqlite_files.files_of(path):
+        raise BadBackup(f"{file} is part of the database itself; choose another file.")
+    if file.exists() and not replace:
+        raise BadBackup(f"{file} already exists; choose another file or add --replace.")
+
+    with staged(file) as part:
+        with access.transaction(source) as tx:
+            found, names = tables.revision_of(tx), tables.existing(tx)
+            if found is None:
+                raise BadBackup(f"The database at {shown(source)} has no tables to back up.")
+            if not path:
+                revision.must_know(source, found)  # a newer schema's additional tables would be left out
+            players = tables.count_rows(tx, "players")
+            needs_pg_dump = not path and not access.is_pooled(tx)
+            if path:
+                sqlite.copy(str(path), str(part))
+            elif not needs_pg_dump:
+                with access.transaction(access.sqlite_url(part)) as target:
+                    transfer(tx, target, found)
+        if needs_pg_dump:
+            pg_archives.dump(source, names, part)
+            pg_archives.validate(part)
+        elif damage := sqlite_files.find_damage(part):
+            raise BadBackup(f"No backup was written: the database at {shown(source)} is damaged ({damage}).")
+    return Backup("pg_dump" if needs_pg_dump else "sqlite", found, players, file.stat().st_size)

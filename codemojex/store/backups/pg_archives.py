@@ -1,0 +1,113 @@
+"""Backups that are pg_dump archives.
+
+pg_restore never connects to the database here, because its transaction could not include dropping the tables that an
+older backup lacks, or checking the result. It only converts the archive to SQL, which runs in the caller's transaction.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Generator, Iterable
+from contextlib import closing
+from itertools import takewhile
+from pathlib import Path
+from tempfile import TemporaryFile
+
+import psycopg
+from psycopg.conninfo import make_conninfo
+from sqlalchemy import URL
+
+from codemojex.store.backups.errors import BadBackup, DamagedBackup
+
+_COPY = re.compile(rb"COPY \S+ .*FROM stdin;\n")
+_COPY_REVISION = re.compile(rb"COPY \S*\balembic_version .*FROM stdin;\n")
+_END_OF_COPY = b"\\.\n"
+_SKIPPED = (
+    b"\\restrict ",  # commands for psql
+    b"\\unrestrict ",
+    b"SET transaction_timeout ",  # pg_restore 17 writes it, and older servers reject it
+    # An archive that was dumped through a pooler may have unqualified names.
+    b"SELECT pg_catalog.set_config('search_path', '', false);",
+)
+
+
+def is_archive(header: bytes) -> bool:
+    """Return whether a file starts like pg_dump's custom or tar format."""
+    return header.startswith((b"PGDMP", b"toc.dat\0"))
+
+
+def dump(url: URL, names: Iterable[str], file: Path) -> None:
+    """Write tables to an archive. Never call this through a pooler: pg_dump changes session settings."""
+    _, parameters = url.get_dialect()().create_connect_args(url)
+    environment = dict(os.environ)
+    if password := parameters.pop("password", None):
+        environment["PGPASSWORD"] = password  # arguments are visible in the process list
+    command = [
+        _program("pg_dump"),
+        *("--no-password", "--format=custom", "--no-owner", "--no-privileges"),
+        *(f"--table={name}" for name in names),
+        f"--dbname={make_conninfo(**parameters)}",
+        f"--file={file}",
+    ]
+    done = subprocess.run(command, env=environment, capture_output=True, check=False)
+    if done.returncode:
+        reason = _reason(done.stderr, done.returncode)
+        fix = " Install client programs as new as the server." if "version mismatch" in reason else ""
+        raise BadBackup(f"The backup failed ({reason}).{fix}")
+
+
+def validate(file: Path) -> str | None:
+    """Decompress a whole archive and return its schema revision, if any. Raises `DamagedBackup` unless it is intact."""
+    found = None
+    with closing(_script(file)) as lines:
+        for line in lines:
+            if _COPY_REVISION.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
+                found = row.decode(errors="replace").strip()
+    return found
+
+
+def load(file: Path, connection: psycopg.Connection) -> None:
+    """Create and fill an archive's tables inside the connection's transaction."""
+    statements = bytearray()
+    with closing(_script(file)) as lines, connection.cursor() as cursor:
+        for line in lines:
+            if _COPY.fullmatch(line):
+                cursor.execute(bytes(statements))
+                statements.clear()
+                with cursor.copy(line) as copy:
+                    for row in takewhile(lambda row: row != _END_OF_COPY, lines):
+                        copy.write(row)
+            elif not line.startswith(_SKIPPED):
+                statements += line
+        cursor.execute(bytes(statements))
+        cursor.execute("RESET ALL")  # a pooler would pass the script's settings on to its next client
+
+
+def _script(file: Path) -> Generator[bytes]:
+    """Yield the lines of an archive's SQL script, and raise at the end if it is incomplete."""
+    options = ("--clean", "--if-exists", "--no-owner", "--no-privileges", "--file=-")
+    command = [_program("pg_restore"), *options, str(file.absolute())]
+    with TemporaryFile() as errors:
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors) as process:
+            yield from process.stdout or ()
+        if process.returncode:
+            errors.seek(0)
+            reason = _reason(errors.read(), process.returncode)
+            if "unsupported version" in reason:
+                raise BadBackup(f"{file} needs a newer pg_restore ({reason}).")
+            raise DamagedBackup(file, reason)
+
+
+def _program(name: str) -> str:
+    if program := shutil.which(name):
+        return program
+    raise BadBackup(
+        f"{name} was not found; install PostgreSQL client programs as new as the server (Debian: postgresql-client)."
+    )
+
+
+def _reason(stderr: bytes, code: int) -> str:
+    return " ".join(stderr.decode(errors="replace").split())[:500] or f"exit code {code}"

@@ -1,0 +1,114 @@
+"""Backups that are SQLite files: check them, and restore them over a healthy or damaged SQLite database."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import sqlite3
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from datetime import UTC, datetime
+from pathlib import Path
+from tempfile import mkdtemp
+
+from sqlalchemy import Connection, NullPool, create_engine
+
+from codemojex.store.backups import access, tables
+from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotEmpty
+from codemojex.store.backups.staging import staged
+
+MAGIC = b"SQLite format 3\0"
+
+
+def files_of(path: Path) -> list[Path]:
+    """Return the paths of a database's journals, then its own."""
+    return [Path(f"{path}{suffix}") for suffix in ("-wal", "-shm", "-journal", "")]
+
+
+def find_damage(file: Path) -> str | None:
+    """Check every page and index of a backup, and describe the first problem."""
+    try:
+        with closing(_read_only(file)) as backup:
+            ((page_size,),) = backup.execute("PRAGMA page_size")
+            if file.stat().st_size % page_size:  # SQLite would pad the page with zeros
+                return "its last page is truncated"
+            ((result,),) = backup.execute("PRAGMA integrity_check(1)")
+    except sqlite3.DatabaseError as error:
+        result = str(error)
+    except UnicodeDecodeError:  # SQLite's message quotes the corrupt bytes
+        result = "malformed database schema"
+    return None if result == "ok" else result.splitlines()[-1]
+
+
+@contextmanager
+def open_backup(file: Path) -> Iterator[Connection]:
+    """Open a backup for reading. Raises `DamagedBackup` unless it is intact."""
+    if damage := find_damage(file):
+        raise DamagedBackup(file, damage)
+    engine = create_engine(access.sqlite_url(file), creator=lambda: _read_only(file), poolclass=NullPool)
+    with access.store_errors(engine.url), engine.connect() as backup:
+        yield backup
+
+
+def _read_only(file: Path) -> sqlite3.Connection:
+    # `immutable` works on read-only media, but would ignore the commits in a log that was copied along with the file.
+    file = file.resolve()
+    mode = "mode=ro" if Path(f"{file}-wal").exists() else "immutable=1"
+    return sqlite3.connect(f"{file.as_uri()}?{mode}", uri=True)
+
+
+def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Path | None:
+    """Overwrite the database at ``path``. If it was damaged, return the folder that its files were moved to."""
+    url = access.sqlite_url(path)
+    with access.store_errors(url):
+        with closing(sqlite3.connect(path, isolation_level=None, timeout=access.DISCONNECT_S)) as target:
+            if _lock_and_check(target, path):
+                if not replace and target.execute("SELECT 1 FROM sqlite_master LIMIT 1").fetchall():
+                    raise NotEmpty(url)
+                target.execute("COMMIT")
+                _overwrite(target, backup)
+                return None
+        if not replace:
+            raise BadBackup(f"The database at {path} is damaged; add --replace to move it aside and restore.")
+        return _replace_damaged(backup, path)
+
+
+def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection) -> None:
+    backup.backup(target)  # one transaction, which SQLite rolls back after a crash
+    if target.execute("SELECT 1 FROM sqlite_master WHERE name = ?", [tables.HEARTBEATS]).fetchall():
+        target.execute(tables.CLEAR_HEARTBEATS)
+        target.commit()
+
+
+def _lock_and_check(target: sqlite3.Connection, path: Path) -> bool:
+    """Lock a database and return whether it is intact."""
+    try:
+        access.lock_file(target, access.sqlite_url(path))
+        return target.execute("PRAGMA quick_check(1)").fetchall() == [("ok",)]
+    except UnicodeDecodeError:
+        return False
+    except sqlite3.DatabaseError as error:
+        if error.sqlite_errorname.startswith(("SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_ERROR")):
+            return False
+        raise
+
+
+def _replace_damaged(backup: sqlite3.Connection, path: Path) -> Path:
+    before = path.stat()
+    with path.open("r+b") as damaged, staged(path) as part:
+        try:
+            fcntl.lockf(
+                damaged, fcntl.LOCK_EX | fcntl.LOCK_NB
+            )  # SQLite cannot lock a file without a valid header
+        except (BlockingIOError, PermissionError):
+            raise InUse(access.sqlite_url(path), "another process has it open") from None
+        with closing(sqlite3.connect(part)) as restored:
+            _overwrite(restored, backup)
+        with suppress(PermissionError):  # after a restore by root, the bot must still own its database
+            part.chmod(before.st_mode)
+            os.chown(part, before.st_uid, before.st_gid)
+        folder = Path(mkdtemp(prefix=f"{path.name}.damaged-{datetime.now(UTC):%Y%m%d}-", dir=path.parent))
+        for file in files_of(path):
+            with suppress(FileNotFoundError):
+                file.rename(folder / file.name)
+    return folder

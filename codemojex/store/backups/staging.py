@@ -1,0 +1,36 @@
+"""Write a file under a temporary name, and give it its real name only once it is complete and on disk."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from codemojex.store.backups.errors import BadBackup
+
+
+@contextmanager
+def staged(file: Path) -> Iterator[Path]:
+    """Yield an empty file, readable only by its owner, that replaces ``file`` unless the block raises."""
+    try:
+        # A folder, because SQLite writes journals beside its file.
+        with TemporaryDirectory(prefix=f".{file.name[:50]}.", suffix=".part", dir=file.parent) as folder:
+            part = Path(folder, "data").absolute()
+            part.touch(mode=0o600)
+            yield part
+            _sync(part)
+            part.replace(file)
+    except OSError as error:
+        raise BadBackup(f"Cannot write {file}: {error.strerror}.") from None
+    with suppress(OSError):  # some network file systems cannot sync a folder
+        _sync(file.parent)
+
+
+def _sync(path: Path) -> None:
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)

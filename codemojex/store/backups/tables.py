@@ -1,0 +1,84 @@
+"""Inspect and drop the game's tables, at any schema revision. Other applications' tables are ignored."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cache
+
+import psycopg
+from sqlalchemy import Connection, NullPool, create_engine, func, inspect, select, table
+
+from codemojex.store import revision
+from codemojex.store.backups.access import driver_of, require_no_clients
+from codemojex.store.backups.errors import BadBackup
+from codemojex.store.errors import shown
+from codemojex.store.schema import metadata
+
+VERSION = "alembic_version"
+# Never carried over: the processes they describe would be reported as dead.
+HEARTBEATS = "heartbeats"
+CLEAR_HEARTBEATS = "DELETE FROM heartbeats"
+
+
+def existing(tx: Connection) -> list[str]:
+    """Return the names of the game's tables that exist, including the one that holds the revision."""
+    return sorted({*metadata.tables, VERSION}.intersection(inspect(tx).get_table_names()))
+
+
+def revision_of(tx: Connection) -> str | None:
+    """Return the schema revision, or None if the database has none."""
+    if not inspect(tx).has_table(VERSION):
+        return None
+    return tx.exec_driver_sql("SELECT version_num FROM alembic_version").scalar()
+
+
+def count_rows(tx: Connection, name: str) -> int:
+    """Return the number of rows in a table."""
+    return tx.execute(select(func.count()).select_from(table(name))).scalar_one()
+
+
+def columns(tx: Connection) -> set[str]:
+    """Return the columns of the game's tables, as ``table.column``."""
+    found = inspect(tx).get_multi_columns(filter_names=list(metadata.tables))
+    return {f"{name}.{each['name']}" for (_, name), described in found.items() for each in described}
+
+
+@cache
+def columns_at(wanted: str) -> frozenset[str]:
+    """Return what `columns` finds in an intact database at a revision."""
+    with create_engine("sqlite://", poolclass=NullPool).begin() as tx:
+        create_all(tx, wanted)
+        return frozenset(columns(tx))
+
+
+def quoted(tx: Connection, names: Iterable[str]) -> str:
+    """Return identifiers as a comma-separated SQL list."""
+    return ", ".join(map(tx.dialect.identifier_preparer.quote_identifier, names))
+
+
+def create_all(tx: Connection, wanted: str) -> None:
+    """Create the empty tables of a revision inside the transaction."""
+    revision.create_schema(tx, wanted)
+    # Migration 0017 hands points to 0025 in this table. Left empty, it would keep 0025 from rebuilding them.
+    tx.exec_driver_sql("DROP TABLE IF EXISTS seasons_before_ratings")
+
+
+def drop_all(tx: Connection) -> None:
+    """Drop the game's tables inside the transaction.
+
+    Raises:
+        BadBackup: the database is in use, or other objects depend on the tables.
+    """
+    names = existing(tx)
+    if tx.dialect.name == "sqlite":
+        for name in names:
+            tx.exec_driver_sql(f"DROP TABLE {quoted(tx, [name])}")
+    elif names:
+        require_no_clients(tx)
+        try:
+            driver_of(tx).execute(f"DROP TABLE {quoted(tx, names)}")
+        except psycopg.errors.DependentObjectsStillExist as error:
+            example = (error.diag.message_detail or "").partition("\n")[0]
+            raise BadBackup(
+                f"Other objects in {shown(tx.engine.url)} depend on the game's tables ({example}); drop them first."
+            ) from None

@@ -1,0 +1,131 @@
+"""Stream the game's tables from one database into another, of either kind, in bounded memory."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
+from contextlib import closing, contextmanager
+from typing import TypeAlias
+
+import psycopg
+from sqlalchemy import Connection, DateTime, TableClause, column, func, inspect, select, table, text
+
+from codemojex.store.backups import tables
+from codemojex.store.backups.access import driver_of, store_errors
+from codemojex.store.backups.errors import BadBackup
+from codemojex.store.errors import shown
+from codemojex.store.schema import AnyRow, UtcDateTime
+
+Progress: TypeAlias = Callable[[str, int, int], None]
+"""Receives the current step, the rows copied so far, and the total."""
+
+BATCH_ROWS = 2_000
+
+_FOREIGN_KEYS = text("""
+SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) AS dropping,
+       format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(oid)) AS adding
+FROM pg_constraint WHERE contype = 'f' AND conrelid = ANY(CAST(:names AS regclass[]))
+""")
+
+
+def no_progress(step: str, done: int, total: int) -> None:
+    """Discard a progress report."""
+
+
+def transfer(
+    source: Connection, target: Connection, at: str, progress: Progress = no_progress
+) -> dict[str, int]:
+    """Create the schema of revision ``at`` in ``target``, fill it from ``source``, and return each table's row count.
+
+    Raises:
+        StoreError: the copy would be incomplete. The caller must roll ``target`` back.
+    """
+    tables.create_all(target, at)
+    names = [name for name in tables.existing(target) if name not in (tables.VERSION, tables.HEARTBEATS)]
+    expected = tables.columns(target)
+    with store_errors(source.engine.url):
+        if different := tables.columns(source) ^ expected:
+            raise BadBackup(
+                f"Cannot copy {shown(source.engine.url)}: column {min(different)} does not match schema {at}."
+            )
+        counts = {name: tables.count_rows(source, name) for name in names}
+
+    done, total = 0, sum(counts.values())
+    with _bulk_load(target, names):
+        for name in filter(counts.get, names):
+            described = _describe(target, name)
+            with closing(_batches(source, described)) as batches:
+                for batch in batches:
+                    _insert(target, described, batch)
+                    done += len(batch)
+                    progress(f"Copying {name}", done, total)
+            _advance_sequence(target, described)
+        progress("Checking references", done, total)
+
+    for name, count in counts.items():
+        if (copied := tables.count_rows(target, name)) != count:
+            raise BadBackup(
+                f"The copy was rolled back: table {name} has {copied:,} rows instead of {count:,}."
+            )
+    return counts
+
+
+def _describe(tx: Connection, name: str) -> TableClause:
+    """Describe a table with types that mean the same on both databases. `schema` knows only the latest revision."""
+    types = {each["name"]: each["type"].as_generic() for each in inspect(tx).get_columns(name)}
+    return table(
+        name,
+        *(column(key, UtcDateTime if isinstance(kind, DateTime) else kind) for key, kind in types.items()),
+    )
+
+
+def _batches(source: Connection, described: TableClause) -> Generator[Sequence[AnyRow]]:
+    query = select(described).execution_options(yield_per=BATCH_ROWS)
+    try:
+        with store_errors(source.engine.url), source.execute(query) as rows:
+            yield from rows.partitions()
+    except (TypeError, ValueError) as error:  # SQLite does not enforce column types
+        raise _unfit_value(described, error) from None
+
+
+def _insert(target: Connection, described: TableClause, rows: Iterable[AnyRow]) -> None:
+    keys = described.c.keys()
+    if target.dialect.name == "sqlite":
+        target.execute(described.insert(), [dict(zip(keys, row, strict=True)) for row in rows])
+        return
+    statement = f"COPY {tables.quoted(target, [described.name])} ({tables.quoted(target, keys)}) FROM STDIN"
+    try:
+        with driver_of(target).cursor() as cursor, cursor.copy(statement) as copy:
+            for row in rows:
+                copy.write_row(tuple(row))
+    except psycopg.DataError as error:
+        raise _unfit_value(described, error) from None
+
+
+def _unfit_value(described: TableClause, error: Exception) -> BadBackup:
+    reason = str(error).partition("\n")[0]  # later lines quote the row, which may hold an open game's secret
+    return BadBackup(
+        f"Table {described.name} has a value that cannot be copied ({reason}); correct it and retry."
+    )
+
+
+@contextmanager
+def _bulk_load(target: Connection, names: list[str]) -> Iterator[None]:
+    """On PostgreSQL, check foreign keys once after loading rather than for each row, and gather statistics."""
+    if target.dialect.name == "sqlite":
+        yield
+        return
+    keys = target.execute(_FOREIGN_KEYS, {"names": names}).all()
+    for key in keys:
+        target.exec_driver_sql(key.dropping)
+    yield
+    target.exec_driver_sql(f"ANALYZE {tables.quoted(target, names)}")
+    for key in keys:
+        target.exec_driver_sql(key.adding)
+
+
+def _advance_sequence(target: Connection, described: TableClause) -> None:
+    """Make PostgreSQL number new rows after the copied ones, as SQLite does by itself."""
+    if target.dialect.name == "sqlite" or "id" not in described.c:
+        return
+    if sequence := target.scalar(select(func.pg_get_serial_sequence(described.name, "id"))):
+        target.execute(select(func.setval(sequence, func.greatest(func.max(described.c.id), 1))))
