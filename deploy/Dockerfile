@@ -1,8 +1,8 @@
 # docker build -f deploy/Dockerfile -t codemojex .
-# Alone it needs a token and a volume: docker run -e TELEGRAM_TOKEN=… -v codemojex:/data codemojex
-FROM python:3.11 AS made
+# docker run -e TELEGRAM_TOKEN=… -v codemojex:/data codemojex
+FROM python:3.11-trixie AS build
 WORKDIR /source
-# What is not named here, like an .env, never comes near the image.
+# Copy only named paths, so that a .env file never enters the image.
 COPY Makefile pyproject.toml requirements.txt README.md LICENSE .env.example ./
 COPY alembic alembic
 COPY codemojex codemojex
@@ -12,14 +12,18 @@ COPY native native
 COPY packaging packaging
 RUN make install PREFIX=/opt PYTHON=/usr/local/bin/python3
 
-FROM python:3.11-slim
-COPY --from=made /opt /opt
-RUN install -d -o 10001 -g 10001 -m 700 /data
+FROM python:3.11-slim-trixie
+# For backup and restore. pg_dump must be at least as new as the server.
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends postgresql-client-17 \
+    && rm -rf /var/lib/apt/lists/*
+COPY --from=build /opt /opt
+RUN install -d -o 10001 -g 10001 -m 700 /data /backups
 USER 10001:10001
 WORKDIR /data
 VOLUME /data
 ENV PATH=/opt/bin:$PATH CODEMOJEX_HOME=/data OPS_LISTEN=0.0.0.0:9100 PYTHONUNBUFFERED=1
-EXPOSE 9100
+EXPOSE 8080 9100
 HEALTHCHECK --start-period=60s CMD ["python3", "-c", "import urllib.request; urllib.request.urlopen('http://127.0.0.1:9100/ready', timeout=5)"]
 ENTRYPOINT ["codemojex"]
 CMD ["up"]

@@ -1,10 +1,11 @@
-# Several processes on one machine. A file deploy/.env has TELEGRAM_TOKEN, POSTGRES_PASSWORD (of letters and digits), and
-# whatever else is set differently.
+# Several processes on one machine; see docs/operating/deploy.md. Put TELEGRAM_TOKEN, POSTGRES_PASSWORD (letters and
+# digits) and any other settings in deploy/.env. Then, in this folder:
 #
-#   docker compose -f deploy/compose.yaml up -d --build
-#   docker compose -f deploy/compose.yaml up -d --scale worker=4
-#   docker compose -f deploy/compose.yaml run --rm migrate doctor
-#   docker compose -f deploy/compose.yaml logs console      # its address, with the token where CONSOLE_TOKEN has none
+#   docker compose up -d --build
+#   docker compose up -d --scale worker=4
+#   docker compose run --rm cli doctor
+#   docker compose run --rm cli backup /backups/$(date +%F).backup
+#   docker compose logs console      # the console's address, with a token if CONSOLE_TOKEN is unset
 name: codemojex
 
 x-codemojex: &codemojex
@@ -15,6 +16,8 @@ x-codemojex: &codemojex
   restart: always
   stop_grace_period: 15s
   read_only: true
+  tmpfs: [/tmp]
+  volumes: ["data:/data"] # shared, so that all bots use the same generated webhook secret
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   env_file: [{path: .env, required: false}]
@@ -22,9 +25,10 @@ x-codemojex: &codemojex
     TELEGRAM_TOKEN: ${TELEGRAM_TOKEN:?ask @BotFather for one}
     DATABASE_URL: postgresql+psycopg://codemojex:${POSTGRES_PASSWORD:?choose one of letters and digits}@postgres/codemojex
     REDIS_URL: redis://valkey:6379/0
+    WEBHOOK_LISTEN: 0.0.0.0:8080
 
 services:
-  # Makes the schema, or brings it up to date, and ends; bots and workers begin after it.
+  # Creates or upgrades the schema and exits. Bots and workers start after it.
   migrate:
     <<: *codemojex
     command: [db, upgrade]
@@ -35,7 +39,20 @@ services:
       postgres:
         condition: service_healthy
 
-  # A second one would stand by until the first has left, unless WEBHOOK_URL is set.
+  # Runs one command, such as backup or restore. `docker compose up` does not start it.
+  cli:
+    <<: *codemojex
+    profiles: [cli]
+    command: [doctor]
+    restart: "no"
+    volumes: ["data:/data", "backups:/backups"]
+    healthcheck:
+      disable: true
+    depends_on:
+      postgres:
+        condition: service_healthy
+
+  # When polling, a second bot is a standby. With WEBHOOK_URL, every bot accepts updates.
   bot:
     <<: *codemojex
     command: [bot]
@@ -45,26 +62,38 @@ services:
       valkey:
         condition: service_healthy
 
+  # Terminates TLS for the webhook, with an automatic certificate. To enable it, add to .env:
+  #   COMPOSE_PROFILES=webhook
+  #   PUBLIC_HOST=bot.example.org
+  #   WEBHOOK_URL=https://bot.example.org/telegram
+  proxy:
+    image: caddy:2
+    profiles: [webhook]
+    restart: always
+    command: [caddy, reverse-proxy, --from, "${PUBLIC_HOST:-localhost}", --to, "bot:8080"]
+    ports: ["80:80", "443:443"]
+    volumes: ["certificates:/data"]
+
   worker:
     <<: *codemojex
     command: [worker]
     depends_on: *after
     scale: 2
 
-  # The bot sends messages by itself; `--scale notifier=2` helps it.
+  # Optional, because the bot sends messages too. Enable with `--scale notifier=2`.
   notifier:
     <<: *codemojex
     command: [notifier]
     depends_on: *after
     scale: 0
 
-  # http://127.0.0.1:9280/ on this machine; it asks for a token, since others than itself reach it.
+  # http://127.0.0.1:9280/ on this machine. It requires a token.
   console:
     <<: *codemojex
     command: [console, --listen, "0.0.0.0:9280"]
     environment:
       <<: *environment
-      OPS_LISTEN: bot:9100 # whose parts it shows
+      OPS_LISTEN: bot:9100 # the process whose readiness it shows
     ports: ["127.0.0.1:9280:9280"]
     healthcheck:
       test: [CMD, python3, -c, "import urllib.request; urllib.request.urlopen('http://127.0.0.1:9280/console.svg', timeout=5)"]
@@ -81,7 +110,7 @@ services:
       test: [CMD, pg_isready, --username=codemojex, --host=127.0.0.1]
       interval: 5s
 
-  # What it loses costs time and no guess: the sweep sends again what waits.
+  # Needs no backup: the sweep enqueues pending guesses again from the database.
   valkey:
     image: valkey/valkey:9
     restart: always
@@ -92,5 +121,8 @@ services:
       interval: 5s
 
 volumes:
+  backups:
+  certificates:
+  data:
   postgres:
   valkey:

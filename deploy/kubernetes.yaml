@@ -1,12 +1,13 @@
-# Bots, workers, notifiers and the console on Kubernetes, beside a PostgreSQL and a Valkey that you have. Put your image in place
-# of registry.example/codemojex:0.1.0, and TELEGRAM_TOKEN, DATABASE_URL, REDIS_URL and CONSOLE_TOKEN into a file of NAME=value lines:
+# Bots, workers, notifiers and the console, for existing PostgreSQL and Valkey servers; see docs/operating/deploy.md.
+# Replace registry.example/codemojex:0.2.0 with your image. Put TELEGRAM_TOKEN, DATABASE_URL, REDIS_URL and CONSOLE_TOKEN
+# in a file of NAME=value lines, then:
 #
 #   kubectl create secret generic codemojex --from-env-file=FILE
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl port-forward service/codemojex-console 9280     # http://127.0.0.1:9280/ asks for CONSOLE_TOKEN
 #
-# A process that finds no schema, or another version's, says so and is started again until the job has made it. For an upgrade with
-# a migration scale all to 0, delete the job, and apply the new version.
+# Pods restart until the job has created the schema. For an upgrade with a migration, scale everything to 0, delete the
+# job, and apply the new version. kubernetes-webhook.yaml and kubernetes-backup.yaml are optional additions.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -20,7 +21,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: migrate
-          image: registry.example/codemojex:0.1.0
+          image: registry.example/codemojex:0.2.0
           args: [db, upgrade]
           envFrom: [{secretRef: {name: codemojex}}]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -30,7 +31,7 @@ kind: Deployment
 metadata:
   name: codemojex-bot
 spec:
-  replicas: 2 # one polls, the other stands by and takes over
+  replicas: 2 # when polling, one is a standby; with a webhook, both accept updates
   selector: {matchLabels: {app: codemojex, role: bot}}
   template:
     metadata:
@@ -41,13 +42,14 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: bot
-          image: registry.example/codemojex:0.1.0
+          image: registry.example/codemojex:0.2.0
           args: [bot, --no-notifier]
           envFrom: [{secretRef: {name: codemojex}}]
-          ports: [{name: ops, containerPort: 9100}]
+          env: [{name: WEBHOOK_LISTEN, value: "0.0.0.0:8080"}]
+          ports: [{name: ops, containerPort: 9100}, {name: webhook, containerPort: 8080}]
           startupProbe: {httpGet: {path: /live, port: ops}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /live, port: ops}, timeoutSeconds: 5, failureThreshold: 6}
-          # Whoever stands by is not ready, and a rollout would wait for it for ever.
+          # Not /ready: a standby is never ready, which would block a rollout.
           readinessProbe: {httpGet: {path: /live, port: ops}, timeoutSeconds: 5}
           resources: {requests: {cpu: 250m, memory: 192Mi}, limits: {memory: 768Mi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -68,7 +70,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: worker
-          image: registry.example/codemojex:0.1.0
+          image: registry.example/codemojex:0.2.0
           args: [worker]
           envFrom: [{secretRef: {name: codemojex}}]
           ports: [{name: ops, containerPort: 9100}]
@@ -94,7 +96,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: notifier
-          image: registry.example/codemojex:0.1.0
+          image: registry.example/codemojex:0.2.0
           args: [notifier]
           envFrom: [{secretRef: {name: codemojex}}]
           ports: [{name: ops, containerPort: 9100}]
@@ -120,13 +122,13 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: console
-          image: registry.example/codemojex:0.1.0
+          image: registry.example/codemojex:0.2.0
           args: [console, --listen, "0.0.0.0:9280"]
           envFrom: [{secretRef: {name: codemojex}}]
           env:
-            # Without one it would make another at each start, and nobody would get in but by its log.
+            # Required: otherwise each start generates a new token and prints it only to the log.
             - {name: CONSOLE_TOKEN, valueFrom: {secretKeyRef: {name: codemojex, key: CONSOLE_TOKEN}}}
-            - {name: OPS_LISTEN, value: ""} # no process runs beside it whose parts it could show
+            - {name: OPS_LISTEN, value: ""} # no bot or worker runs in this pod
           ports: [{name: console, containerPort: 9280}]
           startupProbe: {httpGet: {path: /console.svg, port: console}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /console.svg, port: console}, timeoutSeconds: 5, failureThreshold: 6}

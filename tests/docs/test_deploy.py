@@ -40,7 +40,7 @@ def of_the_program(words: list[str]) -> bool:
 def test_what_is_called_is_a_command():
     called = [each["command"] for each in OURS] + [each["args"] for each in CONTAINERS]
     called.append(re.findall(r'^CMD \["(\w+)"\]', IMAGE, re.MULTILINE))
-    assert len(called) == 11
+    assert len(called) == 12
     assert [words for words in called if not of_the_program(words)] == []
 
 
@@ -72,7 +72,8 @@ def test_probes_ask_where_the_program_answers():
     for container in served:
         of_console = container["name"] == "console"
         name, number = ("console", LISTENS.rpartition(":")[2]) if of_console else ("ops", port)
-        assert container["ports"] == [{"name": name, "containerPort": int(number)}]
+        webhook = [{"name": "webhook", "containerPort": 8080}] if container["name"] == "bot" else []
+        assert container["ports"] == [{"name": name, "containerPort": int(number)}, *webhook]
         probes = [container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
         assert {probe["path"] for probe in probes} <= (set(_FILES) if of_console else routes)
         assert {probe["port"] for probe in probes} == {name}
@@ -103,3 +104,44 @@ def test_nothing_runs_as_root_and_every_budget_has_its_pods():
     labels = [spec["template"]["metadata"]["labels"] for spec in several]
     budgets = [each["spec"]["selector"]["matchLabels"] for each in RESOURCES if "Disruption" in each["kind"]]
     assert budgets == labels
+
+
+def test_compose_proxy_reaches_the_webhook_listener():
+    host, _, port = SERVICES["bot"]["environment"]["WEBHOOK_LISTEN"].rpartition(":")
+
+    assert not is_loopback(host)
+    assert SERVICES["proxy"]["command"][-2:] == ["--to", f"bot:{port}"]
+    assert f"data:{SETTINGS['CODEMOJEX_HOME']}" in SERVICES["bot"]["volumes"]
+
+
+def test_kubernetes_ingress_reaches_the_webhook_listener():
+    service, ingress = yaml.safe_load_all((DEPLOY / "kubernetes-webhook.yaml").read_text("utf-8"))
+    (pod,) = [pod for pod in PODS if pod.get("metadata") == {"labels": service["spec"]["selector"]}]
+    (bot,), (port,) = pod["spec"]["containers"], service["spec"]["ports"]
+    (number,) = [each["containerPort"] for each in bot["ports"] if each["name"] == port["targetPort"]]
+    (route,) = ingress["spec"]["rules"][0]["http"]["paths"]
+
+    assert route["backend"]["service"] == {
+        "name": service["metadata"]["name"],
+        "port": {"name": port["name"]},
+    }
+    assert {"name": "WEBHOOK_LISTEN", "value": f"0.0.0.0:{number}"} in bot["env"]
+
+
+def test_image_has_a_pg_dump_as_new_as_the_example_server():
+    (client,) = re.findall(r"postgresql-client-(\d+)", IMAGE)
+
+    assert int(client) >= int(SERVICES["postgres"]["image"].partition(":")[2])
+
+
+def test_backups_go_to_a_volume_that_the_image_user_can_write():
+    claim, cron = yaml.safe_load_all((DEPLOY / "kubernetes-backup.yaml").read_text("utf-8"))
+    pod = cron["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    (container,), (user,) = pod["containers"], re.findall(r"^USER (\d+):", IMAGE, re.MULTILINE)
+
+    assert re.search(rf"install -d -o {user} .* /backups", IMAGE)
+    assert "backups:/backups" in SERVICES["cli"]["volumes"]
+    assert pod["securityContext"]["runAsUser"] == pod["securityContext"]["fsGroup"] == int(user)
+    assert {"name": "backups", "mountPath": "/backups"} in container["volumeMounts"]
+    assert pod["volumes"][0]["persistentVolumeClaim"]["claimName"] == claim["metadata"]["name"]
+    assert of_the_program(container["command"][-1].partition("codemojex ")[2].split())
