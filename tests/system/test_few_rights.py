@@ -17,9 +17,9 @@ from codemojex.testing.servers import conninfo
 from tests.servers import ServerProcess
 from tests.system.deployment import Deployment
 
-PAGE = (Path(__file__).parents[2] / "docs/operations.md").read_text("utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/operating/deploy.md").read_text("utf-8")
 ACCOUNT, ROLE = re.findall(
-    r"```(?:sql)?\n(.*?)```", PAGE.partition("## Accounts with few rights")[2], re.DOTALL
+    r"```(?:sql)?\n(.*?)```", PAGE.partition("## Least-privilege accounts")[2], re.DOTALL
 )[:2]
 
 
