@@ -1,10 +1,8 @@
-"""What an operator can set, read from the environment and from a `.env` file, with the names there that nothing reads.
-
-Source: `.env.example`, which a test keeps equal to this file.
-"""
+"""The settings and their validation. `.env.example` documents them, and a test keeps the two in step."""
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import re
@@ -13,25 +11,39 @@ from dataclasses import dataclass
 from difflib import get_close_matches
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated, Any, Literal, cast
+from types import EllipsisType
+from typing import Annotated, Any, Literal
 from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from dotenv import dotenv_values
-from pydantic import AfterValidator, BeforeValidator, Field, SecretStr, ValidationError, model_validator
-from pydantic_core import ErrorDetails
+from pydantic import (
+    AfterValidator,
+    BeforeValidator,
+    Field,
+    SecretStr,
+    ValidationError,
+    ValidationInfo,
+    field_validator,
+    model_validator,
+)
+from pydantic_core import ErrorDetails, PydanticUseDefault
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
+
+from codemojex.env_file import EnvFile, EnvFileError
+from codemojex.setting_sources import current_file, find_sources
+from codemojex.setting_sources import settings_file as settings_file
 
 log = logging.getLogger(__name__)
 
 _QUEUE_NAME = re.compile(r"[A-Za-z0-9._-]{1,128}")
 WEBHOOK_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
 _WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
+_QUOTES = "\"'`«„“”\u2018\u2019"
 _LISTEN = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
 
 
 class BadSettings(Exception):  # named for what is wrong
-    """A variable is missing or has a value that cannot work; the text names it and the cure."""
+    """A setting or argument is missing or invalid. The message names it and the fix."""
 
 
 class LogFormat(StrEnum):
@@ -41,9 +53,21 @@ class LogFormat(StrEnum):
     JSON = "json"
 
 
-def _blank_is_absent(value: object) -> object:
-    """`NAME=` in an environment file means the same as no line at all."""
-    return None if isinstance(value, str) and not value.strip() else value
+def _log_level(value: object) -> object:
+    name = str(value).upper()
+    return "WARNING" if name == "WARN" else name
+
+
+def _lower(value: object) -> str:
+    return str(value).lower()
+
+
+def _is_folder_name(value: Path) -> Path:
+    try:
+        value.expanduser()
+    except RuntimeError:
+        raise ValueError("the user after ~ has no home folder; use an absolute path") from None
+    return value
 
 
 def _no_slash(value: object) -> object:
@@ -52,18 +76,18 @@ def _no_slash(value: object) -> object:
 
 def _is_web_root(value: str) -> str:
     if not value.startswith(("http://", "https://")):
-        raise ValueError("it begins with http:// or https://")
+        raise ValueError("must start with http:// or https://")
     if "@" in value and not _WITH_USER.fullmatch(value):
-        # The end of a password would be taken for the host, and sentences name the host.
+        # The end of a password would be taken for the host, and error messages name the host.
         raise ValueError(
-            "a user name or password with @ / ? # [ or ] in it is percent-encoded, as in %40 for @"
+            "@ / ? # [ and ] in a user name or password must be percent-encoded, as in %40 for @"
         )
     return value
 
 
 def _is_queue_name(value: str) -> str:
     if not _QUEUE_NAME.fullmatch(value) or value == "emq":
-        raise ValueError("a queue name is 1 to 128 of A-Z a-z 0-9 . _ - and not emq")
+        raise ValueError("must be 1 to 128 characters from A-Z a-z 0-9 . _ - and must not be emq")
     return value
 
 
@@ -71,16 +95,20 @@ def _is_public(value: str | None) -> str | None:
     """An address that Telegram can post to."""
     if value is None:
         return None
-    parts = urlsplit(_is_web_root(value))
-    if not parts.hostname or parts.port == 0 or parts.query or parts.fragment:
-        raise ValueError("it is an address like https://example.org/telegram, without ? and #")
-    return value
+    _is_web_root(value)
+    with contextlib.suppress(ValueError):  # its message may quote a password
+        parts = urlsplit(value)
+        if parts.hostname and parts.port != 0 and not parts.query and not parts.fragment:
+            return value
+    raise ValueError("must be a URL like https://example.org/telegram, without ? or #")
 
 
 def _is_address(value: str) -> str:
+    if value.startswith(":"):
+        value = f"0.0.0.0{value}"  # noqa: S104
     found = _LISTEN.fullmatch(value)
     if found is None or int(found["port"]) > 65_535:
-        raise ValueError("it is host:port, like 127.0.0.1:8080 or [::1]:8080")
+        raise ValueError("must be host:port, like 127.0.0.1:8080 or [::1]:8080, or :8080 for all interfaces")
     return value
 
 
@@ -90,13 +118,13 @@ def _is_address_if_any(value: str | None) -> str | None:
 
 def _is_secret(value: SecretStr | None) -> SecretStr | None:
     if value is not None and not WEBHOOK_SECRET.fullmatch(value.get_secret_value()):
-        raise ValueError("Telegram takes 1 to 256 of A-Z a-z 0-9 _ -")
+        raise ValueError("must be 1 to 256 characters from A-Z a-z 0-9 _ -")
     return value
 
 
 def _is_long_enough(value: SecretStr | None) -> SecretStr | None:
     if value is not None and len(value.get_secret_value()) < 16:
-        raise ValueError("a token has 16 characters or more")
+        raise ValueError("must be at least 16 characters long")
     return value
 
 
@@ -104,20 +132,41 @@ def _is_zone(value: str) -> str:
     try:
         ZoneInfo(value)
     except (ZoneInfoNotFoundError, ValueError, OSError):
-        raise ValueError("there is no such time zone; take a name like Europe/Berlin or UTC") from None
+        raise ValueError("there is no such time zone; use a name like Europe/Berlin or UTC") from None
     return value
 
 
 QueueName = Annotated[str, AfterValidator(_is_queue_name)]
-OptionalText = Annotated[str | None, BeforeValidator(_blank_is_absent)]
 
 
 class Settings(BaseSettings):
     """Every variable the programs read. Field names are the variables' names in lower case."""
 
-    model_config = SettingsConfigDict(
-        env_file=".env", env_file_encoding="utf-8", extra="ignore", frozen=True, env_ignore_empty=True
-    )
+    model_config = SettingsConfigDict(extra="ignore", frozen=True, hide_input_in_errors=True)
+
+    def __init__(self, _env_file: Path | str | EllipsisType | None = ..., **overrides: Any) -> None:
+        """Read and validate the settings.
+
+        Args:
+            _env_file: the file to read, or None for no file. The default is `settings_file()`.
+            overrides: values that take precedence over the environment and the file.
+
+        Raises:
+            BadSettings: the message has one line for each invalid setting.
+        """
+        try:
+            file = (
+                current_file() if _env_file is ... else EnvFile.read(Path(_env_file)) if _env_file else None
+            )
+            sources = find_sources([name for name in NAMES if name.lower() not in overrides], file)
+        except EnvFileError as error:
+            raise BadSettings(str(error)) from None
+        values = {name.lower(): source.value for name, source in sources.items() if source.value}
+        try:
+            super().__init__(**(values | overrides))
+        except ValidationError as error:
+            lines = {name: file.locate(name) for name, source in sources.items() if file and source.line}
+            raise BadSettings("\n".join(_describe(each, lines) for each in error.errors())) from None
 
     @classmethod
     def settings_customise_sources(
@@ -128,21 +177,16 @@ class Settings(BaseSettings):
         dotenv_settings: PydanticBaseSettingsSource,
         file_secret_settings: PydanticBaseSettingsSource,
     ) -> tuple[PydanticBaseSettingsSource, ...]:
-        """A variable that is set to nothing in the environment takes back what `.env` says of it."""
-
-        def not_taken_back() -> dict[str, Any]:
-            blank = {name.lower() for name, value in os.environ.items() if not value}
-            return {name: value for name, value in dotenv_settings().items() if name.lower() not in blank}
-
-        return init_settings, env_settings, cast(PydanticBaseSettingsSource, not_taken_back)
+        """Use only the values that `__init__` collected."""
+        return (init_settings,)
 
     telegram_token: SecretStr | None = None
     telegram_api_url: Annotated[str, BeforeValidator(_no_slash), AfterValidator(_is_web_root)] = (
         "https://api.telegram.org"
     )
-    database_url: OptionalText = None
-    redis_url: OptionalText = None
-    codemojex_home: Path = Path("~/.local/share/codemojex")
+    database_url: str | None = None
+    redis_url: str | None = None
+    codemojex_home: Annotated[Path, AfterValidator(_is_folder_name)] = Path("~/.local/share/codemojex")
 
     guess_queue: QueueName = "cm"
     notify_queue: QueueName = "cm.notify"
@@ -150,7 +194,7 @@ class Settings(BaseSettings):
     worker_lease_ms: int = Field(30_000, ge=1_000, le=3_600_000)
     worker_batch: int = Field(100, ge=1, le=500)
 
-    webhook_url: Annotated[OptionalText, AfterValidator(_is_public)] = None
+    webhook_url: Annotated[str | None, AfterValidator(_is_public)] = None
     webhook_listen: Annotated[str, AfterValidator(_is_address)] = "127.0.0.1:8080"
     webhook_secret: Annotated[SecretStr | None, AfterValidator(_is_secret)] = None
 
@@ -166,12 +210,25 @@ class Settings(BaseSettings):
     games_kept_days: int = Field(0, ge=0, le=36_500)
     poison_kept_days: int = Field(0, ge=0, le=36_500)
 
-    ops_listen: Annotated[OptionalText, AfterValidator(_is_address_if_any)] = None
+    ops_listen: Annotated[str | None, AfterValidator(_is_address_if_any)] = None
     console_token: Annotated[SecretStr | None, AfterValidator(_is_long_enough)] = None
     sentry_dsn: SecretStr | None = None
 
-    log_level: Literal["DEBUG", "INFO", "WARNING", "ERROR"] = "INFO"
-    log_format: LogFormat = LogFormat.TEXT
+    log_level: Annotated[Literal["DEBUG", "INFO", "WARNING", "ERROR"], BeforeValidator(_log_level)] = "INFO"
+    log_format: Annotated[LogFormat, BeforeValidator(_lower)] = LogFormat.TEXT
+
+    @field_validator("*", mode="before")
+    @classmethod
+    def _unwrap(cls, value: object, info: ValidationInfo) -> object:
+        """Remove the quotes and whitespace that `docker --env-file` and hosting dashboards leave around a value."""
+        if not isinstance(value, str) or info.field_name in ("console_token", "codemojex_home"):
+            return value  # any character is valid in these two
+        value = re.sub(r"""^(["'])(.*)\1$""", r"\2", value.strip())
+        if not value:
+            raise PydanticUseDefault
+        if value[0] in _QUOTES:
+            raise ValueError("quotes must be straight and come in pairs")
+        return value
 
     @model_validator(mode="after")
     def _two_queues(self) -> Settings:
@@ -212,7 +269,7 @@ class Settings(BaseSettings):
 
     @property
     def ops_on(self) -> tuple[str, int] | None:
-        """Host and port of OPS_LISTEN; None where nobody is to be answered."""
+        """Host and port of OPS_LISTEN; None if it is unset."""
         return None if self.ops_listen is None else _host_and_port(self.ops_listen)
 
     def make_home(self) -> Path:
@@ -250,22 +307,12 @@ class Settings(BaseSettings):
         return self.telegram_token.get_secret_value().strip()
 
 
-def settings_file() -> Path | None:
-    """Return the absolute path of the settings file in use, or None if there is none."""
-    path = Path(".env")
-    return path.absolute() if path.is_file() or path.is_fifo() else None
+NAMES = tuple(name.upper() for name in Settings.model_fields)
 
 
-def read_settings(**overrides: object) -> Settings:
-    """The settings of this process.
-
-    Raises:
-        BadSettings: one line for each variable with a value that cannot work.
-    """
-    try:
-        return Settings(**overrides)  # type: ignore[arg-type]  # pydantic checks each value itself
-    except ValidationError as error:
-        raise BadSettings("\n".join(_said(one) for one in error.errors())) from None
+def read_settings(**overrides: Any) -> Settings:
+    """Return the settings of this process. See `Settings` for the arguments and errors."""
+    return Settings(**overrides)
 
 
 def _host_and_port(address: str) -> tuple[str, int]:
@@ -273,12 +320,13 @@ def _host_and_port(address: str) -> tuple[str, int]:
     return host.strip("[]"), int(port)
 
 
-def _said(error: ErrorDetails) -> str:
-    """One wrong value in one line, like ``WORKER_BATCH: input should be ... (`codemojex settings` explains it)``."""
-    what = error["msg"].removeprefix("Value error, ")
-    if not error["loc"]:
-        return f"{what} (`codemojex settings` explains it)"
-    return f"{str(error['loc'][0]).upper()}: {what[:1].lower()}{what[1:]} (`codemojex settings` explains it)"
+def _describe(error: ErrorDetails, lines: Mapping[str, str]) -> str:
+    """Describe an invalid setting without its value. ``lines`` locates the settings that came from a file."""
+    message = error["msg"].removeprefix("Value error, ").replace("Input should", "must")
+    if error["loc"]:
+        message = f"{str(error['loc'][0]).upper()}: {message}"
+    place = next((f"{lines[name]}: " for name in re.findall(r"\w+", message) if name in lines), "")
+    return f"{place}{message} (see `codemojex settings`)"
 
 
 _ALIKE = 0.75
@@ -293,19 +341,18 @@ class UnknownName:
     meant: str | None
 
 
-def unread_names(path: Path = Path(".env")) -> list[UnknownName]:
-    """The names in an environment file that are no setting, in their order; none without a file."""
-    known = [name.upper() for name in Settings.model_fields]
-    try:
-        names = list(dotenv_values(path, interpolate=False, encoding="utf-8"))
-    except (OSError, UnicodeDecodeError):
-        return []  # whoever reads the settings from it says so
-    return [UnknownName(name, _meant(name.upper(), known)) for name in names if name.upper() not in known]
+def unread_names() -> list[UnknownName]:
+    """Return the unknown names that have a value in the settings file. A bare word could be a pasted secret."""
+    file = current_file()
+    entries = file.entries.items() if file else ()
+    return [
+        UnknownName(entry.name, _meant(name)) for name, entry in entries if name not in NAMES and entry.value
+    ]
 
 
 def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownName]:
     """The names in the environment that are no setting, and almost one that is not set."""
-    known = {name.upper() for name in Settings.model_fields}
+    known = set(NAMES)
     absent = sorted(known - {name.upper() for name in environment})
     found = []
     for name in environment:
@@ -314,9 +361,9 @@ def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownN
     return found
 
 
-def _meant(name: str, known: list[str]) -> str | None:
+def _meant(name: str) -> str | None:
     """TELEGRAM_TOKN and TOKEN are both TELEGRAM_TOKEN; another program's name is none."""
-    close = get_close_matches(name, known, 1, _ALIKE)
+    close = get_close_matches(name, NAMES, 1, _ALIKE)
     words = set(name.split("_"))
-    within = [each for each in known if words < set(each.split("_"))]
+    within = [each for each in NAMES if words < set(each.split("_"))]
     return next(iter([*close, *within]), None)

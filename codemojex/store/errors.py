@@ -62,6 +62,8 @@ _FORMS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/data
 _POSTGRES_NAMES = {"postgres", "postgresql"}
 # Of the driver's function, not of a connection: a URL cannot give what they take.
 _FOR_PROGRAMS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
+# Hosting providers add these for the connection pools of other drivers. Poolers are detected on connect.
+_FOR_OTHER_DRIVERS = ("pgbouncer", "connection_limit", "pool_timeout", "statement_cache_size", "supa")
 
 
 def database_url(text: str) -> URL:
@@ -135,7 +137,18 @@ def _postgres(url: URL) -> URL:
             f"DATABASE_URL has the option {unfit[0]}, which only a program can give. Leave it out; behind a "
             "connection pooler nothing is prepared anyway."
         )
-    return url.set(drivername="postgresql+psycopg")
+    return _for_libpq(url).set(drivername="postgresql+psycopg")
+
+
+def _for_libpq(url: URL) -> URL:
+    """Drop or translate options meant for other drivers, where that cannot change the data or weaken TLS."""
+    options = {name: value for name, value in url.query.items() if name not in _FOR_OTHER_DRIVERS}
+    if options.get("schema") == "public":
+        del options["schema"]
+    if options.get("ssl") in ("true", "require"):
+        del options["ssl"]
+        options.setdefault("sslmode", "require")  # as libpq does in its own URLs
+    return url.set(query=options)
 
 
 class Fault(Enum):
@@ -226,7 +239,9 @@ _SQLITE = {
         "cannot be opened",
         "Check that its folder exists and that this user may write there, or set DATABASE_URL to another file",
     ),
-    sqlite3.SQLITE_CORRUPT: _Outage("is damaged", "Stop codemojex and put a backup in its place"),
+    sqlite3.SQLITE_CORRUPT: _Outage(
+        "is damaged", "Stop codemojex and run `codemojex restore --replace FILE` with a backup"
+    ),
     sqlite3.SQLITE_ERROR: _Outage("lacks a table, a column or an index", "Run `codemojex db upgrade`"),
     sqlite3.SQLITE_FULL: _Outage("has no room left on its disk", "Make room there"),
     sqlite3.SQLITE_NOTADB: _Outage("is a file of another kind", "Set DATABASE_URL to another file"),

@@ -115,7 +115,7 @@ def test_an_unknown_time_zone_is_told_what_a_name_looks_like(monkeypatch):
 
     # then
     with pytest.raises(
-        BadSettings, match=r"^DAILY_TZ: there is no such time zone; take a name like Europe/Berlin"
+        BadSettings, match=r"^DAILY_TZ: there is no such time zone; use a name like Europe/Berlin"
     ):
         read_settings(_env_file=None)
 

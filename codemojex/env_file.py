@@ -1,0 +1,213 @@
+"""Read and update a settings file.
+
+The syntax is python-dotenv's. This module uses its parser directly, because `dotenv_values` has no line numbers and
+skips lines that it cannot parse. Messages never quote the file, since any line may contain a secret.
+"""
+
+from __future__ import annotations
+
+import io
+import os
+import re
+import tempfile
+from collections import ChainMap
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from dotenv.parser import Binding, parse_stream
+from dotenv.variables import parse_variables
+
+MAX_BYTES = 2**20
+_LIMIT = f"{MAX_BYTES // 2**20} MiB"
+
+_NEWLINE = re.compile(r"\r\n?|\n")
+# Byte order marks and zero-width spaces at the start of a line, and the end-of-file mark of Windows' `copy`.
+_INVISIBLE = re.compile(r"^[\ufeff\u200b]+|\x1a\Z", re.MULTILINE)
+_UNDECODED = re.compile(r"[\udc80-\udcff]")
+# An assignment in any common syntax: dotenv, cmd, PowerShell, Dockerfile, YAML, JSON or a pasted table.
+_ASSIGNMENT = re.compile(
+    r"""[\s{"'-]*(?i:(?:export|setx?|env|declare\ -x)\s+"?|\$env:)?(?P<name>\w+)["']?(?:\s*[=:]|\s+[^\s\#])""",
+    re.VERBOSE,
+)
+
+
+class EnvFileError(Exception):
+    """A settings file cannot be read or written."""
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """One assignment.
+
+    Attributes:
+        value: the value, with ``${NAME}`` references expanded.
+        problem: why the line cannot be used, if it cannot.
+        blank_reference: the value consists of references that expanded to nothing.
+    """
+
+    name: str
+    line: int
+    value: str = ""
+    problem: str | None = None
+    blank_reference: bool = False
+
+
+class EnvFile:
+    """The parsed contents of a settings file. ``entries`` has the last assignment of each upper-cased name."""
+
+    def __init__(self, path: Path, text: str) -> None:
+        self.path = path.absolute()
+        self._newline = "\r\n" if "\r\n" in text else "\n"
+        self._bindings = list(parse_stream(io.StringIO(_INVISIBLE.sub("", _NEWLINE.sub("\n", text)))))
+        self.entries: dict[str, Entry] = {}
+        for entry in {entry.name: entry for entry in self._assignments()}.values():
+            # An empty `name=` does not cancel `NAME=value`.
+            if entry.value or entry.problem or entry.name.upper() not in self.entries:
+                self.entries[entry.name.upper()] = entry
+
+    @classmethod
+    def read(cls, path: Path) -> EnvFile:
+        """Read a file in UTF-8, UTF-16 or UTF-32.
+
+        Raises:
+            EnvFileError: it is missing, unreadable, too large or not text.
+        """
+        path = path.absolute()
+        try:
+            with path.open("rb") as file:
+                data = file.read(MAX_BYTES + 1)
+        except OSError as error:
+            raise EnvFileError(f"Cannot read the settings file {path}: {error.strerror}.") from None
+        if len(data) > MAX_BYTES:
+            raise EnvFileError(f"The settings file {path} must be at most {_LIMIT}.")
+        return cls(path, _decode(path, data))
+
+    def locate(self, name: str) -> str:
+        """Return the file and line that set ``name``, for a message."""
+        return f"{self.path}, line {self.entries[name].line}"
+
+    def check(self, names: Collection[str]) -> None:
+        """Raise `EnvFileError` if the line that sets any of ``names`` is ambiguous."""
+        for name, entry in self.entries.items():
+            if entry.problem and name in names:
+                raise EnvFileError(f"{self.locate(name)}: {name} {entry.problem}.")
+
+    def is_other_format(self, names: Collection[str]) -> bool:
+        """Return whether the file sets none of ``names`` and has lines that are not assignments."""
+        return self.entries.keys().isdisjoint(names) and any(
+            binding.error or (binding.key and binding.value is None) for binding in self._bindings
+        )
+
+    def update(self, values: Mapping[str, str]) -> None:
+        """Write ``values`` and keep all other lines. The file is replaced atomically, as UTF-8 with mode 0600.
+
+        Raises:
+            EnvFileError: it cannot be written.
+        """
+        text, missing = "", dict(values)
+        for binding in self._bindings:
+            name, original = (binding.key or "").upper(), binding.original.string
+            if name in values:
+                prefix = original[: original.index(binding.key or "")].removesuffix("'")
+                text += f"{prefix}{name}={_quote(values[name])}\n"
+                missing.pop(name, None)
+            else:
+                text += original
+        if text and not text.endswith("\n"):
+            text += "\n"
+        text += "".join(f"{name}={_quote(value)}\n" for name, value in missing.items())
+        _replace(self.path.resolve(), text.replace("\n", self._newline).encode("utf-8", "surrogateescape"))
+
+    def _assignments(self) -> Iterator[Entry]:
+        variables = ChainMap[str, str]({}, os.environ)
+        size = 0
+        for binding in self._bindings:
+            first, lines = _lines(binding)
+            value = ""
+            for atom in parse_variables(binding.value or ""):
+                part = atom.resolve(variables)
+                if (size := size + len(part)) > MAX_BYTES:
+                    raise EnvFileError(f"{self.path}, line {first}: the values expand to more than {_LIMIT}.")
+                value += part
+            if binding.key:
+                variables[binding.key] = value
+            if binding.key and binding.key.isidentifier():
+                raw = binding.value or ""
+                yield Entry(binding.key, first, value, _problem(raw), blank_reference=bool(raw and not value))
+            elif found := _ASSIGNMENT.match(lines[0]):
+                yield Entry(
+                    found["name"], first, problem="must be written as NAME=value, with matching quotes"
+                )
+            for number, line in enumerate(lines[1:], first + 1):
+                if found := _ASSIGNMENT.match(line):
+                    yield Entry(found["name"], number, problem=f"is inside a quote opened on line {first}")
+
+
+def _lines(binding: Binding) -> tuple[int, list[str]]:
+    """Return a statement's first line number and its lines, without the blank lines that the parser includes."""
+    text = binding.original.string
+    statement = text.lstrip()
+    return binding.original.line + text.count("\n") - statement.count("\n"), statement.split("\n")
+
+
+def _problem(value: str) -> str | None:
+    if _UNDECODED.search(value):
+        return "has characters in an unknown encoding; save the file as UTF-8"
+    if "\n" in value.strip():
+        return "contains a line break; close the quote, and use single quotes around backslashes"
+    if "${{" in value:
+        return "contains a hosting provider's ${{...}} placeholder; replace it with the value"
+    return None
+
+
+def _decode(path: Path, data: bytes) -> str:
+    """Decode a file. Bytes of a legacy code page are kept as surrogates: they are harmless in comments."""
+    encoding = _encoding(data)
+    if encoding == "utf-8":
+        text = data.decode(encoding, "surrogateescape")
+        damage = text.find("\0")  # PowerShell's >> appends UTF-16
+    else:
+        text = data.decode(encoding, "replace")
+        appended = re.search(rb"[A-Z_]{6}=", data)  # other shells append UTF-8
+        damage = (
+            len(data[: appended.start()].decode(encoding, "replace")) if appended else text.find("\ufffd")
+        )
+    if damage >= 0:
+        line = len(_NEWLINE.findall(text, 0, damage)) + 1
+        raise EnvFileError(
+            f"{path}, line {line}: binary data or mixed encodings; settings must be UTF-8 text."
+        )
+    return text
+
+
+def _encoding(data: bytes) -> str:
+    """Return the widest encoding in which ``data`` starts with a byte order mark or an ASCII character."""
+    for encoding in ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be"):
+        if re.match(r"[\ufeff\t-~]", data[:4].decode(encoding, "replace")):
+            return encoding
+    return "utf-8"
+
+
+def _quote(value: str) -> str:
+    if re.fullmatch(r"[\w@%+=:,./~?&-]*", value, re.ASCII):
+        return value
+    # References are expanded even in single quotes. ${:-$} expands to a plain dollar sign.
+    escaped = value.replace("\\", "\\\\").replace("'", "\\'").replace("${", "${:-$}{")
+    return f"'{escaped}'"
+
+
+def _replace(path: Path, data: bytes) -> None:
+    if path.exists() and not path.is_file():
+        raise EnvFileError(f"Cannot write the settings file {path}: it is not a regular file.")
+    try:
+        with tempfile.TemporaryDirectory(dir=path.parent, prefix=path.name) as folder:
+            staged = Path(folder, path.name)
+            staged.touch(mode=0o600)
+            with staged.open("wb") as file:
+                file.write(data)
+                file.flush()
+                os.fsync(file.fileno())
+            staged.replace(path)
+    except OSError as error:
+        raise EnvFileError(f"Cannot write the settings file {path}: {error.strerror}.") from None

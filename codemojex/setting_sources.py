@@ -1,0 +1,77 @@
+"""Find the value of each setting, and its origin, in the environment and the settings file."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Literal
+
+from codemojex.env_file import EnvFile
+
+_selected: Path | None = None
+_read_once = cache(EnvFile.read)
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """The unvalidated value of a setting and its origin. An empty value selects the default."""
+
+    kind: Literal["environment", "file", "PORT", "default"]
+    value: str = ""
+    line: int | None = None
+
+
+@contextlib.contextmanager
+def using_file(path: Path) -> Iterator[None]:
+    """Make this process read ``path`` instead of `.env`."""
+    global _selected
+    previous, _selected = _selected, path.absolute()
+    try:
+        yield
+    finally:
+        _selected = previous
+        _read_once.cache_clear()
+
+
+def settings_file() -> Path | None:
+    """Return the absolute path of the settings file in use, or None if there is none."""
+    default = Path(".env")  # a folder of this name is a virtual environment
+    return _selected or (default.absolute() if default.is_file() or default.is_fifo() else None)
+
+
+def current_file() -> EnvFile | None:
+    """Read the settings file in use, if there is one. The contents of a pipe are remembered."""
+    path = settings_file()
+    if path is None:
+        return None
+    return EnvFile.read(path) if path.is_file() else _read_once(path)
+
+
+def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Source]:
+    """Return the source of each setting. The environment overrides the file, even with an empty value.
+
+    Raises:
+        EnvFileError: a line that would take effect is ambiguous.
+    """
+    environment = {name.upper(): value for name, value in os.environ.items()}
+    if file:
+        file.check(set(names) - set(environment))
+    sources = {}
+    for name in names:
+        if name in environment:
+            sources[name] = Source("environment", environment[name])
+        elif file and (entry := file.entries.get(name)):
+            sources[name] = Source("file", entry.value, entry.line)
+        else:
+            sources[name] = Source("default")
+    # Hosting platforms export PORT. In a file, it usually belongs to another program.
+    port = os.environ.get("PORT", "").strip()
+    listen = sources.get("WEBHOOK_LISTEN")
+    if listen and not listen.value and re.fullmatch(r"[0-9]{1,5}", port) and int(port) <= 65_535:
+        sources["WEBHOOK_LISTEN"] = Source("PORT", f":{port}")
+    return sources

@@ -1,0 +1,22 @@
+"""Fixtures for tests of the `codemojex` command."""
+
+import asyncio
+
+import pytest
+
+from tests.commands import codemojex_here
+from tests.databases import database_url, postgres_url, sqlite_url, store  # fixtures by import
+
+
+@pytest.fixture
+def cli(short_folder, database_url):
+    """Run a command against the test's database and check its exit code."""
+
+    async def run(*words, code=0, **options):
+        options = {"DATABASE_URL": database_url, "TELEGRAM_TOKEN": "7:token"} | options
+        done = await asyncio.to_thread(codemojex_here, *words, home=short_folder, **options)
+        assert done.returncode == code, done
+        assert "Traceback" not in done.stderr
+        return done
+
+    return run

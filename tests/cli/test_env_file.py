@@ -1,0 +1,171 @@
+"""A settings file gives the intended settings, or an error that names the line."""
+
+import os
+from unittest import mock
+
+import pytest
+from dotenv import dotenv_values
+
+from codemojex.env_file import EnvFile
+from codemojex.settings import BadSettings, read_settings, unread_names
+from codemojex.store.errors import database_url
+
+URL = "postgresql://me:hush@127.0.0.1/game"
+CLEAN = f"DATABASE_URL={URL}\n# Café\nLOG_LEVEL=ERROR\nLOG_FORMAT=json\nWEBHOOK_LISTEN=0.0.0.0:81\n"
+
+
+@pytest.fixture
+def read(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def read(content, **environment):
+        (tmp_path / ".env").write_bytes(content.encode() if isinstance(content, str) else content)
+        with mock.patch.dict(os.environ, environment, clear=True):
+            return read_settings()
+
+    return read
+
+
+@pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
+@pytest.mark.parametrize("bom", ["", "\ufeff"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
+def test_every_unicode_encoding_gives_the_same_settings(read, encoding, bom, newline):
+    assert read((bom + CLEAN.replace("\n", newline)).encode(encoding)) == read(CLEAN)
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        CLEAN.encode("cp1252"),
+        CLEAN.lower(),
+        CLEAN.replace("json", "JSON"),
+        CLEAN.replace("=", " = ").replace("\n", " \t\n"),
+        CLEAN.replace("=0.0.0.0", "="),
+        CLEAN.replace("LOG_", "export LOG_"),
+        CLEAN.replace("LOG_", "\ufeffLOG_"),
+        CLEAN.replace(URL, f'"{URL}" # pooled'),
+        CLEAN.replace(URL, f'"{URL}\\n"'),
+        CLEAN.rstrip() + "\x1a",
+        f'=== Config Vars\nKEY="line one\nline two"\nPORT=3000\n{CLEAN}',
+    ],
+)
+def test_common_spellings_give_the_same_settings(read, content):
+    assert read(content) == read(CLEAN)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        f'DATABASE_URL="{URL}',
+        f"DATABASE_URL='{URL}",
+        f'DATABASE_URL="{URL}\nOTHER="x"',
+        f'DATABASE_URL="{URL}\nOTHER=x"',
+        f"DATABASE_URL=“{URL}”",
+        f'"DATABASE_URL={URL}"',
+        f"DATABASE_URL: {URL}",
+        f"DATABASE_URL\t{URL}",
+        f'  "DATABASE_URL": "{URL}",',
+        f"- DATABASE_URL={URL}",
+        f"set DATABASE_URL={URL}",
+        f'$env:DATABASE_URL="{URL}"',
+        "DATABASE_URL=${{Postgres.DATABASE_URL}}",
+        f"DATABASE_URL={URL}é".encode("cp1252"),
+        f"DATABASE_URL={URL}\r\n".encode("utf-16-le"),
+        "WORKER_BATCH=hush",
+        "CONSOLE_TOKEN=hush",
+        "WEBHOOK_URL=https://me:hush/hook",
+        "CODEMOJEX_HOME=~no-such-user/data",
+    ],
+)
+def test_an_ambiguous_line_is_named_without_its_value(read, line):
+    with pytest.raises(BadSettings, match=r"\.env, line 3: ") as error:
+        read(b"LOG_LEVEL=INFO\r\n\r\n" + (line.encode() if isinstance(line, str) else line))
+    assert "hush" not in str(error.value)
+
+
+@pytest.mark.parametrize("end", ['B="b"', 'B=b"'])
+def test_a_setting_swallowed_by_an_earlier_quote_is_reported(read, end):
+    with pytest.raises(BadSettings, match=r"line 2: DATABASE_URL.* line 1"):
+        read(f'A="a\nDATABASE_URL={URL}\n{end}\n')
+
+
+@pytest.mark.parametrize("end", ["\n", "\r\n"])
+def test_utf8_appended_to_utf16_is_reported(read, end):
+    with pytest.raises(BadSettings, match=r"line 2: .*encoding"):
+        read("LOG_LEVEL=INFO\r\n".encode("utf-16") + f"DATABASE_URL={URL}{end}".encode())
+
+
+def test_a_broken_line_is_harmless_if_it_is_overridden(read):
+    assert read('DATABASE_URL="x\n', DATABASE_URL=URL).database_url == URL
+    assert read(f'DATABASE_URL="x\nDATABASE_URL={URL}').database_url == URL
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "{}#b # c",
+        "'{} # b'",
+        r'"{}\t\"b"',
+        r"{}\new$b",
+        "${{A}}{}${{NO_SUCH:-c}}",
+        "'\"{}\"'",
+        "' {} '",
+        "“{}”",
+    ],
+)
+def test_values_mean_what_they_mean_to_python_dotenv(read, value):
+    settings = read(f"A=a\nCONSOLE_TOKEN=first\nLOG_LEVEL\nCONSOLE_TOKEN={value.format('x' * 16)}\n")
+    assert settings.console_token.get_secret_value() == dotenv_values(".env")["CONSOLE_TOKEN"]
+
+
+def test_the_size_is_limited_before_and_after_expansion(read):
+    assert read(CLEAN.encode().ljust(2**20, b"#")) == read(CLEAN)
+    for content in (CLEAN.encode().ljust(2**20 + 1, b"#"), "A=x\n" + "A=${A}${A}\n" * 22):
+        with pytest.raises(BadSettings, match="1 MiB"):
+            read(content)
+
+
+def test_a_virtual_environment_named_env_is_ignored(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / ".env").mkdir()
+    assert read_settings() == read_settings(_env_file=None)
+
+
+def test_a_secret_pasted_on_its_own_line_is_not_listed_as_a_name(read):
+    read(f"123:hush\nhush\n{URL}?a=b\nTELEGRAM_TOKN=x\n")
+    assert [each.name for each in unread_names()] == ["TELEGRAM_TOKN"]
+
+
+def test_quotes_and_carriage_returns_passed_on_by_docker_are_removed(read):
+    settings = read("", DATABASE_URL=f'"{URL}"\r', LOG_LEVEL="'warn'", REDIS_URL='""')
+    assert (settings.database_url, settings.log_level, settings.redis_url) == (URL, "WARNING", None)
+
+
+def test_port_in_the_environment_is_the_default_for_webhook_listen(read):
+    assert read("", PORT="5000").webhook_listen == "0.0.0.0:5000"
+    assert read("WEBHOOK_LISTEN=127.0.0.1:81", PORT="5000").listen_on == ("127.0.0.1", 81)
+    assert read("", PORT="/dev/ttyS0").listen_on == read("PORT=5000").listen_on == ("127.0.0.1", 8080)
+
+
+@pytest.mark.parametrize(
+    "options",
+    ["pgbouncer=true&connection_limit=1&sslmode=require", "schema=public&ssl=true", "sslmode=require&supa=x"],
+)
+def test_url_options_for_other_drivers_are_understood(options):
+    assert database_url(f"{URL}?{options}") == database_url(f"{URL}?sslmode=require")
+
+
+@pytest.mark.parametrize("value", ["a b # c", "it's", "C:\\new\\", "${HOME}", '"é"'])
+def test_update_writes_a_value_that_reads_back_and_keeps_other_lines(tmp_path, value):
+    path = tmp_path / ".env"
+    path.write_bytes(b"# Caf\xe9\r\n\r\nexport a = 1\r\nA=2\r\nB='x'")
+
+    EnvFile.read(path).update({"A": value, "C": "3"})
+
+    assert {name: each.value for name, each in EnvFile.read(path).entries.items()} == {
+        "A": value,
+        "B": "x",
+        "C": "3",
+    }
+    assert path.read_bytes().startswith(b"# Caf\xe9\r\n\r\nexport A=")
+    assert list(tmp_path.iterdir()) == [path]
