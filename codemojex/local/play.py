@@ -20,6 +20,7 @@ from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, Level, Mod
 from codemojex.game.parsing import Slots, no_pins
 from codemojex.game.refusals import DayOver
 from codemojex.local import saved_games
+from codemojex.local.play_isolation import isolating_overrides
 from codemojex.local.play_options import GameSetup, PlayOptions, read_options
 from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, chat, lettered
@@ -147,6 +148,7 @@ async def play_here(options: PlayOptions) -> int:
         BadSettings, and what `codemojex.process.run.run` raises.
     """
     chosen = read_options(options)
+    isolation = await isolating_overrides(read_settings(_env_file=None, webhook_url=None))
     with _home(options.ephemeral) as home, saved_games.locked(home):
         # On a page people talk in groups as well, where the bot is to see plain guesses.
         async with _telegram(home, Options(privacy=not options.web)) as telegram:
@@ -159,6 +161,7 @@ async def play_here(options: PlayOptions) -> int:
                 webhook_url=None,
                 guesses_per_second=0,  # one person at one keyboard floods nobody
                 acts_per_second=0,
+                **isolation,
             )
             with (home / "play.log").open("a", encoding="utf-8") as log:
                 start_logs(settings, log)

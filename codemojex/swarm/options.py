@@ -13,6 +13,10 @@ from codemojex.settings import BadSettings
 from emq.connection.urls import Endpoint, parse_url
 from emq.errors import MalformedUrl
 
+MAX_NUMBER = 10**9
+MAX_PLAYERS = 1_000_000
+MAX_PROCESSES = 1_000
+
 _ROOM = 1.5  # players for each guess of a second: a player waits for the answer before the next
 
 
@@ -29,8 +33,10 @@ class Shares:
     daily: float = 1.0
 
     def __post_init__(self) -> None:
-        if min(self.private, self.group, self.daily) < 0 or self.private + self.group + self.daily <= 0:
-            raise BadSettings("--private, --groups and --daily are weights: none below 0, one above it")
+        for name, weight in (("--private", self.private), ("--groups", self.group), ("--daily", self.daily)):
+            _check_range(name, weight, 0)
+        if not self.private + self.group + self.daily:
+            raise BadSettings("--private, --groups and --daily are weights: at least one must be above 0")
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,11 +85,17 @@ class SwarmOptions:
             ("--patience", self.patience_s),
         ):
             if value <= 0:
-                raise BadSettings(f"{name} is above 0")
-        if self.players < 0 or self.members < 2 or self.workers < 0 or self.notifiers < 0:
-            raise BadSettings("--players, --workers and --notifiers are 0 or more, --members 2 or more")
-        if self.renew_s < 0 or (self.renew_s and self.telegram is not None):
-            raise BadSettings("--renew is 0 or more, and nothing that runs already can be replaced")
+                raise BadSettings(f"{name} must be above 0, got {value}")
+            _check_range(name, value, 0)
+        _check_range(
+            "--players" if self.players else "the number of players for --rate", self.count, 0, MAX_PLAYERS
+        )
+        _check_range("--members", self.members, 2)
+        _check_range("--workers", self.workers, 0, MAX_PROCESSES)
+        _check_range("--notifiers", self.notifiers, 0, MAX_PROCESSES)
+        _check_range("--renew", self.renew_s, 0)
+        if self.renew_s and self.telegram is not None:
+            raise BadSettings("--renew cannot be used with --telegram")
         if self.older is not None and not self.renew_s:
             raise BadSettings("--from needs --renew: how many seconds lie between one process and the next")
         for name, url in (
@@ -101,6 +113,11 @@ class SwarmOptions:
         return self.players or max(30, round(_ROOM * self.rate))
 
 
+def _check_range(name: str, value: float, lowest: int, highest: int = MAX_NUMBER) -> None:
+    if not lowest <= value <= highest:  # also true of NaN
+        raise BadSettings(f"{name} must be between {lowest} and {highest:,}, got {value}")
+
+
 def check_loopback(name: str, url: str) -> None:
     """Refuse an address that is not on this machine: simulated players belong into nobody's game.
 
@@ -110,7 +127,7 @@ def check_loopback(name: str, url: str) -> None:
     try:
         parsed = make_url(url)
     except (ArgumentError, ValueError):
-        raise BadSettings(f"{name}: {url!r} is no address like http://127.0.0.1:8081") from None
+        raise BadSettings(f"{name} must be a URL, like scheme://127.0.0.1:8081") from None
     _check_hosts(name, [parsed.host or "", *_several(parsed.query.get("host", ()))])
 
 

@@ -22,6 +22,7 @@ from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
 from codemojex.settings import BadSettings, Settings, read_settings
 from codemojex.store import revision
+from codemojex.store.usage import usage_of
 from codemojex.swarm.member import STARTED
 from codemojex.swarm.monitor import Monitor, used_s
 from codemojex.swarm.options import SwarmOptions
@@ -165,6 +166,8 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
         await stack.enter_async_context(telegram)
         pids = {"swarm and Telegram": os.getpid()}
         settings = _settings(options, home, telegram)
+        if (await usage_of(settings.store_url)).bot_id is not None:
+            raise BadSettings("--database belongs to a real bot; give the swarm a database of its own.")
         queue, server = await stack.enter_async_context(connections.open_queue_server(settings))
         if server is not None:
             # The members are processes of their own and join this one's.
