@@ -15,10 +15,10 @@ T = TypeVar("T")
 
 
 def ask_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) -> T:
-    """What Telegram answers to a question about the bot.
+    """Call ``question`` with an initialized bot and return its result.
 
     Raises:
-        BadSettings: there is no token, Telegram does not know it, refuses, or does not answer.
+        BadSettings: the token is missing or invalid, or the request failed.
     """
     from telegram.error import BadRequest, InvalidToken, RetryAfter, TelegramError
 
@@ -39,16 +39,16 @@ def ask_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) ->
         return background.run(ask)
     except InvalidToken:
         raise BadSettings(
-            "TELEGRAM_TOKEN: Telegram does not know it. Ask @BotFather for the current one."
+            "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
         ) from None
     except BadRequest as error:
         raise BadSettings(
-            f"WEBHOOK_URL: Telegram does not take it: {error.message}. "
-            "Give it https, a public name, and one of the ports 443, 80, 88 and 8443."
+            f"WEBHOOK_URL: Telegram rejects this URL: {error.message}. "
+            "Use HTTPS, a public host name, and port 443, 80, 88 or 8443."
         ) from None
     except RetryAfter as error:
         raise BadSettings(f"{trouble(error)}. Try again after that.") from None
     except TelegramError as error:
         raise BadSettings(
-            f"Telegram cannot be asked: {trouble(error)}. Check the network, or TELEGRAM_API_URL."
+            f"Cannot reach Telegram: {trouble(error)}. Check the network, or TELEGRAM_API_URL."
         ) from None

@@ -2,62 +2,132 @@
 
 from __future__ import annotations
 
+import sys
+from collections.abc import Mapping
 from typing import Annotated
 
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.output import format_minute
-from codemojex.cli.transaction import transact
+from codemojex.cli.arguments import Yes, valid_text
+from codemojex.cli.common import Json
+from codemojex.cli.output import format_minute, show_result
+from codemojex.cli.transaction import read, transact
 from codemojex.settings import BadSettings
+
+MAX_LENGTH = 4_000
+
+# Words that an operator may type in the belief that they are subcommands, by the command that was probably meant.
+_MISTAKEN_WORDS = {
+    "broadcast --stop": "stop cancel abort end halt kill quit pause off clear delete remove drop undo стоп отмена",
+    "broadcast": "status state progress list ls show info stats last history log check json статус",
+    "broadcast --dry-run TEXT": "dry-run dryrun dry preview test count",
+    "broadcast --help": "help h ? send start run new create resume continue retry on yes y text",
+}
 
 
 def broadcast(
     text: Annotated[
         str | None,
-        typer.Argument(help="What to say. Without it: how far the last one is.", show_default=False),
+        typer.Argument(callback=valid_text, help="The message. Omit to show the last broadcast's progress."),
     ] = None,
-    ru: Annotated[str, typer.Option(help="The same for those who read Russian.")] = "",
-    dry_run: Annotated[
-        bool, typer.Option("--dry-run", help="Only count who would be told, and show it.")
-    ] = False,
-    stop: Annotated[bool, typer.Option("--stop", help="Tell nobody else.")] = False,
+    ru: Annotated[
+        str, typer.Option(callback=valid_text, help="The message for Russian-speaking players.")
+    ] = "",
+    dry_run: Annotated[bool, typer.Option("--dry-run", help="Show the preview and send nothing.")] = False,
+    stop: Annotated[bool, typer.Option("--stop", help="Cancel the running broadcast.")] = False,
+    yes: Yes = False,
+    as_json: Json = False,
 ) -> None:
-    """Tell something to every player who can be reached and wants news, a few at a time, so that answers come first."""
-    from codemojex.play.rooms import broadcasts
-    from codemojex.play.rooms.players import LANGUAGES
-    from codemojex.texts import texts_in
-    from codemojex.texts.markup import plain
-    from emq.display import number_of
+    """Send a message to every reachable player who has not turned news off.
 
+    On a terminal, it shows a preview and asks first. A text that looks like a subcommand, such as "stop", needs --yes.
+    """
     if stop:
-        echo("nobody else is told" if transact(broadcasts.stop) else "no broadcast goes on")
-        return
-    if text is None and not dry_run and not ru:
-        last = transact(lambda tx, _: broadcasts.latest(tx))
-        if last is None:
-            raise BadSettings("Nobody was ever told anything. Say what: codemojex broadcast TEXT")
-        state = f"{last.left} to go" if last.ended_at is None else f"ended {format_minute(last.ended_at)}"
-        echo(f"{last.told} told since {format_minute(last.asked_at)}, {state}")
-        return
-    if text is None or not text.strip():
-        raise BadSettings("Say what everybody is to read: codemojex broadcast TEXT")
-    words = {code: str(texts_in(code).news(ru if code == "ru" and ru else text)) for code in LANGUAGES}
-    if max(map(len, words.values())) > _MOST_WORDS:
-        raise BadSettings(
-            f"That is too long for a message: {_MOST_WORDS} characters at most, the last line included."
-        )
-    readers = transact(lambda tx, _: broadcasts.reach(tx))
-    if dry_run:
-        for code, count in sorted(readers.items()):
-            echo(f"{number_of(count, 'reader')}:\n{plain(words[code])}\n")
-        return
-    if not transact(lambda tx, now: broadcasts.begin(tx, words, now)):
-        raise BadSettings("Another broadcast goes on. `codemojex broadcast --stop` ends it.")
-    echo(
-        f"a bot that runs tells {number_of(sum(readers.values()), 'player')}, ten a second at most; "
-        "`codemojex broadcast` says how far it is, and with --stop nobody else is told"
+        _stop(as_json)
+    elif text is None and not dry_run and not ru:
+        _show_progress(as_json)
+    elif text is None or not text.strip():
+        raise BadSettings("The message must not be empty: codemojex broadcast TEXT")
+    else:
+        if not yes and not dry_run:
+            _reject_subcommand(text)
+        _send(_render(text, ru), dry_run=dry_run, yes=yes, as_json=as_json)
+
+
+def _stop(as_json: bool) -> None:
+    from codemojex.play.rooms import broadcasts
+
+    stopped = transact(broadcasts.stop)
+    message = "Broadcast cancelled. Messages that are already queued will still be sent."
+    show_result(as_json, message if stopped else "No broadcast is running.", stopped=stopped)
+
+
+def _show_progress(as_json: bool) -> None:
+    from codemojex.play.rooms import broadcasts
+
+    last = read(lambda tx, _: broadcasts.latest(tx))
+    if last is None:
+        raise BadSettings("There has been no broadcast; start one with `codemojex broadcast TEXT`.")
+    state = f"{last.left:,} remaining" if last.ended_at is None else f"ended {format_minute(last.ended_at)}"
+    message = f"Broadcast started {format_minute(last.asked_at)}: {last.told:,} queued, {state}."
+    show_result(
+        as_json,
+        message,
+        started_at=last.asked_at,
+        queued=last.told,
+        remaining=last.left,
+        ended_at=last.ended_at,
     )
 
 
-_MOST_WORDS = 4_000
+def _reject_subcommand(text: str) -> None:
+    word = text.strip().lstrip("/-\N{EN DASH}\N{EM DASH}").casefold()
+    for command, words in _MISTAKEN_WORDS.items():
+        if word in words.split():
+            raise BadSettings(
+                f"{text!r} looks like a subcommand, so nothing was sent: run `codemojex {command}`, "
+                "or add --yes to send this text to every player."
+            )
+
+
+def _render(text: str, ru: str) -> dict[str, str]:
+    """Return the message in each language, as Telegram HTML."""
+    from codemojex.play.rooms.players import LANGUAGES
+    from codemojex.texts import texts_in
+
+    messages = {
+        code: str(texts_in(code).news(ru if code == "ru" and ru.strip() else text)) for code in LANGUAGES
+    }
+    if (length := max(map(len, messages.values()))) > MAX_LENGTH:
+        raise BadSettings(
+            f"The message must be at most {MAX_LENGTH:,} characters with its footer, got {length:,}."
+        )
+    return messages
+
+
+def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool) -> None:
+    from codemojex.play.rooms import broadcasts
+    from codemojex.texts.markup import plain
+    from emq.display import number_of
+
+    counts = read(lambda tx, _: broadcasts.reach(tx))
+    texts = {code: plain(message) for code, message in messages.items()}
+    recipients = {code: counts.get(code, 0) for code in texts}
+    audience = number_of(sum(recipients.values()), "player")
+    preview = "".join(
+        f"To {number_of(recipients[code], 'player')} ({code}):\n{text}\n\n" for code, text in texts.items()
+    )
+    if dry_run:
+        message = f"{preview}Nothing was sent."
+    else:
+        if not yes and sys.stdin.isatty() and sys.stdout.isatty():
+            echo(preview.removesuffix("\n"))
+            if not typer.confirm(f"Send to {audience}?"):
+                raise BadSettings("Nothing was sent.")
+        if not transact(lambda tx, now: broadcasts.begin(tx, messages, now)):
+            raise BadSettings("Another broadcast is running; cancel it with `codemojex broadcast --stop`.")
+        message = (
+            f"Started a broadcast to {audience}. `codemojex broadcast` shows its progress; --stop cancels it."
+        )
+    show_result(as_json, message, started=not dry_run, recipients=recipients, texts=texts)

@@ -7,11 +7,12 @@ from typing import Annotated
 import structlog
 import typer
 
-from codemojex.settings import Settings, misspelt_names, read_settings, unread_names
+from codemojex.setting_sources import current_file, find_sources
+from codemojex.settings import NAMES, Settings, misspelt_names, read_settings, unread_names
 
 log = structlog.get_logger(__name__)
 
-Json = Annotated[bool, typer.Option("--json", help="One JSON object instead of lines.")]
+Json = Annotated[bool, typer.Option("--json", help="Print the result as JSON.")]
 
 
 def load_settings(**overrides: object) -> Settings:
@@ -29,4 +30,18 @@ def load_settings(**overrides: object) -> Settings:
         log.warning(
             "found a database outside XDG_DATA_HOME; set CODEMOJEX_HOME to use it", folder=str(folder)
         )
+    _warn_about_ineffective_lines(settings)
     return settings
+
+
+def _warn_about_ineffective_lines(settings: Settings) -> None:
+    file = current_file()
+    if file is None:
+        return
+    for name, source in find_sources(NAMES, file).items():
+        if source.line and file.entries[name].blank_reference:
+            log.warning(
+                "setting refers to an unset variable; using its default", name=name, at=file.locate(name)
+            )
+    if "PORT" in file.entries and settings.webhook_url and "webhook_listen" not in settings.model_fields_set:
+        log.warning("PORT is read only from the environment; set WEBHOOK_LISTEN", at=file.locate("PORT"))

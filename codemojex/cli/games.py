@@ -6,35 +6,33 @@ from typing import Annotated
 
 import typer
 
-from codemojex.cli import echo
-from codemojex.cli.output import JsonLines as Json
-from codemojex.cli.output import Limit, show_rows
-from codemojex.cli.transaction import transact
+from codemojex.cli.arguments import JsonLines, Limit, valid_id
+from codemojex.cli.common import Json
+from codemojex.cli.output import show_list, show_result
+from codemojex.cli.transaction import read, transact
 from codemojex.settings import BadSettings, read_settings
 
-game = typer.Typer(help="The games that are on.", no_args_is_help=True)
+app = typer.Typer(help="List or close open games.", no_args_is_help=True)
 
 
-@game.command("list")
-def list_games(limit: Limit = 50, as_json: Json = False) -> None:
-    """List the games that are on, the newest first."""
+@app.command("list")
+def list_games(limit: Limit = 50, as_json: JsonLines = False) -> None:
+    """List open games, newest first."""
     from codemojex.play.upkeep.reports import open_games
 
-    show_rows(transact(lambda tx, _: open_games(tx, limit)), as_json, "no game is on")
+    show_list(lambda rows: read(lambda tx, _: open_games(tx, rows)), limit, as_json, "No open games.")
 
 
-@game.command("close")
-def close_game(
-    number: Annotated[int, typer.Argument(metavar="GAME", help="Its id, from `game list`.")],
+@app.command()
+def close(
+    game: Annotated[int, typer.Argument(callback=valid_id, help="Game ID, from `game list`.")],
+    as_json: Json = False,
 ) -> None:
-    """End a game as if its players had given up: they are told, and see the code. A crack among the guesses wins."""
+    """End a game as if its players had given up, and show them the code. A pending correct guess still wins."""
     from codemojex.play.rooms.votes import end
     from emq import mint
 
     tz = read_settings().daily_tz
-    if transact(lambda tx, now: end(tx, number, now, mint, tz)) is None:
-        raise BadSettings(
-            f"No game {number} is on that can be ended; the puzzle of a day ends with its day. "
-            "`codemojex game list` says what is on."
-        )
-    echo(f"game {number} is over; a bot that runs tells its players")
+    if transact(lambda tx, now: end(tx, game, now, mint, tz)) is None:
+        raise BadSettings(f"Game {game} is not open, or is a daily puzzle, which cannot be closed early.")
+    show_result(as_json, f"Closed game {game}. The bot will notify its players.", game=game, closed=True)

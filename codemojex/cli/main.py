@@ -1,12 +1,14 @@
-"""The `codemojex` command: each verb is thin, and a known error is one line on stderr and an exit code."""
+"""The `codemojex` command: its subcommands, global options and error reporting."""
 
 from __future__ import annotations
 
+import contextlib
 import io
 import os
 import sys
 from functools import cache
 from importlib.metadata import version
+from pathlib import Path
 from typing import Annotated, Any, NoReturn
 
 import typer
@@ -32,26 +34,29 @@ from codemojex.cli import (
 )
 from codemojex.cli.common import Json, load_settings
 from codemojex.cli.settings import settings as show_settings
-from codemojex.settings import BadSettings, read_settings
+from codemojex.env_file import EnvFileError
+from codemojex.setting_sources import current_file, find_sources, using_file
+from codemojex.settings import NAMES, BadSettings, read_settings
 from codemojex.swarm import command
 
 
 def run(app: typer.Typer) -> None:
-    """Run a command line; leaves by SystemExit where there is anything to say.
+    """Run a command line, and raise SystemExit if it fails.
 
     Exit codes: 1 for an error, 2 for a command line that cannot be understood, 130 for Ctrl-C.
     """
-    try:
-        code = _command(app)(standalone_mode=False, prog_name="codemojex")
-    except typer.Abort:
-        raise SystemExit(130) from None
-    except TyperException as error:
-        _misused(error)
-    except Exception as error:
-        sentence = _sentence(error)
-        if sentence is None:
-            raise
-        _fail(sentence, 1)
+    with contextlib.ExitStack() as resources:  # --env-file stays in effect while an error is explained
+        try:
+            code = _command(app)(standalone_mode=False, prog_name="codemojex", obj=resources)
+        except typer.Abort:
+            raise SystemExit(130) from None
+        except TyperException as error:
+            _misused(error)
+        except Exception as error:
+            sentence = _sentence(error)
+            if sentence is None:
+                raise
+            _fail(sentence, 1)
     if isinstance(code, int) and code:
         raise SystemExit(code)
 
@@ -60,19 +65,19 @@ _command = cache(get_command)  # it reads every signature: once, where one proce
 
 
 def _misused(error: TyperException) -> NoReturn:
-    """A command line that cannot be understood; without any words, the help was shown already."""
+    """Report a usage error. If it has no message, Typer has already printed the help."""
     said = getattr(error, "format_message", lambda: str(error))()
     context, code = getattr(error, "ctx", None), getattr(error, "exit_code", 2)
     if not said:
         raise SystemExit(code)
+    if getattr(error, "option_name", None) == "--env-file":
+        _fail("--env-file goes before the command: codemojex --env-file FILE COMMAND", code)
     path = "codemojex" if context is None else context.command_path
-    _fail(
-        f"{' '.join(said.split()).rstrip('.')}. `{path} --help` says what there is.".replace("?.", "?"), code
-    )
+    _fail(f"{' '.join(said.split()).rstrip('.')}. See `{path} --help`.".replace("?.", "?"), code)
 
 
 def _sentence(error: Exception) -> str | None:
-    """What a person needs to read instead of a traceback; None for what nobody foresaw."""
+    """Return the message for an expected error, or None for a bug."""
     from telegram.error import InvalidToken
 
     import emq
@@ -81,12 +86,26 @@ def _sentence(error: Exception) -> str | None:
     if isinstance(error, InvalidToken):
         # The library's own text quotes the token.
         return "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
-    if isinstance(error, BadSettings | emq.EmqError | StoreError):
-        return str(error)
+    if isinstance(error, BadSettings | EnvFileError | emq.EmqError | StoreError):
+        return f"{error}{_url_location(str(error))}"
+    if isinstance(error, UnicodeEncodeError):
+        return f"A path or setting cannot be encoded as {error.encoding}; use UTF-8 text and a UTF-8 locale."
     if isinstance(error, OSError) and error.errno is not None:
-        where = f": {error.filename}" if error.filename else ""
-        return f"the system refuses: {error.strerror}{where}. Make room or give access, and start again."
+        return f"{error.strerror}: {error.filename}" if error.filename else f"{error.strerror}."
     return None
+
+
+def _url_location(message: str) -> str:
+    """Name the line of the server URL that ``message`` is about. These URLs are validated only on first use."""
+    for name in ("DATABASE_URL", "REDIS_URL"):
+        with contextlib.suppress(EnvFileError, OSError):
+            if (
+                message.startswith(name)
+                and (file := current_file())
+                and find_sources([name], file)[name].line
+            ):
+                return f" ({name} is set in {file.locate(name)})"
+    return ""
 
 
 def _fail(sentences: str, code: int) -> NoReturn:
@@ -114,6 +133,8 @@ def make_streams_usable() -> None:
         stream = getattr(sys, name)
         if isinstance(stream, io.TextIOWrapper) and stream.encoding.lower().replace("-", "") != "utf8":
             stream.reconfigure(encoding="utf-8", errors="replace")
+    if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.errors == "strict":
+        sys.stdout.reconfigure(errors="backslashreplace")  # file names need not be UTF-8
 
 
 # As `--help` lists them: what is needed most comes first.
@@ -162,11 +183,11 @@ app = typer.Typer(
     pretty_exceptions_enable=False,
 )
 app.add_typer(database.db, name="db")
-app.add_typer(players.player_app, name="player")
-app.add_typer(games.game, name="game")
-app.add_typer(notices.notices, name="notices")
-app.add_typer(updates.updates, name="updates")
-app.add_typer(webhook.webhook, name="webhook")
+app.add_typer(players.app, name="player")
+app.add_typer(games.app, name="game")
+app.add_typer(notices.app, name="notices")
+app.add_typer(updates.app, name="updates")
+app.add_typer(webhook.app, name="webhook")
 app.command("backup")(database.backup)
 app.command("restore")(database.restore)
 app.command("doctor")(checks.doctor)
@@ -198,11 +219,26 @@ def _version(asked: bool) -> None:
 
 @app.callback()
 def _options(
+    context: typer.Context,
+    env_file: Annotated[
+        Path | None, typer.Option(metavar="FILE", help="Read settings from FILE instead of .env.")
+    ] = None,
     _: Annotated[
-        bool, typer.Option("--version", callback=_version, is_eager=True, help="Say which.")
+        bool, typer.Option("--version", callback=_version, is_eager=True, help="Show the version and exit.")
     ] = False,
 ) -> None:
     """Crack a hidden code of emojis: a Telegram game, its workers and its tools."""
+    if env_file is None:
+        return
+    if context.invoked_subcommand in ("play", "swarm"):
+        context.fail(
+            f"--env-file cannot be used with {context.invoked_subcommand}, which reads no settings file"
+        )
+    path = Path(os.path.expanduser(env_file))  # shells do not expand --env-file=~/file
+    context.ensure_object(contextlib.ExitStack).enter_context(using_file(path))
+    will_create = context.invoked_subcommand == "init" and not path.exists()
+    if not will_create and (file := current_file()) and file.is_other_format(NAMES):
+        raise BadSettings(f"{file.path} is not a settings file: it must consist of NAME=value lines.")
 
 
 def _run(*, upgrade: bool = False, **roles: bool) -> None:
@@ -234,7 +270,7 @@ def worker() -> None:
 
 @app.command()
 def notifier() -> None:
-    """Send messages, beside bots that do so or in their place. Any number may run, on any machine."""
+    """Run a process that sends messages. Any number may run, on any machine."""
     _run(notifier=True)
 
 
@@ -242,7 +278,7 @@ def notifier() -> None:
 def up() -> None:
     """Run the bot and a scoring worker in one process: all it needs is a token.
 
-    Without DATABASE_URL it makes its database, and brings it up to date after an upgrade.
+    Without DATABASE_URL it creates and migrates its own SQLite database.
     """
     _run(bot=True, worker=True, notifier=True, upgrade=True)
 
@@ -253,16 +289,17 @@ def play(
         str, typer.Option(help="Fix the secret of every game that can have it, and the level by its length.")
     ] = "",
     keyboard: Annotated[
-        str, typer.Option(help="The level: first, easy, normal, hard or expert. Without one you climb them.")
+        str,
+        typer.Option(help="The level: first, easy, normal, hard or expert. By default it rises as you win."),
     ] = "",
     mode: Annotated[
         str, typer.Option(help="Feedback per guess: pegs (marks), classic (points) or blind (none).")
     ] = "pegs",
     theme: Annotated[str, typer.Option(help="The set of emojis.")] = "fruit",
-    ephemeral: Annotated[bool, typer.Option("--ephemeral", help="Keep nothing afterwards.")] = False,
-    web: Annotated[bool, typer.Option("--web", help="Chat on a page in a browser: several people.")] = False,
+    ephemeral: Annotated[bool, typer.Option("--ephemeral", help="Do not save games.")] = False,
+    web: Annotated[bool, typer.Option("--web", help="Play in a browser, with several players.")] = False,
 ) -> None:
-    """Play here and now: the whole system on this machine, with a Telegram of its own.
+    """Play locally against a simulated Telegram. No token is needed.
 
     With a terminal it is a chat. With --web it is a page for a browser on this machine, where several people
     play in private and in groups, until Ctrl-C. With piped input each line is sent as a message and the replies are
@@ -299,7 +336,7 @@ def queue(
     context: typer.Context,
     words: Annotated[list[str] | None, typer.Argument(autocompletion=_verbs)] = None,
 ) -> None:
-    """Look at the queue and steer it: every verb of `emq`, on the server that these settings name."""
+    """Run an `emq` command against the configured queue server."""
     from codemojex.process.connections import queue_address
     from emq.cli.main import app
 
@@ -316,13 +353,13 @@ def queue(
 def console(
     listen: Annotated[
         str,
-        typer.Option(metavar="[HOST:]PORT", help="Where it listens; for this machine alone without a host."),
+        typer.Option(metavar="[HOST:]PORT", help="Address to listen on. The default host is loopback."),
     ] = "9280",
     as_json: Json = False,
 ) -> None:
-    """Show in a browser, live, whether players are served: games, guesses, who is paused, queues. Until Ctrl-C.
+    """Serve a live dashboard of health, games, guesses and queues.
 
-    Whoever comes from another machine has to know a token: CONSOLE_TOKEN, or the one that is printed.
+    Access from another machine needs CONSOLE_TOKEN, or the token printed at startup.
     """
     settings = load_settings()
     from codemojex.process.console import serve_console

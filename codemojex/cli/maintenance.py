@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from codemojex.cli import echo
-from codemojex.cli.output import format_minute
+from codemojex.cli.common import Json
+from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import transact
 
 if TYPE_CHECKING:
@@ -17,40 +17,33 @@ if TYPE_CHECKING:
 
 
 class MaintenanceState(StrEnum):
-    """Whether something is to go on."""
+    """The argument of the command."""
 
     ON = "on"
     OFF = "off"
 
 
 def maintenance(
-    switch: Annotated[
-        MaintenanceState | None,
-        typer.Argument(
-            help="off: all that has come since is dealt with. Without it: which of the two it is.",
-            show_default=False,
-        ),
-    ] = None,
+    switch: Annotated[MaintenanceState | None, typer.Argument(help="Omit to show the status.")] = None,
+    as_json: Json = False,
 ) -> None:
-    """Have all updates wait while you work on the system: whoever writes is told once that the bot is back soon.
+    """Turn maintenance mode on or off. While it is on, incoming messages are held.
 
-    It begins and ends within seconds. Messages still go out, and guesses that were admitted are scored.
+    A change takes effect within seconds. Outgoing messages are still sent and accepted guesses are still scored.
     """
     from codemojex.store.deployment import maintenance_at, set_maintenance
 
-    def change(tx: Connection, now: datetime) -> datetime | None:
-        since = maintenance_at(tx)
-        if switch is not None and (switch is MaintenanceState.ON) is (since is None):
-            set_maintenance(tx, now if since is None else None)
-        return since
+    def change(tx: Connection, now: datetime) -> tuple[datetime | None, bool]:
+        before = maintenance_at(tx)
+        after = {None: before, MaintenanceState.ON: before or now, MaintenanceState.OFF: None}[switch]
+        if after != before:
+            set_maintenance(tx, after)
+        return after, after != before
 
-    since = transact(change)
-    match switch, since:
-        case ((None | MaintenanceState.ON), datetime()):
-            echo(f"updates have waited since {format_minute(since)}; `codemojex maintenance off` ends that")
-        case MaintenanceState.ON, _:
-            echo("updates wait, within seconds; `codemojex maintenance off` ends that")
-        case MaintenanceState.OFF, datetime():
-            echo("a bot that runs takes up what has waited, within seconds")
-        case _:
-            echo("there is no maintenance: updates are dealt with as they come")
+    since, changed = transact(change)
+    if since is None:
+        message = "Maintenance mode is off." + (" The bot will process the held messages." if changed else "")
+    else:
+        state = "is on" if changed else f"has been on since {format_minute(since)}"
+        message = f"Maintenance mode {state}. Incoming messages are held until `codemojex maintenance off`."
+    show_result(as_json, message, maintenance=since is not None, since=since, changed=changed)

@@ -8,71 +8,81 @@ from typing import Annotated
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.output import JsonLines as Json
-from codemojex.cli.output import Limit, show_rows
-from codemojex.cli.transaction import transact
+from codemojex.cli.arguments import JsonLines, Limit, valid_id
+from codemojex.cli.common import Json
+from codemojex.cli.output import show_json, show_list, show_result
+from codemojex.cli.transaction import read, transact
 from codemojex.settings import BadSettings
 
-notices = typer.Typer(help="What chats are still to be told.", no_args_is_help=True)
+app = typer.Typer(help="List, drop or retry pending messages.", no_args_is_help=True)
 
 
-@notices.command("list")
+@app.command("list")
 def list_notices(
     dropped: Annotated[
-        bool, typer.Option("--dropped", help="The notices that nobody tells any more, and why.")
+        bool, typer.Option("--dropped", help="List dropped messages and the reasons.")
     ] = False,
     limit: Limit = 50,
-    as_json: Json = False,
+    as_json: JsonLines = False,
 ) -> None:
-    """List the chats that wait for a message, the longest first."""
+    """List chats with pending messages, longest wait first."""
     from codemojex.play.upkeep.reports import dropped_notices, waiting_chats
 
     if dropped:
-        show_rows(
-            transact(lambda tx, _: dropped_notices(tx, limit), long=True), as_json, "no notice was dropped"
+        show_list(
+            lambda rows: read(lambda tx, _: dropped_notices(tx, rows)), limit, as_json, "No dropped messages."
         )
     else:
-        show_rows(transact(lambda tx, _: waiting_chats(tx, limit)), as_json, "nobody waits for a message")
+        show_list(
+            lambda rows: read(lambda tx, _: waiting_chats(tx, rows)), limit, as_json, "No pending messages."
+        )
 
 
-@notices.command("drop")
-def drop_notices(chat: Annotated[int, typer.Argument(help="Its id; put -- before one below 0.")]) -> None:
-    """Never tell a chat what waits for it now, where it holds up nothing but your alarms."""
+@app.command()
+def drop(
+    chat: Annotated[int, typer.Argument(callback=valid_id, help="Chat ID. For a group: `drop -- -100123`.")],
+    as_json: Json = False,
+) -> None:
+    """Discard a chat's pending messages."""
     from codemojex.play.outbox.outbox import drop_chat
+    from emq.display import number_of
 
-    dropped = transact(lambda tx, now: drop_chat(tx, chat, "dropped by an operator", now))
-    echo(f"{dropped} notices of chat {chat} are dropped")
+    count = transact(lambda tx, now: drop_chat(tx, chat, "dropped by an operator", now))
+    show_result(
+        as_json, f"Dropped {number_of(count, 'message')} for chat {chat}.", chat_id=chat, dropped=count
+    )
 
 
-@notices.command("retry")
-def retry_notices(
+@app.command()
+def retry(
     which: Annotated[
         list[str],
         typer.Argument(
             metavar="CHAT|NOTICE...",
-            help="All of a chat, or one by its id, from `notices list --dropped`; put -- before a chat below 0.",
+            help="IDs from `notices list --dropped`. For a group: `retry -- -100123`.",
         ),
     ],
+    as_json: Json = False,
 ) -> None:
-    """Tell what was dropped after all, once you have mended what Telegram refused. What was told is not told again."""
-    from codemojex.play.upkeep.sweep import RetryResult, retry
+    """Queue dropped messages again. Delivered messages are not repeated."""
+    from codemojex.play.upkeep import sweep
     from emq.display import number_of
     from emq.ids import is_valid
 
     ids = [word for word in which if is_valid(word)]
-    if strange := [word for word in which if word not in ids and not re.fullmatch(r"-?\d{1,16}", word)]:
+    if invalid := [word for word in which if word not in ids and not re.fullmatch(r"-?\d{1,16}", word)]:
         raise BadSettings(
-            f"{strange[0]} is neither a chat nor a notice. `codemojex notices list --dropped` has the ids of both."
+            f"{invalid[0]!r} is not a chat or notice ID; see `codemojex notices list --dropped`."
         )
     chats = [int(word) for word in which if word not in ids]
-    found = transact(lambda tx, _: retry(tx, chats, ids), long=True)
-    if found == RetryResult(0, 0, 0):
-        echo("nothing of that was dropped; `codemojex notices list --dropped` lists what was")
-        return
-    echo(f"{number_of(found.waiting, 'notice')} to be told; a bot that runs does so within seconds")
-    if found.unreachable:
-        echo(
-            f"{found.unreachable} not: their chats have blocked the bot or removed it, and have to let it back in"
-        )
-    if found.over:
-        echo(f"{found.over} not: they may have arrived, or nothing is left of their words")
+    found = transact(lambda tx, _: sweep.retry(tx, chats, ids), long=True)
+    if as_json:
+        show_json({"queued": found.waiting, "unreachable": found.unreachable, "not_retryable": found.over})
+    elif found == sweep.RetryResult(0, 0, 0):
+        echo("No dropped messages match; see `codemojex notices list --dropped`.")
+    else:
+        echo(f"Queued {number_of(found.waiting, 'message')} for delivery.")
+        if found.unreachable:
+            echo(f"Skipped {found.unreachable}: the chat has blocked or removed the bot.")
+        if found.over:
+            echo(f"Skipped {found.over}: possibly delivered already, or the text has been deleted.")

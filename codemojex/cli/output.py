@@ -2,45 +2,72 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
 from datetime import datetime
-from typing import Annotated, Any
+from typing import Any
 
-import typer
+from rich.cells import cell_len, set_cell_size
 
 from codemojex.cli import echo
-
-JsonLines = Annotated[bool, typer.Option("--json", help="Print one JSON object a line, for programs.")]
-
-
-Limit = Annotated[int, typer.Option(min=1, help="How many at most.")]
+from codemojex.cli.arguments import MAX_INTEGER
 
 
-def show_rows(found: Sequence[Any], as_json: bool, nothing: str) -> None:
-    """Rows under the names of their fields, or an object a line."""
+def show_json(value: Mapping[str, object]) -> None:
+    """Print one line of JSON."""
     from emq.cli.shell import say_json
 
-    rows = [asdict(each) for each in found]
+    say_json(value)
+
+
+def show_result(as_json: bool, message: str, /, **fields: object) -> None:
+    """Print ``fields`` as JSON, or ``message`` as text."""
+    if as_json:
+        show_json(fields)
+    else:
+        echo(message)
+
+
+def show_list(fetch: Callable[[int], Sequence[Any]], limit: int, as_json: bool, if_empty: str) -> None:
+    """Print up to ``limit`` dataclasses as a table or as JSON lines, and note on stderr if there are more."""
+    found = fetch(min(limit + 1, MAX_INTEGER))
+    rows = [asdict(each) for each in found[:limit]]
     if as_json:
         for row in rows:
-            say_json(row)
-    elif not rows:
-        echo(nothing)
+            show_json(row)
+    elif rows:
+        show_table(rows)
     else:
-        table = [list(rows[0]), *([_word(value) for value in row.values()] for row in rows)]
-        widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-        for line in table:
-            echo("  ".join(word.ljust(width) for word, width in zip(line, widths, strict=True)).rstrip())
+        echo(if_empty)
+    if len(found) > limit:
+        echo(f"Showing the first {limit:,}. Raise --limit to see more.", err=True)
 
 
-def _word(value: object) -> str:
-    return "-" if value is None else format_time(value) if isinstance(value, datetime) else str(value)
+def show_table(rows: Sequence[Mapping[str, object]]) -> None:
+    """Print rows in aligned columns, with their keys as the header."""
+    table = [list(rows[0]), *([_cell(value) for value in row.values()] for row in rows)]
+    widths = [max(map(cell_len, column)) for column in zip(*table, strict=True)]
+    for line in table:
+        echo("  ".join(map(set_cell_size, line, widths)).rstrip())
+
+
+def _cell(value: object) -> str:
+    """Format a value on one line, so that a player's name cannot forge a row."""
+    from emq.display import printable
+
+    if value is None:
+        return "-"
+    return (
+        format_time(value) if isinstance(value, datetime) else re.sub(r"[\t\n]", " ", printable(str(value)))
+    )
 
 
 def format_time(at: datetime) -> str:
+    """Format a UTC time to the millisecond."""
     return at.strftime("%Y-%m-%d %H:%M:%S.%f")[:-3]
 
 
 def format_minute(at: datetime) -> str:
+    """Format a UTC time to the minute."""
     return f"{at:%Y-%m-%d %H:%M} UTC"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import TYPE_CHECKING, Annotated, TypeVar
@@ -11,66 +12,108 @@ from typing import TYPE_CHECKING, Annotated, TypeVar
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.output import JsonLines as Json
-from codemojex.cli.transaction import transact
+from codemojex.cli.arguments import JsonLines, Limit, PlayerId, Yes, valid_text
+from codemojex.cli.common import Json
+from codemojex.cli.output import show_list, show_result
+from codemojex.cli.transaction import read, transact
 from codemojex.settings import BadSettings, read_settings
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-
 T = TypeVar("T")
 
-
-player_app = typer.Typer(
-    help="Pause or ban a player; export what is stored about them, or forget them.", no_args_is_help=True
+app = typer.Typer(
+    help="Find, trace, pause or ban players; export or delete their data.", no_args_is_help=True
 )
 
-# Telegram's ids have at most 52 significant bits; those of forgotten players are negative.
-PlayerId = Annotated[int, typer.Argument(min=-(2**61), max=2**61, help="The player's Telegram id.")]
+Name = Annotated[
+    str, typer.Argument(callback=valid_text, help="Part of a name, an exact @username, or a Telegram ID.")
+]
 
 
-@player_app.command()
+@app.command()
+def find(name: Name, limit: Limit = 50, as_json: JsonLines = False) -> None:
+    """Find players by name, ignoring case and accents."""
+    from codemojex.play.upkeep.player_lookup import find_players
+
+    show_list(
+        lambda rows: read(lambda tx, _: find_players(tx, name, rows)), limit, as_json, "No players match."
+    )
+
+
+@app.command()
+def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
+    """Show when a player's recent guesses were accepted, queued, scored and answered.
+
+    Emojis and scores are left out, because they could reveal the code of an open game.
+    """
+    from codemojex.play.upkeep.reports import player_guesses
+
+    player = read(lambda tx, _: _identify(tx, name))
+    show_list(
+        lambda rows: read(lambda tx, _: player_guesses(tx, player, rows)),
+        limit,
+        as_json,
+        "No stored guesses.",
+    )
+
+
+def _identify(tx: Connection, name: str) -> int:
+    from codemojex.play.rooms.players import is_known
+    from codemojex.play.upkeep.player_lookup import find_players
+
+    if re.fullmatch(r"[0-9]{1,18}", name) and is_known(tx, int(name)):
+        return int(name)
+    found = find_players(tx, name, 2)
+    if not found:
+        raise BadSettings(f"No player matches {name!r}.")
+    if len(found) > 1:
+        raise BadSettings(f"Several players match {name!r}; use an ID from `codemojex player find`.")
+    return found[0].id
+
+
+@app.command()
 def pause(player: PlayerId, as_json: Json = False) -> None:
-    """Score no more of a player's guesses: they are admitted and wait. Those in hand are still scored.
+    """Stop scoring a player's guesses. New guesses are accepted and wait; those in flight are still scored.
 
-    It holds until `resume`, through restarts of everything but a queue server that loses its data.
+    The pause lasts until `resume`, or until the queue server loses its data.
     """
     from codemojex.scoring.guess_lanes import GuessLanes
 
-    async def steer(lanes: GuessLanes) -> int:
+    async def change(lanes: GuessLanes) -> int:
         await lanes.pause(player)
         return await lanes.waiting(player)
 
-    waiting = _on_the_queue(steer)
-    _say(player, True, waiting, as_json)
+    waiting = _on_the_queue(change)
+    _show_lane(player, True, waiting, as_json)
     if asyncio.run(_is_known(player)) is False:
-        _say_unknown(player, "resume")
+        _warn_unknown(player, "resume")
 
 
-def _say_unknown(player: int, undo: str) -> None:
+def _warn_unknown(player: int, undo: str) -> None:
     echo(
-        f"codemojex: nobody with the id {player} has written to this bot yet. "
-        f"If that is a slip: codemojex player {undo} {'-- ' if player < 0 else ''}{player}",
+        f"codemojex: Player {player} has not written to this bot. "
+        f"To undo: codemojex player {undo} {'-- ' if player < 0 else ''}{player}",
         err=True,
     )
 
 
-@player_app.command()
+@app.command()
 def resume(player: PlayerId, as_json: Json = False) -> None:
-    """Score a player's guesses again, those that wait first."""
+    """Resume scoring a player's guesses, oldest first."""
     from codemojex.scoring.guess_lanes import GuessLanes
 
-    async def steer(lanes: GuessLanes) -> int:
+    async def change(lanes: GuessLanes) -> int:
         await lanes.resume(player)
         return await lanes.waiting(player)
 
-    _say(player, False, _on_the_queue(steer), as_json)
+    _show_lane(player, False, _on_the_queue(change), as_json)
 
 
-@player_app.command()
-def paused(as_json: Json = False) -> None:
-    """List the players who are paused, and how many of their guesses wait."""
+@app.command()
+def paused(as_json: JsonLines = False) -> None:
+    """List paused players and their numbers of pending guesses."""
     from codemojex.scoring.guess_lanes import GuessLanes
 
     async def look(lanes: GuessLanes) -> list[tuple[int, int]]:
@@ -78,34 +121,35 @@ def paused(as_json: Json = False) -> None:
 
     found = _on_the_queue(look)
     for player, waiting in found:
-        _say(player, True, waiting, as_json)
+        _show_lane(player, True, waiting, as_json)
     if not found and not as_json:
-        echo("nobody is paused")
+        echo("No players are paused.")
 
 
-@player_app.command()
-def export(player: PlayerId) -> None:
-    """Print what is stored about a player as JSON, for somebody who has asked you instead of the bot."""
+@app.command()
+def export(
+    player: PlayerId,
+    as_json: Annotated[bool, typer.Option("--json", help="Print the JSON on one line.")] = False,
+) -> None:
+    """Print a player's stored data as JSON, as `/privacy export` does."""
     from codemojex.play.privacy import export as stored
 
-    def read(tx: Connection, _: datetime) -> dict[str, list[object]]:
-        told: dict[str, list[object]] = {}
+    def collect(tx: Connection, _: datetime) -> dict[str, list[object]]:
+        data: dict[str, list[object]] = {}
         after = None
         while True:
             page = stored.export(tx, player, after)
             for subject, rows in page.rows.items():
-                told.setdefault(subject, []).extend(map(json.loads, rows))
+                data.setdefault(subject, []).extend(map(json.loads, rows))
             if (after := page.after) is None:
-                return told
+                return data
 
-    echo(json.dumps(transact(read), ensure_ascii=False, indent=1))
+    echo(json.dumps(read(collect), ensure_ascii=False, indent=None if as_json else 1))
 
 
-@player_app.command()
-def forget(
-    player: PlayerId, yes: Annotated[bool, typer.Option("--yes", "-y", help="Do not ask.")] = False
-) -> None:
-    """Delete what is stored about a player, as `/privacy forget` does; a bot that runs does it and tells them."""
+@app.command()
+def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
+    """Ask the bot to delete a player's data and notify them, as `/privacy forget` does."""
     from codemojex.play.privacy.requests import Request, RequestKind, ask
     from codemojex.play.rooms.players import known_player
     from codemojex.texts import texts_in
@@ -118,41 +162,53 @@ def forget(
         return True
 
     if not yes:
-        typer.confirm(
-            f"Delete everything that is stored about {player}? Nobody can bring it back.", abort=True
-        )
+        typer.confirm(f"Permanently delete all data of player {player}?", abort=True, err=as_json)
     if not transact(note):
-        raise BadSettings(f"Nobody with the id {player} is known here.")
-    echo(f"{player} is forgotten within seconds, or when the next bot starts")
+        raise BadSettings(f"There is no player {player}.")
+    message = f"The bot will delete the data of player {player} within seconds, or at its next start."
+    show_result(as_json, message, player=player, requested=True)
 
 
-@player_app.command()
-def ban(player: PlayerId) -> None:
-    """Let a player play no more: they are told so once, and no board has them. Games of others go on."""
+@app.command()
+def ban(player: PlayerId, as_json: Json = False) -> None:
+    """Ban a player and hide them from leaderboards. They are notified once."""
     from codemojex.play.privacy.pseudonyms import mark_of
     from codemojex.play.rooms import players
 
     mark = mark_of(player, read_settings().token().encode())
     new, known = transact(lambda tx, now: (players.ban(tx, player, mark, now), players.is_known(tx, player)))
-    echo(f"{player} is banned, within seconds" if new else f"{player} was banned before")
+    message = f"Banned player {player}." if new else f"Player {player} is already banned."
+    show_result(as_json, message, player=player, banned=True, changed=new)
     if not known:
-        _say_unknown(player, "unban")
+        _warn_unknown(player, "unban")
 
 
-@player_app.command()
-def unban(player: PlayerId) -> None:
-    """Let a player play again; boards have them as before."""
+@app.command()
+def unban(player: PlayerId, as_json: Json = False) -> None:
+    """Lift a ban and restore the player to leaderboards."""
     from codemojex.play.privacy.pseudonyms import mark_of
     from codemojex.play.rooms import players
 
     mark = mark_of(player, read_settings().token().encode())
     if not transact(lambda tx, _: players.unban(tx, player, mark)):
-        raise BadSettings(f"Nobody with the id {player} is banned.")
-    echo(f"{player} may play again")
+        raise BadSettings(f"Player {player} is not banned.")
+    show_result(as_json, f"Unbanned player {player}.", player=player, banned=False, changed=True)
+
+
+@app.command()
+def bans(limit: Limit = 50, as_json: JsonLines = False) -> None:
+    """List bans, newest first. A player who was forgotten or never wrote is listed without an ID."""
+    from codemojex.play.upkeep.player_lookup import list_bans
+
+    settings = read_settings()
+    key = settings.token().encode() if settings.telegram_token else None
+    show_list(
+        lambda rows: read(lambda tx, _: list_bans(tx, key, rows)), limit, as_json, "No players are banned."
+    )
 
 
 def _on_the_queue(work: Callable[..., Awaitable[T]]) -> T:
-    """What ``work`` finds out from the queue of guesses."""
+    """Call ``work`` with the lanes of the guess queue."""
     settings = read_settings()
 
     async def ask() -> T:
@@ -166,7 +222,7 @@ def _on_the_queue(work: Callable[..., Awaitable[T]]) -> T:
 
 
 async def _is_known(player: int) -> bool | None:
-    """Whether a player is in the database; None when it does not answer: pausing needs the queue alone."""
+    """Return whether the player exists, or None if the database is unavailable: pausing needs only the queue."""
     from codemojex.play.rooms.players import is_known
     from codemojex.process.connections import open_database
     from codemojex.store.errors import StoreError
@@ -178,10 +234,6 @@ async def _is_known(player: int) -> bool | None:
         return None
 
 
-def _say(player: int, is_paused: bool, waiting: int, as_json: bool) -> None:
-    if as_json:
-        from emq.cli.shell import say_json
-
-        say_json({"player": player, "paused": is_paused, "waiting": waiting})
-    else:
-        echo(f"{player} is {'paused' if is_paused else 'served'}, {waiting} guesses wait")
+def _show_lane(player: int, is_paused: bool, waiting: int, as_json: bool) -> None:
+    message = f"Player {player} is {'paused' if is_paused else 'active'}; pending guesses: {waiting}."
+    show_result(as_json, message, player=player, paused=is_paused, waiting=waiting)

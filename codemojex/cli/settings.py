@@ -3,17 +3,60 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Annotated
+
+import typer
+from pydantic import SecretStr
 
 from codemojex.cli import echo
+from codemojex.cli.common import load_settings
+from codemojex.cli.output import show_json, show_table
+from codemojex.cli.redaction import HIDDEN, redact_url
+from codemojex.setting_sources import current_file, find_sources
+from codemojex.settings import NAMES, settings_file
 
 
-def settings() -> None:
-    """Print every setting with its unit and its default, as `.env` can have them."""
-    echo(explained().rstrip())
+def settings(
+    effective: Annotated[
+        bool,
+        typer.Option("--effective", help="Show the values in use and their sources, with secrets hidden."),
+    ] = False,
+    as_json: Annotated[bool, typer.Option("--json", help="Print the effective settings as JSON.")] = False,
+) -> None:
+    """Print a documented `.env` template, or the settings in use with --effective."""
+    if not effective and not as_json:
+        echo(explained().rstrip())
+        return
+    loaded = load_settings()
+    values = loaded.model_dump() | {"codemojex_home": loaded.home, "database_url": loaded.store_url}
+    found = {
+        name: {"value": _redact(name, values[name.lower()]), "source": source.kind, "line": source.line}
+        for name, source in find_sources(NAMES, current_file()).items()
+    }
+    if loaded.home != loaded.codemojex_home.expanduser():
+        found["CODEMOJEX_HOME"] |= {"source": "XDG_DATA_HOME", "line": None}
+    if as_json:
+        show_json({"file": settings_file(), "settings": found})
+        return
+    echo(f"Settings file: {settings_file() or 'none'}\n")
+    rows = []
+    for name, each in found.items():
+        origin = f"file, line {each['line']}" if each["line"] else each["source"]
+        rows.append({"setting": name, "source": origin, "value": each["value"]})
+    show_table(rows)
+
+
+def _redact(name: str, value: object) -> object:
+    if isinstance(value, SecretStr):
+        return HIDDEN
+    if isinstance(value, str) and (name.endswith("_URL") or "://" in value):
+        # A webhook's path is meant to be unguessable, and a Bot API path may contain the token.
+        return redact_url(value, secret_path=name not in ("DATABASE_URL", "REDIS_URL"))
+    return value
 
 
 def explained() -> str:
-    """The text of `.env.example`; a wheel carries it inside this package."""
+    """Return the text of `.env.example`; a wheel carries it inside this package."""
     installed = Path(__file__).with_name("env.example")
     return (installed if installed.exists() else Path(__file__).parents[2] / ".env.example").read_text(
         "utf-8"

@@ -4,28 +4,38 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import sys
+from collections.abc import Callable, Mapping
+from dataclasses import asdict
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
-from dotenv import dotenv_values
+from pydantic import SecretStr
 
 from codemojex import background
 from codemojex.cli import echo
 from codemojex.cli.bot_api import ask_telegram
-from codemojex.settings import BadSettings, Settings, read_settings
+from codemojex.cli.common import Json
+from codemojex.cli.output import show_json
+from codemojex.cli.redaction import redact_url
+from codemojex.env_file import EnvFile
+from codemojex.setting_sources import current_file, find_sources
+from codemojex.settings import NAMES, BadSettings, Settings, read_settings, settings_file
 
 if TYPE_CHECKING:
     from telegram import Bot
 
-_FILE = Path(".env")
+MAX_TOKEN_LENGTH = 1_024
+
 _TOKEN = re.compile(r"[0-9]+:[A-Za-z0-9_-]+")
 _RETENTION = {"NOTICES_KEPT_DAYS": "14", "GAMES_KEPT_DAYS": "90", "POISON_KEPT_DAYS": "14"}
 
 _HEAD = """\
-# Settings of codemojex in this folder; `codemojex settings` explains every one.
-# Without these two, a database file and a queue server of its own lie in CODEMOJEX_HOME:
+# Settings for codemojex. Run `codemojex settings` for the full list.
+# Without these two, the bot uses SQLite and an embedded queue server in CODEMOJEX_HOME:
 # DATABASE_URL=postgresql+psycopg://user:password@host/name
 # REDIS_URL=redis://host:6379/0
 """
@@ -33,103 +43,109 @@ _HEAD = """\
 
 def init(
     token: Annotated[
-        str, typer.Option(envvar="TELEGRAM_TOKEN", help="From @BotFather. Without it you are asked.")
+        str, typer.Option(envvar="TELEGRAM_TOKEN", help="Bot token from @BotFather. Prompted for if omitted.")
     ] = "",
     replace: Annotated[
-        bool, typer.Option("--replace", help="Write over settings that .env has with other values.")
+        bool, typer.Option("--replace", help="Overwrite settings that have other values in the file.")
     ] = False,
+    as_json: Json = False,
 ) -> None:
-    """Set a bot up in this folder: write `.env`, make the database, check everything.
+    """Set up a bot: write `.env`, create the database and run the checks.
 
-    What the environment says of other settings is written down as well, so that every later command finds the same
-    servers. What `.env` says already stays as it is. For a new database, retention periods are written too.
+    Settings from the environment are saved too, so that later commands use the same servers.
+    Existing lines are kept. For a new database, retention periods are added.
     """
-    given = {name: value for name in _names() if (value := os.environ.get(name))}
-    had = {name: value for name, value in dotenv_values(_FILE, encoding="utf-8").items() if value}
-    token = token.strip() or had.get("TELEGRAM_TOKEN", "")
-    token, username = _accepted(token) if token else _asked()
-    new = {
-        name: value for name, value in {**given, "TELEGRAM_TOKEN": token}.items() if had.get(name) != value
+    from codemojex.cli.doctor import examine, say
+    from codemojex.cli.findings import Level
+
+    file = _open_file()
+    saved = {name: entry.value for name, entry in file.entries.items() if entry.value}
+    username = _save_settings(file, saved, token, replace)
+    progress = partial(echo, err=as_json)
+    progress(f"Saved the settings for @{username} in {file.path}")
+    left_behind = _prepare_database(saved, progress)
+    findings = background.run(lambda: examine(read_settings()))
+    ok = all(finding.level is not Level.FAILED for finding in findings)
+    if as_json:
+        checks = [asdict(finding) for finding in findings]
+        show_json(
+            {"ok": ok, "bot": username, "file": file.path, "data_left_in": left_behind, "findings": checks}
+        )
+    else:
+        say(findings)
+        option = "" if file.path == Path(".env").absolute() else f" --env-file {shlex.quote(str(file.path))}"
+        if left_behind:
+            echo(
+                f"\nThis database is empty. No players or games were copied from {left_behind}.\n"
+                "To copy them, stop the bot and run this with the new DATABASE_URL as TARGET_URL:\n"
+                f"  DATABASE_URL={shlex.quote(left_behind)} codemojex{option} db copy TARGET_URL"
+            )
+        if ok:
+            echo(f"\nNext, in this folder: codemojex{option} up")
+    if not ok:
+        raise SystemExit(1)
+
+
+def _open_file() -> EnvFile:
+    """Return the settings file, or a new one that is not written yet."""
+    path = settings_file() or Path(".env")
+    if not path.parent.is_dir():
+        raise BadSettings(f"Cannot write the settings file {path}: its folder does not exist.")
+    file = (path.exists() and current_file()) or EnvFile(path, _HEAD)
+    file.check(NAMES)  # including overridden lines: rewriting around a stray quote could lose settings
+    return file
+
+
+def _save_settings(file: EnvFile, saved: Mapping[str, str], token: str, replace: bool) -> str:
+    """Validate the token and the exported settings, write them to the file, and return the bot's username."""
+    settings = read_settings(
+        _env_file=... if file.path.exists() else None,
+        telegram_token=token.strip() or saved.get("TELEGRAM_TOKEN"),
+    )
+    token, username = (
+        _verify(settings, settings.token()) if settings.telegram_token else _ask_for_token(settings)
+    )
+    wanted = {name: value for name in NAMES if (value := os.environ.get(name, "").strip("\r\n"))} | {
+        "TELEGRAM_TOKEN": token
     }
-    if other := [name for name in new if name in had]:
-        _may_replace(other, replace)
-    if new:
-        _write(new)
-    echo(f"@{username} it is. Its settings are in {_FILE.absolute()}")
-    _prepare()
+    changes = {name: value for name, value in wanted.items() if saved.get(name) != value}
+    if not replace and (conflicts := ", ".join(name for name in changes if name in saved)):
+        conflict = f"{file.path} has a different {conflicts}"
+        if not (sys.stdin.isatty() and typer.confirm(f"{conflict}. Replace it?", err=True)):
+            raise BadSettings(f"{conflict} and was not changed; add --replace to overwrite it.")
+    if changes:
+        file.update(changes)
+    return username
 
 
-def _names() -> list[str]:
-    return [name.upper() for name in Settings.model_fields]
-
-
-def _asked() -> tuple[str, str]:
-    """A token that Telegram knows, and the bot's name; a person is asked until there is one."""
+def _ask_for_token(settings: Settings) -> tuple[str, str]:
+    """Read a token from standard input and verify it. On a terminal, ask until one is valid."""
     if not sys.stdin.isatty():
-        return _accepted(sys.stdin.readline().strip())
-    echo("Write /newbot to @BotFather in Telegram: it makes a bot and answers with its token.")
+        line = sys.stdin.buffer.readline(MAX_TOKEN_LENGTH + 1)
+        return _verify(settings, line.decode("utf-8-sig", "replace").strip())
+    echo("To create a bot and get its token, send /newbot to @BotFather in Telegram.", err=True)
     while True:
         try:
-            return _accepted(typer.prompt("Token (stays hidden)", hide_input=True).strip())
+            return _verify(settings, typer.prompt("Token (stays hidden)", hide_input=True, err=True).strip())
         except BadSettings as error:
             echo(error, err=True)
 
 
-def _accepted(token: str) -> tuple[str, str]:
-    """The token, and the name of its bot as Telegram tells it.
-
-    Raises:
-        BadSettings: it is none, Telegram does not know it, or does not answer.
-    """
+def _verify(settings: Settings, token: str) -> tuple[str, str]:
+    """Check the token with Telegram, and return it with the bot's username."""
+    if len(token) > MAX_TOKEN_LENGTH:
+        raise BadSettings(f"TELEGRAM_TOKEN must be at most {MAX_TOKEN_LENGTH:,} characters long.")
     if token and not _TOKEN.fullmatch(token):
-        raise BadSettings(
-            "TELEGRAM_TOKEN: that is no token. One looks like 123456789:AAHdqTcvCH1vGWJxfSeofSAs0K5PA"
-        )
-    settings = read_settings(telegram_token=token)
+        raise BadSettings("TELEGRAM_TOKEN must look like 123456789:AAHdqTcvCH1vGWJxfSeofSAs0K5PA")
 
-    async def name(bot: Bot) -> str:
+    async def username(bot: Bot) -> str:
         return str(bot.username)
 
-    return token, ask_telegram(settings, name)
+    return token, ask_telegram(settings.model_copy(update={"telegram_token": SecretStr(token)}), username)
 
 
-def _may_replace(names: list[str], replace: bool) -> None:
-    """Return where somebody wants these written over."""
-    listed = ", ".join(names)
-    if replace or (sys.stdin.isatty() and typer.confirm(f"{_FILE} has another {listed}. Replace it?")):
-        return
-    raise BadSettings(
-        f"{_FILE} has another {listed} and was left as it is. `codemojex init --replace` changes it."
-    )
-
-
-def _write(new: dict[str, str]) -> None:
-    """Put these settings into the file, each in the place it has there, and keep the rest."""
-    text = f"{(_FILE.read_text('utf-8') if _FILE.exists() else _HEAD).rstrip()}\n".lstrip()
-    for name, value in new.items():
-        line = f"{name}={_quoted(value)}"
-        there = re.search(rf"^{name}=.*$", text, re.MULTILINE)
-        text = text[: there.start()] + line + text[there.end() :] if there else f"{text}{line}\n"
-    # Whole or not at all, and for its owner alone whatever it was before.
-    place = _FILE.resolve()
-    part = place.with_name(f"{place.name}.part")
-    part.unlink(missing_ok=True)
-    with open(os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as file:
-        file.write(text)
-    os.replace(part, place)
-
-
-def _quoted(value: str) -> str:
-    """As the file wants what is more than a word."""
-    if re.fullmatch(r"[\w@%+=:,./~?&-]*", value, re.ASCII):
-        return value
-    escaped = value.replace("\\", "\\\\").replace("'", "\\'")
-    return f"'{escaped}'"
-
-
-def _prepare() -> None:
-    """Make the database, look at everything, and name the next command."""
-    from codemojex.cli.doctor import examine, say
+def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
+    """Create or upgrade the schema. Return the redacted URL of a database whose data is being left behind."""
     from codemojex.logs import start_logs
     from codemojex.store import revision
 
@@ -138,19 +154,42 @@ def _prepare() -> None:
     if settings.database_url is None:
         settings.make_home()
     is_new = revision.is_new(settings.store_url)
-    echo(revision.upgrade(settings.store_url, settings.daily_tz))
+    progress(revision.upgrade(settings.store_url, settings.daily_tz))
+    if previous := background.run(lambda: _previous_database(settings, saved)):
+        return redact_url(previous)  # retention stays off: it would delete the copied history
     if is_new:
-        _enable_retention()
-        settings = read_settings()
-    if not say(background.run(lambda: examine(settings))):
-        raise SystemExit(1)
-    echo("\nNext, in this folder: codemojex up")
+        _enable_retention(progress)
+    return None
 
 
-def _enable_retention() -> None:
+async def _previous_database(settings: Settings, saved: Mapping[str, str]) -> str | None:
+    """If the database has no players, return the URL of the replaced or default database that may have some."""
+    from codemojex.store.errors import MalformedDatabaseUrl, StoreError
+    from codemojex.store.usage import usage_of
+
+    if (await usage_of(settings.store_url)).players:
+        return None
+    default = read_settings(
+        database_url=None, codemojex_home=saved.get("CODEMOJEX_HOME", settings.home)
+    ).store_url
+    for url in filter(None, (saved.get("DATABASE_URL"), default)):
+        try:
+            if (await usage_of(url)).players:
+                return url
+        except MalformedDatabaseUrl:
+            continue
+        except StoreError:
+            return url  # unavailable does not mean empty
+    return None
+
+
+def _enable_retention(progress: Callable[[str], None]) -> None:
     """Write a retention period for each setting that the operator has not named, not even with an empty value."""
-    named = {name.upper() for name in (*os.environ, *dotenv_values(_FILE, encoding="utf-8"))}
-    if new := {name: days for name, days in _RETENTION.items() if name not in named}:
-        _write(new)
-        echo(f"New database: wrote {', '.join(f'{name}={days}' for name, days in new.items())} to {_FILE}.")
-        echo("Older data will be deleted. Set these to 0 to keep everything.")
+    file = _open_file()
+    sources = find_sources(_RETENTION, file)
+    if new := {name: days for name, days in _RETENTION.items() if sources[name].kind == "default"}:
+        file.update(new)
+        progress(
+            f"New database: wrote {', '.join(f'{name}={days}' for name, days in new.items())} to {file.path.name}."
+        )
+        progress("Older data will be deleted. Set these to 0 to keep everything.")

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-from codemojex.cli import echo
-from codemojex.cli.output import JsonLines as Json
-from codemojex.cli.transaction import transact
+from codemojex.cli.common import Json
+from codemojex.cli.output import show_result
+from codemojex.cli.transaction import read
 
 
 def stats(as_json: Json = False) -> None:
-    """Count players, games and guesses, in all and lately, and say how large the database is. It reads every row.
+    """Count players, games and guesses, and show the size of the database.
 
-    Today is the last 24 hours, this month the last 30 days.
+    "Today" is the last 24 hours and "this month" the last 30 days. The command reads every row.
     """
     from codemojex.play.upkeep.reports import totals
-    from emq.cli.shell import say_json
 
-    found = transact(totals, long=True)
-    if as_json:
-        say_json(found)
-        return
-    for name, count in found.items():
-        echo(f"{name.replace('_', ' '):<20} {count:>15,}")
+    counts = read(totals)
+    lines = (f"{name.replace('_', ' '):<20} {count:>15,}" for name, count in counts.items())
+    show_result(as_json, "\n".join(lines), **counts)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import TYPE_CHECKING, TypeVar
 
@@ -12,20 +12,30 @@ from codemojex.settings import read_settings
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
+    from codemojex.store.engine import Store
+
 
 T = TypeVar("T")
 
 
 def transact(work: Callable[[Connection, datetime], T], *, long: bool = False) -> T:
-    """What ``work`` comes to, in one transaction at the database's own time; ``long``: it looks at many rows."""
+    """Call ``work`` with a transaction and the database's time. ``long`` extends the statement timeout."""
+    return _with_store(lambda store, now: store.transact(lambda tx: work(tx, now), long=long))
+
+
+def read(work: Callable[[Connection, datetime], T]) -> T:
+    """Call ``work`` on a read-only snapshot, so that a long report does not block the bot's writes."""
+    return _with_store(lambda store, now: store.read(lambda tx: work(tx, now), long=True))
+
+
+def _with_store(work: Callable[[Store, datetime], Awaitable[T]]) -> T:
+    from codemojex.process.connections import open_database
+    from codemojex.store.clock import SharedClock
+
     settings = read_settings()
 
-    async def ask() -> T:
-        from codemojex.process.connections import open_database
-        from codemojex.store.clock import SharedClock
-
+    async def run() -> T:
         async with open_database(settings) as store:
-            now = (await SharedClock.of(store))()
-            return await store.transact(lambda tx: work(tx, now), long=long)
+            return await work(store, (await SharedClock.of(store))())
 
-    return background.run(ask)
+    return background.run(run)

@@ -6,33 +6,36 @@ from typing import Annotated
 
 import typer
 
-from codemojex.cli import echo
-from codemojex.cli.output import JsonLines as Json
-from codemojex.cli.output import Limit, show_rows
-from codemojex.cli.transaction import transact
+from codemojex.cli.arguments import JsonLines, Limit, valid_id
+from codemojex.cli.common import Json
+from codemojex.cli.output import show_list, show_result
+from codemojex.cli.transaction import read, transact
 
-updates = typer.Typer(help="Updates that could not be handled.", no_args_is_help=True)
+app = typer.Typer(help="List or replay failed Telegram updates.", no_args_is_help=True)
 
 
-@updates.command("list")
-def list_updates(limit: Limit = 50, as_json: Json = False) -> None:
-    """List the updates that were set aside, the newest first, with what went wrong."""
+@app.command("list")
+def list_updates(limit: Limit = 50, as_json: JsonLines = False) -> None:
+    """List failed updates and their errors, newest first."""
     from codemojex.play.upkeep.reports import poisoned_updates
 
-    show_rows(transact(lambda tx, _: poisoned_updates(tx, limit)), as_json, "no update was set aside")
-
-
-@updates.command("replay")
-def replay_updates(
-    numbers: Annotated[
-        list[int] | None,
-        typer.Argument(metavar="[UPDATE]...", help="Which; all without any.", show_default=False),
-    ] = None,
-) -> None:
-    """Have updates that were set aside handled once more: after you have installed a version that can."""
-    from codemojex.play.admission.updates import replay
-
-    found = transact(lambda tx, _: replay(tx, numbers or ()))
-    echo(
-        f"{found} updates are handled again when the next bot starts" if found else "there are none to handle"
+    show_list(
+        lambda rows: read(lambda tx, _: poisoned_updates(tx, rows)), limit, as_json, "No failed updates."
     )
+
+
+@app.command()
+def replay(
+    ids: Annotated[
+        list[int] | None,
+        typer.Argument(metavar="[UPDATE]...", callback=valid_id, help="Update IDs; omit to replay all."),
+    ] = None,
+    as_json: Json = False,
+) -> None:
+    """Process failed updates again at the bot's next start, for example after an upgrade."""
+    from codemojex.play.admission import updates
+    from emq.display import number_of
+
+    count = transact(lambda tx, _: updates.replay(tx, ids or ()))
+    message = f"The bot will replay {number_of(count, 'update')} at its next start."
+    show_result(as_json, message if count else "No updates to replay.", queued=count)

@@ -303,8 +303,8 @@ def test_a_player_nobody_knows_is_paused_with_a_remark(migrated, valkey_url, que
     # then
     assert (known.returncode, known.stderr) == (0, "")
     assert unknown.returncode == 0
-    assert unknown.stdout == "78 is paused, 0 guesses wait\n"
-    assert "nobody with the id 78" in unknown.stderr
+    assert unknown.stdout == "Player 78 is paused; pending guesses: 0.\n"
+    assert "Player 78 has not written" in unknown.stderr
     assert "codemojex player resume 78" in unknown.stderr
 
 

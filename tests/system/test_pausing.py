@@ -198,12 +198,12 @@ def test_an_operator_pauses_and_resumes_a_player_from_the_shell(
         return done.stdout
 
     # when
-    assert run("pause", "--", str(player)) == f"{player} is paused, 0 guesses wait\n"
+    assert run("pause", "--", str(player)) == f"Player {player} is paused; pending guesses: 0.\n"
 
     # then
     assert json.loads(run("paused", "--json")) == {"player": player, "paused": True, "waiting": 0}
     assert json.loads(run("resume", "--json", "--", str(player)))["paused"] is False
-    assert run("paused") == "nobody is paused\n"
+    assert run("paused") == "No players are paused.\n"
 
 
 def test_a_queue_that_is_away_is_one_sentence(short_folder) -> None:

@@ -39,17 +39,17 @@ async def test_an_operator_follows_a_guess_and_puts_single_things_right(sqlite_u
     await ask("game", "close", str(table.game.id))
     await ask("notices", "drop", str(ADA.id))
     dropped = json.loads((await ask("notices", "list", "--dropped", "--json")).splitlines()[0])
-    assert "1 notice to be told" in await ask("notices", "retry", dropped["id"])
-    assert "nothing of that was dropped" in await ask("notices", "retry", "--", "-5", dropped["id"])
+    assert "Queued 1 message" in await ask("notices", "retry", dropped["id"])
+    assert "No dropped messages match" in await ask("notices", "retry", "--", "-5", dropped["id"])
     assert str(ADA.id) in await ask("notices", "list")
     await ask("updates", "replay")
     await ask("notices", "drop", str(ADA.id))
     await ask("player", "forget", str(ADA.id), "--yes")
 
     # then
-    assert await ask("game", "list") == "no game is on\n"
-    assert await ask("notices", "list") == "nobody waits for a message\n"
-    assert await ask("updates", "list") == "no update was set aside\n"
+    assert await ask("game", "list") == "No open games.\n"
+    assert await ask("notices", "list") == "No pending messages.\n"
+    assert await ask("updates", "list") == "No failed updates.\n"
     assert await store.read(updates.waiting) == ['{"update_id": 78}']
     await store.aclose()
 
@@ -69,20 +69,20 @@ async def test_an_operator_speaks_to_everybody_and_has_updates_wait(sqlite_url, 
         return done.stdout + done.stderr
 
     # then: words are read as they were written, and there have to be some
-    assert "1 reader:\n📣 1 < 2 & <b>" in await ask("broadcast", "--dry-run", "1 < 2 & <b>")
+    assert "1 player (en):\n📣 1 < 2 & <b>" in await ask("broadcast", "--dry-run", "1 < 2 & <b>")
     for nothing in ((" ",), ("--dry-run",), ("--ru", "Привет")):
-        assert "Say what" in await ask("broadcast", *nothing, code=1)
-    assert "tells 1 player," in await ask("broadcast", "On Sunday we move.")
-    assert "0 told since" in await ask("broadcast")
+        assert "must not be empty" in await ask("broadcast", *nothing, code=1)
+    assert "to 1 player." in await ask("broadcast", "On Sunday we move.")
+    assert "0 queued" in await ask("broadcast")
 
     # then
-    assert "no maintenance" in await ask("maintenance")
-    assert "within seconds" in await ask("maintenance", "on")
+    assert "mode is off" in await ask("maintenance")
+    assert "mode is on" in await ask("maintenance", "on")
     for words in (("maintenance",), ("maintenance", "on"), ("doctor",)):
-        assert "updates have waited since" in await ask(*words, code=int(words == ("doctor",)))
-    assert "takes up what has waited" in await ask("maintenance", "off")
+        assert "on since" in await ask(*words, code=int(words == ("doctor",)))
+    assert "process the held messages" in await ask("maintenance", "off")
 
     # then: a slip is noticed
-    assert "has written" not in await ask("player", "ban", str(ADA.id))
+    assert "has not written" not in await ask("player", "ban", str(ADA.id))
     assert "codemojex player unban 123" in await ask("player", "ban", "123")
     assert "players banned                     1\n" in await ask("stats")

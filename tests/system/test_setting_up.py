@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import shutil
 from functools import partial
 
 import pytest
@@ -11,7 +12,9 @@ from dotenv import dotenv_values
 
 from codemojex.cli.settings import explained
 from codemojex.local.telegram import LocalTelegram
+from codemojex.store.engine import open_store
 from tests.commands import codemojex_here
+from tests.play.makers import seat
 from tests.system.deployment import until
 
 OTHER = "8000000001:anotherBotsTokenThatNobodyKnows0000"
@@ -120,6 +123,46 @@ async def test_init_leaves_retention_off_in_a_copy_of_the_example_file(init, sho
     assert "games forever" in done.stdout
 
 
+@pytest.mark.parametrize("existing", [None, "LOG_LEVEL=error\r\n"])
+async def test_init_writes_the_file_given_with_env_file(short_folder, sqlite_url, existing):
+    file = short_folder / "bot.env"
+    if existing:
+        file.write_text(existing, "utf-16")
+    async with LocalTelegram() as telegram:
+        given = {"TELEGRAM_API_URL": telegram.url, "DATABASE_URL": sqlite_url, "stdin": telegram.token}
+        done = await asyncio.to_thread(
+            codemojex_here, "--env-file", "bot.env", "init", "--json", home=short_folder, **given
+        )
+
+    assert json.loads(done.stdout).items() >= {"ok": True, "file": str(file), "data_left_in": None}.items()
+    assert dotenv_values(file)["TELEGRAM_TOKEN"] == telegram.token
+    assert dotenv_values(file).get("LOG_LEVEL") == (existing and "error")
+    assert not (short_folder / ".env").exists()
+
+
+@pytest.mark.parametrize("old_name", ["codemojex.sqlite3", "named.sqlite3"])
+async def test_init_points_to_db_copy_when_data_would_be_left_behind(
+    init, short_folder, sqlite_url, old_name
+):
+    token, run = init
+    old = f"sqlite:///{shutil.copy(sqlite_url.partition(':///')[2], short_folder / old_name)}"
+    store = open_store(old)
+    await seat(store)
+    await store.aclose()
+    if old_name == "named.sqlite3":
+        (short_folder / ".env").write_text(f"DATABASE_URL={old}\n")
+
+    done = await run("--replace", TELEGRAM_TOKEN=token, DATABASE_URL=f"sqlite:///{short_folder}/new")
+
+    assert f"DATABASE_URL={old} codemojex db copy TARGET_URL" in done.stdout
+    assert _retention(short_folder) == [None, None, None]
+
+
+async def test_init_refuses_an_oversized_token(init):
+    _, run = init
+    assert "at most 1,024" in (await run(stdin="1:" + "x" * 2_000)).stderr
+
+
 HOOK = "http://127.0.0.1:9/hook"  # nobody listens there
 
 
@@ -142,7 +185,9 @@ async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
         assert "none" in await ask("info")
 
         # when
-        await ask("set", WEBHOOK_URL=HOOK, WEBHOOK_SECRET=SECRET)
+        assert json.loads(await ask("set", "--json", WEBHOOK_URL=HOOK, WEBHOOK_SECRET=SECRET)) == {
+            "url": HOOK
+        }
 
         async def failed() -> bool:
             return telegram.world.courier.last_error is not None
@@ -160,5 +205,6 @@ async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
         kept, lost = await ask("delete"), await ask("delete", "--drop-waiting")
 
         # then
-        assert ("are kept: 1" in kept, "are lost: 1" in lost) == (True, True)
+        assert ("kept: 1" in kept, "discarded: 1" in lost) == (True, True)
         assert json.loads(await ask("info", "--json"))["waiting"] == 0
+        assert json.loads(await ask("delete", "--json")) == {"waiting": 0, "dropped": False}

@@ -74,6 +74,19 @@ class GuessTimes:
 
 
 @dataclass(frozen=True, slots=True)
+class GuessProgress:
+    """The last stage that a guess reached, and how long after admission it reached each stage."""
+
+    id: str
+    game_id: int
+    admitted_at: datetime
+    status: str
+    queued_ms: int | None
+    scored_ms: int | None
+    answered_ms: int | None
+
+
+@dataclass(frozen=True, slots=True)
 class Step:
     """Something that has happened to a guess, or has not yet: then ``at`` is None."""
 
@@ -169,6 +182,25 @@ def latest_guesses(tx: Connection, limit: int, game_id: int | None = None) -> li
         query = query.where(guesses.c.game_id == game_id)
     newest = guesses.c.id if game_id is None else guesses.c.ordinal
     return [GuessTimes(*row) for row in tx.execute(query.order_by(newest.desc()).limit(limit))]
+
+
+def player_guesses(tx: Connection, player_id: int, limit: int) -> list[GuessProgress]:
+    """Return the progress of a player's guesses, newest first."""
+    columns = guesses.c["id", "game_id", "admitted_at", "enqueued_at", "scored_at", "told_at", "dropped_at"]
+    query = select(*columns).where(guesses.c.player_id == player_id)
+    found = []
+    for row in tx.execute(query.order_by(guesses.c.admitted_at.desc(), guesses.c.id.desc()).limit(limit)):
+        stages = {
+            "answered": row.told_at,
+            "dropped": row.dropped_at,
+            "scored": row.scored_at,
+            "queued": row.enqueued_at,
+        }
+        status = next((stage for stage, at in stages.items() if at), "admitted")
+        times = row.enqueued_at, row.scored_at, row.told_at
+        delays = (at and (at - row.admitted_at) // timedelta(milliseconds=1) for at in times)
+        found.append(GuessProgress(row.id, row.game_id, row.admitted_at, status, *delays))
+    return found
 
 
 def last_seen(tx: Connection) -> datetime | None:

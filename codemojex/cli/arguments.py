@@ -1,0 +1,48 @@
+"""Arguments and options shared by the administration commands."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Annotated
+
+import typer
+
+MAX_INTEGER = 2**63 - 1
+"""The largest integer that the databases accept."""
+
+# Telegram's ids have at most 52 significant bits; those of forgotten players are negative.
+MAX_PLAYER_ID = 2**61
+
+
+def integer_between(lowest: int, highest: int) -> Callable[[int | list[int] | None], object]:
+    """Return a callback that checks a range. Unlike Typer's own, it keeps 19-digit bounds out of the help."""
+
+    def check(value: int | list[int] | None) -> object:
+        for number in [value] if isinstance(value, int) else value or ():
+            if not lowest <= number <= highest:
+                raise typer.BadParameter(f"must be between {lowest} and {highest}")
+        return value
+
+    return check
+
+
+def valid_text(value: str | None) -> str | None:
+    """Reject an argument with bytes that are not UTF-8, which the databases cannot store."""
+    try:
+        (value or "").encode()
+    except UnicodeEncodeError:
+        raise typer.BadParameter("must be UTF-8 text") from None
+    return value
+
+
+valid_id = integer_between(-MAX_INTEGER, MAX_INTEGER)
+
+JsonLines = Annotated[bool, typer.Option("--json", help="Print one JSON object per line.")]
+Limit = Annotated[int, typer.Option(callback=integer_between(1, MAX_INTEGER), help="Maximum number of rows.")]
+Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmation.")]
+PlayerId = Annotated[
+    int,
+    typer.Argument(
+        callback=integer_between(-MAX_PLAYER_ID, MAX_PLAYER_ID), help="Telegram ID, from `player find`."
+    ),
+]

@@ -1,0 +1,30 @@
+"""Hide the secrets in a URL that is shown to an operator."""
+
+from __future__ import annotations
+
+import re
+
+HIDDEN = "***"
+
+_HOST = r"(?:\[[0-9A-Fa-f:.]+\]|[\w.%-]*)(?::[0-9]{1,5})?"
+_URL = re.compile(
+    rf"(?P<scheme>[\w+]+://)(?:(?P<user>[^:/?#@]*:)?(?P<password>[^?]*)@)?(?P<hosts>{_HOST}(?:,{_HOST})*)"
+    r"(?P<path>/[^?#@=]*)?(?:\?(?P<query>[^@]*))?"
+)
+_PUBLIC_OPTION = re.compile(r"(?:db|host|port|ssl|sslmode|ssl_cert_reqs|pgbouncer|\w*timeout)=[\w./,-]*")
+
+
+def redact_url(url: str, *, secret_path: bool = False) -> str:
+    """Return only the parts of ``url`` that are known to be public. A malformed URL is hidden entirely."""
+    if url.startswith("sqlite:///") and "?" not in url:
+        return url
+    parts = _URL.fullmatch(url)
+    if parts is None:
+        return HIDDEN
+    login = "" if parts["password"] is None else f"{parts['user'] or ''}{HIDDEN}@"
+    path = parts["path"] or ""
+    if secret_path and path.strip("/"):
+        path = f"/{HIDDEN}"
+    options = parts["query"].split("&") if parts["query"] else []
+    query = "&".join(option if _PUBLIC_OPTION.fullmatch(option) else HIDDEN for option in options)
+    return f"{parts['scheme']}{login}{parts['hosts']}{path}{query and '?'}{query}"

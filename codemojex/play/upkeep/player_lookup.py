@@ -1,0 +1,94 @@
+"""Find players and bans for an operator."""
+
+from __future__ import annotations
+
+import heapq
+import unicodedata
+from collections.abc import Iterator
+from dataclasses import dataclass
+from datetime import datetime
+
+from sqlalchemy import Connection, select
+
+from codemojex.play.privacy.pseudonyms import mark_of
+from codemojex.store.schema import AnyRow, bans, players
+
+_PAGE = 5_000
+_PLAYERS = select(*players.c["id", "first_name", "last_name", "username", "seen_at", "banned_at"])
+
+
+@dataclass(frozen=True, slots=True)
+class FoundPlayer:
+    """A player who matches a search."""
+
+    id: int
+    name: str
+    username: str | None
+    seen_at: datetime
+    banned_at: datetime | None
+
+
+@dataclass(frozen=True, slots=True)
+class Ban:
+    """A ban. ``player`` is None if only a keyed hash is stored, as for a player who was forgotten or never wrote."""
+
+    player: int | None
+    name: str | None
+    username: str | None
+    banned_at: datetime
+
+
+def find_players(tx: Connection, query: str, limit: int) -> list[FoundPlayer]:
+    """Return the players whose name or username contains ``query``: exact matches first, then the last seen.
+
+    An id or an ``@username`` must match exactly. Names are compared in Python, because SQLite folds only ASCII and
+    PostgreSQL's folding depends on its locale.
+    """
+    wanted = _fold(query)
+
+    def matches() -> Iterator[tuple[bool, datetime, AnyRow]]:
+        for row in _all_players(tx):
+            name, username = _fold(_name(row)), _fold(row.username or "")
+            if wanted == str(row.id) or (username and wanted == f"@{username}"):
+                yield True, row.seen_at, row
+            elif not wanted.startswith("@") and (wanted in name or wanted in username):
+                yield wanted in (name, username), row.seen_at, row
+
+    return [
+        FoundPlayer(row.id, _name(row), row.username, row.seen_at, row.banned_at)
+        for _, _, row in heapq.nlargest(limit, matches())
+    ]
+
+
+def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
+    """Return the bans, newest first. ``key`` is the bot token, with which banned ids are hashed."""
+    marks = {row.mark: row.banned_at for row in tx.execute(select(bans))}
+    found, ban_times = [], set()
+    for row in _all_players(tx):
+        marked_at = marks.pop(mark_of(row.id, key), None) if key and marks else None
+        if banned_at := marked_at or row.banned_at:
+            found.append(Ban(row.id, _name(row), row.username, banned_at))
+            ban_times.add(row.banned_at)
+    # A hash made with another key shares its timestamp with the player's row.
+    found += [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
+    return heapq.nlargest(limit, found, key=lambda ban: ban.banned_at)
+
+
+def _all_players(tx: Connection) -> Iterator[AnyRow]:
+    after = 0  # forgotten players have negative ids
+    while page := tx.execute(_PLAYERS.where(players.c.id > after).order_by(players.c.id).limit(_PAGE)).all():
+        yield from page
+        after = page[-1].id
+
+
+def _name(row: AnyRow) -> str:
+    return " ".join(filter(None, (row.first_name, row.last_name)))
+
+
+def _fold(text: str) -> str:
+    """Remove differences of case, accents and spacing."""
+    if not text.isascii():
+        text = "".join(
+            char for char in unicodedata.normalize("NFKD", text) if not unicodedata.combining(char)
+        )
+    return " ".join(text.upper().casefold().split())  # upper() also unites the Turkish dotless i with i

@@ -1,0 +1,71 @@
+"""`codemojex broadcast` sends only what the operator meant to send."""
+
+import asyncio
+import json
+import os
+import subprocess
+import sys
+
+import pytest
+
+from codemojex.play.rooms import broadcasts
+from tests.play.makers import seat
+
+
+@pytest.fixture
+def database_url(sqlite_url):
+    return sqlite_url
+
+
+@pytest.mark.parametrize("word", ["stop", " Cancel ", "status", "—dry-run", "/help"])
+async def test_a_text_like_a_subcommand_needs_yes(cli, store, word):
+    assert "--yes" in (await cli("broadcast", word, code=1)).stderr
+    assert await store.read(broadcasts.latest) is None
+
+    await cli("broadcast", word, "--yes")
+    assert await store.read(broadcasts.is_going_on)
+
+
+async def test_a_script_broadcasts_without_confirmation(cli, store):
+    await seat(store)
+
+    async def run(*words):
+        return json.loads((await cli("broadcast", *words, "--json")).stdout)
+
+    assert "4,000" in (await cli("broadcast", "x" * 4_000, code=1)).stderr
+    assert (await run("Hello", "--dry-run"))["started"] is False
+    assert (await run("Stop by on Sunday"))["recipients"] == {"en": 1, "ru": 0}
+    assert (await run())["remaining"] == 1
+    assert await run("--stop") == {"stopped": True}
+
+
+@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.parametrize(("answer", "sent"), [(b"y\n", True), (b"\n", False)], ids=["yes", "enter"])
+async def test_a_terminal_shows_a_preview_and_asks(short_folder, store, database_url, answer, sent):
+    await seat(store)
+
+    code, screen = await asyncio.to_thread(_broadcast_on_terminal, short_folder, database_url, answer)
+
+    assert b"We move on Sunday" in screen
+    assert b"Send to 1 player?" in screen
+    assert (code, await store.read(broadcasts.is_going_on)) == (0 if sent else 1, sent)
+
+
+def _broadcast_on_terminal(folder, database_url, answer):
+    ours, theirs = os.openpty()
+    with open(ours, "r+b", buffering=0) as keyboard, open(theirs, "r+b", buffering=0) as terminal:
+        keyboard.write(answer)
+        done = subprocess.run(
+            [sys.executable, "-m", "codemojex", "broadcast", "We move on Sunday"],
+            env={"DATABASE_URL": database_url, "CODEMOJEX_HOME": str(folder)},
+            cwd=folder,
+            stdin=terminal,
+            stdout=terminal,
+            stderr=terminal,
+            timeout=100,
+        )
+        terminal.write(b"<end>")
+        screen = b""
+        while b"<end>" not in screen:
+            screen += keyboard.read(4_096)
+    return done.returncode, screen

@@ -1,0 +1,76 @@
+"""`codemojex player find`, `trace` and `bans`."""
+
+import json
+
+from codemojex.play.rooms import players
+from codemojex.play.rooms.players import Person
+from codemojex.play.upkeep import player_lookup
+from tests.play.makers import ADA, BO, SECRET, T0, seat
+
+
+async def _add(store, *people):
+    await store.transact(lambda tx: [players.seen(tx, person, T0) for person in people])
+
+
+def _rows(done):
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+async def test_find_ignores_case_and_accents_and_treats_wildcards_as_text(cli, store, monkeypatch):
+    monkeypatch.setattr(player_lookup, "_PAGE", 2)
+    names = ["Фёдор", "Straße", "İpek", "100%", "x_y", "Adam", "@ada"]
+    await _add(store, ADA, *(Person(id, name) for id, name in enumerate(names, 1)))
+
+    for query, expected in {
+        "ФЕДОР": [1],
+        "STRASSE": [2],
+        "ipek": [3],
+        "%": [4],
+        "_": [5],
+        "'\\": [],
+        "ada": [ADA.id, 7, 6],
+        "@ADA": [ADA.id],
+        "ada  love": [ADA.id],
+        str(ADA.id): [ADA.id],
+    }.items():
+        assert [row["id"] for row in _rows(await cli("player", "find", query, "--json"))] == expected
+
+
+async def test_find_escapes_names_and_reports_a_cut_list(cli, store):
+    await _add(store, *(Person(id, "Eve\x1b[2J\nforged row") for id in (1, 2)))
+
+    done = await cli("player", "find", "eve", "--limit", "1")
+
+    assert done.stdout.count("\n") == 2
+    assert "Eve\\u001b[2J" in done.stdout
+    assert "--limit" in done.stderr
+    assert "Several" in (await cli("player", "trace", "eve", code=1)).stderr
+
+
+async def test_trace_shows_progress_without_revealing_a_correct_guess(cli, store):
+    table = await seat(store)
+    first = await table.guess(seconds=1)
+    await table.score(first, seconds=5)
+    second = await table.guess(SECRET, seconds=6)
+
+    as_json = await cli("player", "trace", "lovelace", "--json")
+    text = await cli("player", "trace", str(ADA.id), "--limit", str(2**63 - 1))
+
+    found = [(row["id"], row["status"], row["scored_ms"]) for row in _rows(as_json)]
+    assert found == [(second.id, "admitted", None), (first.id, "scored", 4_000)]
+    assert second.id in text.stdout
+    assert set(SECRET).isdisjoint(text.stdout + as_json.stdout)
+
+
+async def test_bans_lists_each_ban_once_whatever_the_token(cli, store):
+    await _add(store, ADA)
+    for person in (ADA, BO):
+        await cli("player", "ban", str(person.id))
+
+    for token in ("7:token", "7:rotated", ""):
+        rows = _rows(await cli("player", "bans", "--json", TELEGRAM_TOKEN=token))
+        assert (len(rows), {row["player"] for row in rows}) == (2, {None, ADA.id})
+
+    await _add(store, BO)
+    await cli("player", "unban", str(ADA.id))
+    assert [row["name"] for row in _rows(await cli("player", "bans", "--json"))] == ["Bo"]
