@@ -13,6 +13,9 @@ VALUE_BYTES = 512 * MIB
 NOTE_BYTES = MIB
 """One line of a job's log, or its progress."""
 
+QUEUE_CHARS = 128
+"""A queue name."""
+
 KEY_CHARS = 1_000_000
 """A natural key."""
 
@@ -29,6 +32,16 @@ def require_length(text: str, limit: int, what: str) -> None:
     """Raise ``MalformedArgument`` if ``text`` has more than ``limit`` characters."""
     if len(text) > limit:
         raise MalformedArgument(f"{what} must be at most {limit:,} characters, not {len(text):,}")
+
+
+def oversized(value: object) -> bool:
+    """Return whether text or bytes are longer than `VALUE_BYTES`. Check text before encoding it, which makes a copy."""
+    return isinstance(value, (bytes, str)) and len(value) > VALUE_BYTES
+
+
+def ellipsized(text: str, limit: int) -> str:
+    """Return at most ``limit`` characters of ``text``, with an ellipsis where some were removed."""
+    return text if len(text) <= limit else text[: limit - 1] + "…"
 
 
 def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:

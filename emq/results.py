@@ -11,6 +11,7 @@ from enum import Enum
 from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
 
 from .errors import MalformedPayload, Picklable
+from .limits import VALUE_BYTES, ellipsized
 
 # Codes after which the very same command may succeed later: a server full, starting, failing over or busy.
 _TRANSIENT = frozenset(
@@ -33,9 +34,6 @@ _TRANSIENT = frozenset(
 
 
 _BRIEF = 60
-
-LARGEST = 512 * 1024 * 1024
-"""Bytes that a server takes as one argument, unless it was told otherwise (``proto-max-bulk-len``)."""
 
 
 class Admission(Enum):
@@ -200,7 +198,7 @@ class KeyVerdict(NamedTuple):
     holder: str
 
 
-_ERROR_CHARS = 1_000
+ERROR_CHARS = 1_000
 
 
 class Done(Enum):
@@ -231,9 +229,14 @@ class Result:
     def __init__(self, value: str | bytes) -> None:
         if not isinstance(value, str | bytes):
             raise MalformedPayload(f"a result is text or bytes, not {type(value).__name__}")
-        self.value: bytes = value.encode() if isinstance(value, str) else value
-        if len(self.value) > LARGEST:
-            raise MalformedPayload(f"a result has {LARGEST >> 20} MiB at most; keep what is larger elsewhere")
+        if (
+            len(value) > VALUE_BYTES
+            or len(body := value.encode() if isinstance(value, str) else value) > VALUE_BYTES
+        ):
+            raise MalformedPayload(
+                f"a result must be at most {VALUE_BYTES >> 20} MiB: store larger data elsewhere"
+            )
+        self.value: bytes = body
 
     def __repr__(self) -> str:
         return f"<Result {brief(self.value)}>"
@@ -296,12 +299,12 @@ Outcome: TypeAlias = Literal[Done.DONE] | Result | Again | Later | Dead
 def described(error: BaseException) -> str:
     """One line that tells ``error``, short enough to keep on a job."""
     try:
-        words = " ".join(str(error).split())
+        words = " ".join(str(error).split(maxsplit=ERROR_CHARS)[:ERROR_CHARS])
     except Exception:  # its own __str__ fails
         words = ""
     return shortened(f"{type(error).__name__}: {words}" if words else type(error).__name__)
 
 
 def shortened(error: str) -> str:
-    """``error`` as a job can keep it: at most 1,000 characters, every one of them valid UTF-8."""
-    return str(error)[:_ERROR_CHARS].encode("utf-8", "backslashreplace").decode("utf-8")
+    """Return ``error`` as valid UTF-8, cut to 1,000 characters with an ellipsis."""
+    return ellipsized(str(error), ERROR_CHARS).encode("utf-8", "backslashreplace").decode("utf-8")

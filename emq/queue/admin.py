@@ -11,6 +11,7 @@ from ..connection.wire import Reply, checked, pairs
 from ..errors import Gone, MalformedArgument
 from ..ids import gate, is_valid, parse
 from ..keys import Keyspace, script
+from ..limits import note
 from ..results import Counts
 from .batches import Progress, encoded, positive
 from .events import Events
@@ -155,6 +156,18 @@ class Admin:
             MalformedArgument, MalformedId: nothing was sent.
             Gone: ``before`` is not scheduled, or active, any more, so its place is not known: begin anew.
         """
+        named = await self.browse_ids(state, limit, before=before)
+        rows = await self._pipeline(*(("HMGET", self._keys.job(id), *FIELDS) for id in named))
+        return [job_row(id, row, at) for (id, at), row in zip(named.items(), rows, strict=True)]
+
+    async def browse_ids(
+        self,
+        state: Literal["pending", "active", "scheduled", "dead", "parents"] = "pending",
+        limit: int = 50,
+        *,
+        before: str = "",
+    ) -> dict[str, int | None]:
+        """Return the id and ``due_ms`` of each job that :meth:`browse` would return, without reading any payload."""
         k = self._keys
         if positive(limit, "limit") > LONGEST_PAGE:
             raise MalformedArgument(f"limit is at most {LONGEST_PAGE:,}, not {limit}")
@@ -171,9 +184,7 @@ class Admin:
             (found,) = await self._newest([k.dead if state == "dead" else k.parents], limit, start)
         else:
             found = await self._newest_pending(limit, start)
-        named = {id.decode(): due.get(id) for id in found if is_valid(id.decode(errors="replace"))}
-        rows = await self._pipeline(*(("HMGET", k.job(id), *FIELDS) for id in named))
-        return [job_row(id, row, at) for (id, at), row in zip(named.items(), rows, strict=True)]
+        return {id.decode(): due.get(id) for id in found if is_valid(id.decode(errors="replace"))}
 
     async def browse_lanes(self, limit: int = 50) -> list[LaneRow]:
         """The lanes that have work or are held back, the deepest first."""
@@ -315,7 +326,7 @@ class Admin:
         require_row(await self._conn.run(script("update_data"), keys, (encoded(payload),)), id)
 
     async def update_progress(self, id: str, progress: str) -> None:
-        """Keep how far a job has come, and tell whoever listens to the events.
+        """Store a job's progress, truncated at 1 MiB, and publish it as an event.
 
         Raises:
             Gone: it has no row.
@@ -323,13 +334,14 @@ class Admin:
         Source: lua/update_progress.lua
         """
         keys = (self._keys.job(id), self._keys.base)
-        require_row(await self._conn.run(script("update_progress"), keys, (encoded(progress),)), id)
-        await self._events.publish("progress", id, {"progress": progress})
+        value = note(progress)
+        require_row(await self._conn.run(script("update_progress"), keys, (value,)), id)
+        await self._events.publish("progress", id, {"progress": value.decode(errors="replace")})
 
     async def add_log(self, id: str, line: str, *, keep: int = LOG_KEEP) -> int:
         """Add a line to a job's log and keep the last ``keep`` (to 10,000); returns how many there are now.
 
-        The log goes when the job does.
+        A line is truncated at 1 MiB. The log is deleted with the job.
 
         Raises:
             Gone: it has no row.
@@ -338,7 +350,7 @@ class Admin:
         Source: lua/add_log.lua
         """
         k = self._keys
-        args = (encoded(line), positive(keep, "keep"))
+        args = (note(line), positive(keep, "keep"))
         reply = await self._conn.run(script("add_log"), (k.job(id), k.logs(id), k.base), args)
         require_row(reply, id)
         return int(reply[0])

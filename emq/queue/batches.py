@@ -24,10 +24,10 @@ from ..errors import (
 )
 from ..ids import is_valid, surely_valid
 from ..keys import Keyspace, Script, script
+from ..limits import MIB, VALUE_BYTES, oversized
 from ..results import (
     DUPLICATE,
     ENQUEUED,
-    LARGEST,
     Admission,
     Claim,
     KeyVerdict,
@@ -205,11 +205,17 @@ NOT_A_GROUP = Refused("kind", "that is no group; emq.group('CUS', 7) makes one, 
 
 
 def encoded(payload: object) -> bytes:
-    """A payload as it travels.
+    """Return a payload, result or checkpoint as bytes.
 
     Raises:
-        MalformedPayload: it is neither bytes nor text, or holds half a character.
+        MalformedPayload: it is neither bytes nor valid text, or it is too large.
     """
+    if oversized(payload) or len(body := _as_bytes(payload)) > VALUE_BYTES:
+        raise MalformedPayload(TOO_LARGE)
+    return body
+
+
+def _as_bytes(payload: object) -> bytes:
     if isinstance(payload, bytes):
         return payload
     if not isinstance(payload, str):
@@ -226,21 +232,21 @@ def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> S
     """Payloads as they travel; one that cannot is refused at its place in ``verdicts``, and empty here."""
     bodies = list(payloads)
     for at, payload in enumerate(payloads if set(map(type, payloads)) != {bytes} else ()):
-        if type(payload) is not bytes:
+        if type(payload) is not bytes and not oversized(payload):
             try:
-                bodies[at] = encoded(payload)
+                bodies[at] = _as_bytes(payload)
             except MalformedPayload as error:
                 bodies[at], verdicts[at] = b"", verdicts[at] or Refused("payload", str(error))
     sound = cast("list[bytes]", bodies)
-    if max(map(len, sound)) > LARGEST:
+    if max(map(len, sound)) > VALUE_BYTES:
         for at, body in enumerate(sound):
-            if len(body) > LARGEST:
+            if len(body) > VALUE_BYTES:
                 sound[at], verdicts[at] = b"", verdicts[at] or Refused("size", TOO_LARGE)
     return sound
 
 
 TOO_LARGE = (
-    f"a payload has {LARGEST >> 20} MiB at most; keep what is larger elsewhere, and enqueue where it is"
+    f"a payload, result or checkpoint must be at most {VALUE_BYTES // MIB} MiB: store larger data elsewhere"
 )
 
 

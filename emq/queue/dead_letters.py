@@ -44,16 +44,20 @@ class DeadLetters:
         """How many there are."""
         return int(await self._conn.command("ZCARD", self._keys.dead))
 
-    async def browse(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[DeadLetter]:
-        """Up to ``limit`` of them, oldest id first, or the ``newest``; ``after`` is the last id of the page before."""
+    async def ids(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[str]:
+        """Return the ids of the page that :meth:`browse` would return, without reading any payload."""
         k = self._keys
         verb, first, last = ("ZREVRANGEBYLEX", "+", "-") if newest else ("ZRANGEBYLEX", "-", "+")
         start = f"({gate(after)}" if after else first
         ids = await self._conn.command(verb, k.dead, start, last, "LIMIT", 0, positive(limit, "limit"))
-        named = [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
+        return [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
+
+    async def browse(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[DeadLetter]:
+        """Return up to ``limit`` dead letters, oldest or ``newest`` first; ``after`` is the previous page's last id."""
+        named = await self.ids(limit, after=after, newest=newest)
         if not named:
             return []
-        rows = await self._conn.pipeline([("HGETALL", k.job(id)) for id in named])
+        rows = await self._conn.pipeline([("HGETALL", self._keys.job(id)) for id in named])
         return [dead_letter(id, pairs(checked(row))) for id, row in zip(named, rows, strict=True)]
 
     async def peek(self, id: str) -> DeadLetter | None:

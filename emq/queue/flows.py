@@ -9,8 +9,9 @@ in between leaves it where it is: it is said again, and a parent counts each chi
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from operator import length_hint
 from typing import Any, Literal, NamedTuple, TypeAlias, cast
 
 from ..connection.connector import Connector
@@ -28,6 +29,7 @@ from ..errors import (
 )
 from ..ids import is_valid
 from ..keys import Keyspace, script
+from ..limits import FLOW_DEPTH, FLOW_JOBS
 from ..results import Admission, Children, Refused, Verdict
 from .batches import (
     CHUNK_BYTES,
@@ -49,6 +51,9 @@ OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
 
 POLICIES = {"fail": "fp", "ignore": "id", "remove": "rd"}
 """What the death of a child means to its parent, as lua/flow_enqueue.lua has it."""
+
+CHILD_OUTCOMES = ("processed", "unsuccessful", "failed")
+"""The hashes in which a parent records its finished children."""
 
 FAMILY = 200
 """Jobs in one call, so of a flow that is there whole or not at all."""
@@ -134,7 +139,8 @@ class Flows:
         Returns:
             A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its topmost job is known) or
             ``Refused(code, message)``: as for :meth:`emq.Queue.enqueue_many`, or ``refused:children`` when it has
-            none, has a job twice, or has one that is there already and not of this flow.
+            none, has a job twice, or has one that is there already and not of this flow. ``refused:size`` also
+            means more than 5,000 levels or 1,000,000 jobs; nothing of that flow was sent.
 
         Raises:
             EmptyPipeline: there are none.
@@ -177,12 +183,8 @@ class Flows:
         Raises:
             MalformedId, ServerRefused, NotSent, Uncertain: as their names say.
         """
-        asked = [("HGETALL", self._keys.heard(id, what)) for what in ("processed", "unsuccessful", "failed")]
-        done, ignored, fatal = (pairs(checked(reply)) for reply in await self._conn.pipeline(asked))
-        # EchoMQ writes the child's id where there was no result.
-        results = {child: b"" if done[child] == child.encode() else done[child] for child in sorted(done)}
-        died = {child: words for child, words in (ignored | fatal).items() if words and child not in done}
-        return Children(results, {child: died[child].decode(errors="replace") for child in sorted(died)})
+        asked = [("HGETALL", self._keys.heard(id, outcome)) for outcome in CHILD_OUTCOMES]
+        return read_children(*(pairs(checked(reply)) for reply in await self._conn.pipeline(asked)))
 
     async def deliver(self, limit: int = 1_000) -> int:
         """Tell parents in other queues what their children in this one came to; returns how many were told.
@@ -220,6 +222,16 @@ class Flows:
         return replies, trouble
 
 
+def read_children(
+    done: Mapping[str, bytes], ignored: Mapping[str, bytes], fatal: Mapping[str, bytes]
+) -> Children:
+    """Build a parent's view of its children from the hashes of `CHILD_OUTCOMES`."""
+    # EchoMQ writes the child's id where there was no result.
+    results = {child: b"" if done[child] == child.encode() else done[child] for child in sorted(done)}
+    died = {child: words for child, words in {**ignored, **fatal}.items() if words and child not in done}
+    return Children(results, {child: died[child].decode(errors="replace") for child in sorted(died)})
+
+
 @dataclass(slots=True, eq=False)
 class _Job:
     """One job of a flow as it travels."""
@@ -229,6 +241,7 @@ class _Job:
     parent: _Job | None
     policy: str
     group: str
+    depth: int
     payload: bytes = b""
     children: list[_Job] = field(default_factory=list)
 
@@ -302,11 +315,16 @@ def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
             parent,
             policy,
             group or (parent.group if parent else ""),
+            parent.depth + 1 if parent else 1,
         )
+        if job.depth > FLOW_DEPTH:
+            return Refused("size", f"a flow must be at most {FLOW_DEPTH:,} levels deep: split it")
         jobs[id] = job
         if parent:
             parent.children.append(job)
         payloads.append(payload)
+        if len(parts) + length_hint(children) > FLOW_JOBS:
+            return Refused("size", f"a flow must have at most {FLOW_JOBS:,} jobs: split it")
         parts += [(child, job) for child in children]
     verdicts: list[Verdict | None] = [None] * len(jobs)
     for job, body in zip(jobs.values(), encoded_all(payloads, verdicts), strict=True):
@@ -350,6 +368,8 @@ PAGE = 100
 POISON_KEEP = 1_000
 """Signals kept that no queue can take."""
 
+_FAILURE = b"\0fail\0"  # begins the signal of a child that died
+
 Fate: TypeAlias = Literal["told", "waits", "poison"]
 
 
@@ -372,8 +392,8 @@ class Signal(NamedTuple):
     def read(cls, raw: bytes) -> Signal | None:
         """A signal as EchoMQ and emq write it; ``None`` for anything else."""
         policy = b""
-        if raw.startswith(b"\0fail\0"):
-            *link, policy, words = _split(raw.removeprefix(b"\0fail\0"), 5)
+        if raw.startswith(_FAILURE):
+            *link, policy, words = _split(raw.removeprefix(_FAILURE), 5)
         else:
             *link, words = _split(raw, 4)
         queue, parent, child = (part.decode(errors="replace") for part in link)
@@ -416,11 +436,14 @@ class Outbox:
         told, trouble = 0, dict[str, EmqError]()
         for _ in range(0, limit, PAGE):
             page: list[bytes] = await self._conn.command("LRANGE", self._keys.outbox, 0, PAGE - 1)
-            if page:
-                fates = await self._tell(page, trouble)
-                await self._take_out(page, fates)
-                told += fates.count("told")
-            if len(page) < PAGE:
+            if not page:
+                break
+            fates = await self._tell(page, trouble)
+            await self._take_out(page, fates)
+            told += fates.count("told")
+            # A failure that climbs a deep flow puts its next step into this outbox.
+            climbing = not trouble and any(raw.startswith(_FAILURE) for raw in page)
+            if len(page) < PAGE and not climbing:
                 break
         for error in trouble.values():
             raise error

@@ -12,8 +12,10 @@ from zoneinfo import ZoneInfo
 from ..connection.connector import Connector
 from ..connection.wire import Reply, ServerError, Word, checked
 from ..errors import EmqError, MalformedArgument, ServerRefused
+from ..escaping import sanitize_record
 from ..ids import gate_group, mint
 from ..keys import Keyspace, script
+from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
 from .admin import with_scores
 from .batches import encoded, positive
@@ -21,7 +23,10 @@ from .batches import encoded, positive
 PAGE = 1_000
 """Repeats that are looked at together."""
 
+REPEAT_FIELDS = ("every_ms", "cron", "template", "group")
+
 log: logging.Logger = logging.getLogger("emq.repeats")
+log.addFilter(sanitize_record)
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,6 +144,7 @@ class Repeats:
 
         Source: lua/repeat_register.lua
         """
+        require_length(expression, REPEAT_CHARS, "a cron expression")
         schedule = " ".join([*expression.split(), tz])
         first = _after(schedule, await self._now())
         return await self._register(name, "cron", schedule, first, payload, group)
@@ -151,10 +157,23 @@ class Repeats:
         return any(removed)
 
     async def browse(self) -> list[Repeat]:
-        """The repeats of the queue, soonest first; a thousand of either kind at most."""
-        _, found = await self._look()
-        readable = [entry for entry in found if not isinstance(entry[2], ServerError) and any(entry[2])]
-        return sorted((_read(*entry) for entry in readable), key=lambda repeat: repeat.next_ms)
+        """Return all repeats of the queue, soonest first."""
+        schedule, repeats = await self.schedule(), []
+        for at in range(0, len(schedule), PAGE):
+            for name, next_ms, record in await self._records(schedule[at : at + PAGE]):
+                if not isinstance(record, ServerError) and any(record):
+                    repeats.append(read_repeat(name, next_ms, record))
+        return repeats
+
+    async def schedule(self) -> list[tuple[bytes, int]]:
+        """Return the name and next due time of every repeat, soonest first, without reading any payload."""
+        times: dict[bytes, int] = {}
+        for index in (self._keys.repeat, self._keys.cron):
+            cursor = None
+            while cursor != b"0":  # unlike ranks, a scan misses no repeat that fires meanwhile
+                cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE)
+                times |= with_scores(entries)
+        return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
 
     async def fire(self) -> int:
         """Make a job of each repeat that is due, as workers do by themselves.
@@ -166,13 +185,13 @@ class Repeats:
 
         Source: lua/repeat_fire.lua
         """
-        now, found = await self._look(due=True)
+        now, found = await self._due()
         calls: list[tuple[tuple[str, str], tuple[Word, ...]]] = []
         for name, due_ms, reply in found:
             try:
                 record = checked(reply)
                 # Without a record it was cancelled: the script takes its name out.
-                following = _read(name, due_ms, record).after(now) if any(record) else due_ms + 1
+                following = read_repeat(name, due_ms, record).after(now) if any(record) else due_ms + 1
             except EmqError as error:
                 self._complain(name, error)
                 continue
@@ -202,31 +221,34 @@ class Repeats:
     async def _register(
         self, name: str, field: str, schedule: str, first: int, payload: str | bytes, group: str | None
     ) -> bool:
+        require_length(str(name), REPEAT_CHARS, "the name of a repeat")
         lane = "" if group is None else gate_group(group)
         args = (name, field, schedule, first, encoded(payload), lane)
         return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
-    async def _look(self, *, due: bool = False) -> tuple[int, list[_Entry]]:
-        """What time it is, and the repeats that come next, or those of them that are due."""
+    async def _due(self) -> tuple[int, list[_Entry]]:
+        """Return the current time and a page of the repeats that are due."""
         k = self._keys
         asked = [("ZRANGE", times, 0, PAGE - 1, "WITHSCORES") for times in (k.repeat, k.cron)]
         *indexes, time = [checked(reply) for reply in await self._conn.pipeline([*asked, ("TIME",)])]
         now = self._clock() if self._clock else _ms(time)
         times = [entry for index in indexes for entry in with_scores(index).items()]
-        times = [(name, next_ms) for name, next_ms in times if next_ms <= now or not due]
+        return now, await self._records([(name, next_ms) for name, next_ms in times if next_ms <= now])
+
+    async def _records(self, times: Sequence[tuple[bytes, int]]) -> list[_Entry]:
         if not times:
-            return now, []
-        record = k.record("").encode()
-        fields = ("every_ms", "cron", "template", "group")
-        records = await self._conn.pipeline([("HMGET", record + name, *fields) for name, _ in times])
-        return now, [(*time, reply) for time, reply in zip(times, records, strict=True)]
+            return []
+        prefix = self._keys.record("").encode()
+        records = await self._conn.pipeline([("HMGET", prefix + name, *REPEAT_FIELDS) for name, _ in times])
+        return [(*time, reply) for time, reply in zip(times, records, strict=True)]
 
 
 _Entry: TypeAlias = tuple[bytes, int, Reply]
 """A name, its next time, and the fields of its record: none when it was cancelled, an error where it is no record."""
 
 
-def _read(name: bytes, next_ms: int, record: list[bytes | None]) -> Repeat:
+def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Repeat:
+    """Build a repeat from the values of `REPEAT_FIELDS`."""
     every, cron, payload, group = (field or b"" for field in record)
     return Repeat(
         name.decode(errors="replace"),

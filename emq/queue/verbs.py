@@ -20,6 +20,7 @@ from ..errors import (
 )
 from ..ids import gate, is_valid, surely_valid
 from ..keys import Keyspace, Script, script
+from ..limits import KEY_CHARS, require_length
 from ..results import Admission, Claim, Held, KeyVerdict, Refused, Settlement, Verdict
 from .batches import (
     CHUNK,
@@ -374,6 +375,7 @@ class QueueVerbs:
         for key in keys:
             if not key or not isinstance(key, str):
                 raise MalformedArgument(f"key is {key!r:.40}: give a text that says what the job is about")
+            require_length(key, KEY_CHARS, "a natural key")
         if ttl_ms is not None and debounce_ms is not None:
             raise MalformedArgument(
                 "with ttl_ms the first job wins, with debounce_ms the last: give one of them"

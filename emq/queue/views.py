@@ -178,6 +178,10 @@ class DeadLetter:
     traceback: str = ""
 
 
+DEAD_FIELDS = (*FIELDS, "spent", "lapses", "stalled", "dead_at", "history", "traceback")
+"""The fields of a row that :func:`dead_letter` reads."""
+
+
 def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
     """A dead letter of its row."""
     group = _text(row.get("group", b""))

@@ -16,6 +16,7 @@ from types import FrameType
 from typing import Any, NamedTuple, TypeAlias
 
 from ..errors import EmqError, Gone, LeaseLost, MalformedArgument, NotActive, Stale
+from ..escaping import sanitize_record
 from ..queue.jobs import Queue
 from ..results import DONE, Again, Children, Dead, Later, Outcome, Result, brief, described
 from .lease import Lease, now
@@ -26,6 +27,7 @@ else:
     from asyncio import iscoroutinefunction  # also recognizes autospec mocks on 3.11; deprecated in 3.14
 
 log: logging.Logger = logging.getLogger("emq.worker")
+log.addFilter(sanitize_record)  # a handler's error often quotes its payload
 
 
 class JobRecords:
@@ -131,7 +133,7 @@ class HeldJob(NamedTuple):
         return self.records.queue
 
     async def progress(self, value: object) -> None:
-        """Say how far the work has come: kept with the job as text, and told to whoever listens to the queue's events.
+        """Store the job's progress as text, truncated at 1 MiB, and publish it as an event.
 
         Raises:
             LeaseLost: the job is not ours any more: stop, and write nothing for it.
@@ -140,7 +142,7 @@ class HeldJob(NamedTuple):
         await self.records.progress(self.lease, str(value))
 
     async def log(self, line: str) -> None:
-        """Add a line to the job's log, of which the last thousand are kept until the job is done.
+        """Append a line to the job's log, truncated at 1 MiB. The last 1,000 are kept until the job is done.
 
         Raises:
             LeaseLost, ServerRefused, NotSent, Uncertain: as for :meth:`progress`.

@@ -68,14 +68,19 @@ local function hear(base, id, child, policy, words, now)
   return nil
 end
 
+-- One script call fails at most this many parents, so that a deep flow cannot block the server. The failure then
+-- continues through the outbox.
+local failures_left = 500
+
 -- Tell a parent: one of this queue hears at once; one of another, or one that cannot be told just now, by way of the outbox.
 -- The rest as for `hear`.
 local function tell(base, queue, id, child, policy, words, now)
   local heard, why = false, nil
-  if queue == string.sub(base, 6, -3) then
+  if queue == string.sub(base, 6, -3) and (policy ~= 'fp' or failures_left > 0) then
     heard, why = pcall(hear, base, id, child, policy, words, now)
   end
   if heard then
+    failures_left = failures_left - (why and 1 or 0)
     return why
   end
   local signal = queue .. '\0' .. id .. '\0' .. child .. '\0'

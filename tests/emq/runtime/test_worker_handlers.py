@@ -234,7 +234,7 @@ async def test_a_verdict_is_checked_where_it_is_made(monkeypatch: pytest.MonkeyP
             with pytest.raises(ValueError, match="whole milliseconds, 0 or more"):
                 outcome(odd)  # type: ignore[arg-type]
 
-    monkeypatch.setattr("emq.results.LARGEST", 3)
+    monkeypatch.setattr("emq.results.VALUE_BYTES", 3)
     with pytest.raises(TypeError, match="at most"):
         emq.Result("four")
 
