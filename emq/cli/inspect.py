@@ -8,33 +8,63 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
-from collections.abc import Sequence
+from collections.abc import AsyncIterable, Callable, Sequence
 from dataclasses import asdict
 from enum import StrEnum
 from itertools import zip_longest
-from typing import Annotated
+from typing import Annotated, TypeVar
 
 import typer
 from rich.console import Console, Group
 from rich.live import Live
 
 from ..connection.connector import Connector
-from ..connection.wire import checked, pairs
+from ..connection.wire import checked
 from ..display import age, lane_name, moment, notes, rate_words, text
 from ..errors import ServerRefused
-from ..ids import is_valid, parse
+from ..ids import is_valid
 from ..keys import Keyspace
-from ..queue.admin import Admin
-from ..queue.dead_letters import DeadLetters
+from ..previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
+from ..queue.admin import LOG_KEEP, Admin
 from ..queue.lanes import Lanes
-from ..queue.views import DeadLetter, Rate, State
+from ..queue.repeats import Repeat
+from ..queue.views import DeadLetter, JobRow, Rate, State
 from ..results import Counts
 from .shell import HERE, Json, Queue, Url, echo, lane_of, on, say_json, show, table
 
 _LOOKED_AT = 20_000
 """Ids that a look at many lanes asks for."""
 
-Number = Annotated[int, typer.Option("--number", "-n", min=1, max=10_000, help="Show at most so many.")]
+FIELD_CHARS = 10_000
+"""A stored value in `emq job`, and a payload in JSON output."""
+
+_REASON_CHARS = 120
+_TABLE_ROWS = 1_000  # a longer list is printed as several tables
+
+Number = Annotated[int, typer.Option("--number", "-n", min=1, max=10_000, help="Maximum number of rows.")]
+
+Row = TypeVar("Row", JobRow, DeadLetter, Repeat)
+
+
+async def _print_rows(
+    rows: AsyncIterable[Row],
+    as_json: bool,
+    title: str,
+    columns: Sequence[str],
+    cells: Callable[[Row], Sequence[object]],
+) -> None:
+    """Print rows as they arrive, so that a long list needs no more memory than a short one."""
+    page: list[Sequence[object]] = []
+    async for row in rows:
+        if as_json:
+            say_json({**asdict(row), "payload": text(row.payload, FIELD_CHARS)})
+            continue
+        if len(page) == _TABLE_ROWS:
+            show(title, columns, page)
+            page.clear()
+        page.append(cells(row))
+    if not as_json:
+        show(title, columns, page)
 
 
 def stats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
@@ -93,18 +123,20 @@ def peek(
             )
             ids = _in_turn([lanes, await _heads(conn, [keys.pending], number)])[:number]
         named = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
-        rows = await conn.pipeline([("HGETALL", keys.job(id)) for id in named]) if named else []
-        return [_job(id, pairs(checked(row))) for id, row in zip(named, rows, strict=True)]
+        return [_job(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(named))]
 
     found = on(url, look)
     if as_json:
         for job in found:
             say_json(job)
-        return
-    rows = [
-        (job["id"], lane_name(job["group"]), job["minted"], job["attempts"], job["payload"]) for job in found
-    ]
-    show(queue, ("id", "lane", "minted", "claims", "payload"), rows)
+    else:
+        rows = [
+            (job["id"], lane_name(job["group"]), job["minted"], job["attempts"], job["payload"])
+            for job in found
+        ]
+        show(queue, ("id", "lane", "minted", "claims", "payload"), rows)
+    if len(found) == number:
+        echo(f"emq: there may be more: raise --number, or page with `emq browse {queue}`", err=True)
 
 
 async def _heads(conn: Connector, waits_in: Sequence[str], number: int) -> list[bytes]:
@@ -121,25 +153,32 @@ def _in_turn(rows: Sequence[Sequence[bytes]]) -> list[bytes]:
     return [one for turn in zip_longest(*rows) for one in turn if one is not None]
 
 
-def job(queue: Queue, id: str, url: Url = HERE, as_json: Json = False) -> None:
-    """Everything about one job: where it is, its row, its log."""
+def job(
+    queue: Queue,
+    id: str,
+    url: Url = HERE,
+    as_json: Json = False,
+    log_offset: Annotated[int, typer.Option(min=0, help="Skip this many of the newest log lines.")] = 0,
+) -> None:
+    """Show a job's state, its fields and the last 1,000 lines of its log."""
 
-    async def look(conn: Connector) -> dict[str, object]:
-        admin = Admin(conn, queue)
-        state, row = await admin.state(id), await admin.job(id) or {}
-        told = {name: text(value, 10_000) for name, value in row.items()}
+    async def look(conn: Connector) -> tuple[dict[str, object], int]:
+        previews = Previews(conn.queue(queue))
+        state, row = await Admin(conn, queue).state(id), await previews.job(id)
+        log = await previews.log(id, log_offset, LOG_KEEP, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES)
+        told = {name: text(value, FIELD_CHARS) for name, value in row.items()}
         # Where it is goes by the sets; what its row says is a field of the same name.
         found: dict[str, object] = {
             **told,
             "id": id,
             "state": str(state),
-            "log": await admin.logs(id) if "payload" in row else [],
+            "log": log.lines if "payload" in row else [],
         }
         if state in (State.COMPLETED, State.CANCELLED):
             found["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
-        return found
+        return found, log.total
 
-    found = on(url, look)
+    found, log_lines = on(url, look)
     if as_json:
         say_json(found)
     elif found["state"] != State.ABSENT:
@@ -149,6 +188,8 @@ def job(queue: Queue, id: str, url: Url = HERE, as_json: Json = False) -> None:
             echo(
                 f"It is {found['state']}: its payload and its log are removed, its id is still taken for a while."
             )
+    if log_lines > log_offset + LOG_KEEP:
+        echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_KEEP}", err=True)
     if found["state"] == State.ABSENT:
         echo(f"emq: {queue} has no job {id}: it ended and is forgotten, was removed, or never was", err=True)
         raise typer.Exit(1)
@@ -161,75 +202,84 @@ def dead(
     number: Number = 20,
     after: Annotated[str, typer.Option(help="Go on after this id, the last of the page before.")] = "",
 ) -> None:
-    """Jobs that were set aside, the oldest first, and why."""
-    letters = on(url, lambda conn: DeadLetters(conn, queue).browse(number, after=after))
+    """List dead letters, oldest first, with the reason for each."""
+
+    def cells(letter: DeadLetter) -> Sequence[object]:
+        reason = text(letter.reason, _REASON_CHARS)
+        return letter.id, lane_name(letter.group), letter.claims, reason, text(letter.payload)
+
+    async def look(conn: Connector) -> list[str]:
+        ids = await conn.queue(queue).dead_letters.ids(number + 1, after=after)
+        letters = Previews(conn.queue(queue)).dead_letters(ids[:number])
+        columns = ("id", "lane", "claims", "reason", "payload")
+        await _print_rows(letters, as_json, f"{queue}: dead letters", columns, cells)
+        return ids
+
+    ids = on(url, look)
+    if len(ids) > number:
+        echo(f"emq: there are more: --after {ids[number - 1]}", err=True)
+
+
+def lanes(
+    queue: Queue,
+    url: Url = HERE,
+    as_json: Json = False,
+    number: Number = 50,
+    offset: Annotated[int, typer.Option(min=0, help="Skip this many lanes.")] = 0,
+) -> None:
+    """List the lanes that have jobs, a limit or a pause, deepest first."""
+    end = offset + number
+    found = on(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
     if as_json:
-        for letter in letters:
-            say_json(_letter(letter))
-        return
-    rows = [
-        (letter.id, lane_name(letter.group), letter.claims, letter.reason[:120], text(letter.payload))
-        for letter in letters
-    ]
-    show(f"{queue}: dead letters", ("id", "lane", "claims", "reason", "payload"), rows)
-
-
-def lanes(queue: Queue, url: Url = HERE, as_json: Json = False, number: Number = 50) -> None:
-    """The lanes that have work or are held back, the deepest first."""
-
-    found = on(url, lambda conn: Admin(conn, queue).browse_lanes(number))
-    if as_json:
-        for lane in found:
+        for lane in found[offset:end]:
             say_json(asdict(lane))
-        return
-    rows = [
-        (
-            lane_name(lane.group),
-            lane.depth,
-            lane.in_flight,
-            lane.limit or "-",
-            rate_words(lane.rate),
-            lane.weight,
-            lane.paused,
-        )
-        for lane in found
-    ]
-    show(f"{queue}: lanes", ("lane", "waiting", "in flight", "limit", "rate", "weight", "paused"), rows)
+    else:
+        rows = [
+            (
+                lane_name(lane.group),
+                lane.depth,
+                lane.in_flight,
+                lane.limit or "-",
+                rate_words(lane.rate),
+                lane.weight,
+                lane.paused,
+            )
+            for lane in found[offset:end]
+        ]
+        show(f"{queue}: lanes", ("lane", "waiting", "in flight", "limit", "rate", "weight", "paused"), rows)
+    if len(found) > end:
+        echo(f"emq: there are more: --offset {end}", err=True)
 
 
 def repeats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
-    """What is enqueued again and again, and when next."""
-    found = on(url, lambda conn: conn.queue(queue).repeats.browse())
-    if as_json:
-        for repeat in found:
-            say_json({**asdict(repeat), "payload": text(repeat.payload, 10_000)})
-        return
-    rows = [
-        (
-            each.name,
-            lane_name(each.group),
-            each.cron or f"every {age(each.every_ms)}",
-            moment(each.next_ms),
-            text(each.payload),
+    """List all repeats, soonest first."""
+
+    def cells(repeat: Repeat) -> Sequence[object]:
+        schedule = text(repeat.cron) or f"every {age(repeat.every_ms)}"
+        return (
+            text(repeat.name),
+            lane_name(repeat.group),
+            schedule,
+            moment(repeat.next_ms),
+            text(repeat.payload),
         )
-        for each in found
-    ]
-    show(f"{queue}: repeats", ("name", "lane", "schedule", "next, UTC", "payload"), rows)
+
+    async def look(conn: Connector) -> None:
+        found = Previews(conn.queue(queue)).repeats(await conn.queue(queue).repeats.schedule())
+        columns = ("name", "lane", "schedule", "next, UTC", "payload")
+        await _print_rows(found, as_json, f"{queue}: repeats", columns, cells)
+
+    on(url, look)
 
 
-def _job(id: str, row: dict[str, bytes]) -> dict[str, object]:
+def _job(row: JobRow) -> dict[str, object]:
     return {
-        "id": id,
-        "minted": moment(parse(id).unix_ms),
-        "attempts": int(row.get("attempts", b"0")),
-        "group": text(row["group"]) if "group" in row else None,
-        "payload": text(row.get("payload")),
+        "id": row.id,
+        "minted": moment(row.minted_ms),
+        "attempts": row.claims,
+        "group": row.group,
+        "payload": text(row.payload),
     }
-
-
-def _letter(letter: DeadLetter) -> dict[str, object]:
-    told = asdict(letter)
-    return {**told, "payload": text(letter.payload, 10_000)}
 
 
 def _plain(name: str, value: object) -> str:
@@ -401,17 +451,21 @@ def browse(
     before: Annotated[str, typer.Option(help="Go on before this id, the last of the page before.")] = "",
 ) -> None:
     """The jobs in one state, the newest first; scheduled and active ones by their time, the last first."""
-    found = on(url, lambda conn: conn.queue(queue).admin.browse(state.value, number, before=before))
-    if as_json:
-        for job in found:
-            say_json({**asdict(job), "payload": text(job.payload, 10_000)})
-        return
     last = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
-    rows = []
-    for job in found:
+
+    def cells(job: JobRow) -> Sequence[object]:
         due = "-" if job.due_ms is None else moment(job.due_ms)
-        told = {"claims": job.claims, "due": due, "lease until": due, "reason": job.reason[:120]}[last]
-        rows.append((job.id, lane_name(job.group), moment(job.minted_ms), told, text(job.payload)))
-    show(f"{queue}: {state}", ("id", "lane", "minted", last, "payload"), rows)
-    if len(found) == number:
-        echo(f"emq: there may be more: --before {found[-1].id}", err=True)
+        detail = {"claims": job.claims, "reason": text(job.reason, _REASON_CHARS)}.get(last, due)
+        return job.id, lane_name(job.group), moment(job.minted_ms), detail, text(job.payload)
+
+    async def look(conn: Connector) -> list[str]:
+        found = await Admin(conn, queue).browse_ids(state.value, number, before=before)
+        columns = ("id", "lane", "minted", last, "payload")
+        await _print_rows(
+            Previews(conn.queue(queue)).jobs(found), as_json, f"{queue}: {state}", columns, cells
+        )
+        return list(found)
+
+    ids = on(url, look)
+    if len(ids) == number:
+        echo(f"emq: there may be more: --before {ids[-1]}", err=True)

@@ -51,7 +51,7 @@ def main() -> None:
     """Run the command line."""
     try:
         code = _command(app)(prog_name="emq", standalone_mode=False)
-    except EmqError as error:
+    except (EmqError, OSError) as error:
         _leave(str(error), 1)
     except typer.TyperException as error:
         context = getattr(error, "ctx", None)

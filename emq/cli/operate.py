@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Awaitable, Callable, Sequence
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 from typing import Annotated
 
 import typer
@@ -46,10 +47,10 @@ def requeue(
         letters, failed, looked = DeadLetters(conn, queue), [], 0
         there, after = await letters.count(), ""
         with counting("dead jobs wait again", quiet=as_json) as seen:
-            while looked < there and (page := await letters.browse(min(_PAGE, there - looked), after=after)):
-                outcomes = await letters.requeue_many([letter.id for letter in page])
-                failed += _told([letter.id for letter in page], outcomes, as_json, every=False)
-                looked, after = looked + len(page), page[-1].id
+            while looked < there and (page := await letters.ids(min(_PAGE, there - looked), after=after)):
+                outcomes = await letters.requeue_many(page)
+                failed += _told(page, outcomes, as_json, every=False)
+                looked, after = looked + len(page), page[-1]
                 seen(looked - len(failed))
         if not as_json:
             echo(f"{looked - len(failed):,} dead jobs of {queue} wait again")
@@ -94,7 +95,7 @@ def purge(
     """Remove dead jobs for good that died long ago."""
     span_s = _seconds(older, "--older")
     sure(f"Remove the dead jobs of {queue} that died more than {older} ago?", yes)
-    before = datetime.now(UTC) - timedelta(seconds=span_s)
+    before = datetime.fromtimestamp(max(0, time.time() - span_s), UTC)
 
     async def clean(conn: Connector) -> int:
         with counting("dead jobs removed", quiet=as_json) as seen:

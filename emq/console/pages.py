@@ -5,11 +5,14 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 from ..display import age, lane_name, notes, number_of, rate_words, text
 from ..ids import parse
+from ..limits import REPEAT_CHARS
+from ..previews import Excerpt
 from ..queue.repeats import Repeat
+from ..queue.verbs import ERROR_LENGTH
 from ..queue.views import DeadLetter, Failure, JobRow, LaneRow, State, history
 from ..results import Children
 from .history import History, Snapshot, latencies, of_each, rates
@@ -17,7 +20,6 @@ from .markup import Html, Inner, Points, ago, button, chart, join, spark, table,
 
 PAGE = 25
 """Jobs on a page."""
-SHOWN_LANES = 100
 _BRIEF, _WHOLE = 300, 20_000
 
 TABS = {
@@ -292,7 +294,7 @@ def _letter(name: str, letter: DeadLetter) -> Html:
             tag("input", type="checkbox", name="id", value=letter.id, aria_label=f"Choose {letter.id}"),
             tag(
                 "div",
-                tag("h3", letter.reason or "Nobody said why."),
+                tag("h3", text(letter.reason, ERROR_LENGTH) or "No reason was recorded."),
                 tag(
                     "p",
                     job_link(name, letter.id),
@@ -300,7 +302,7 @@ def _letter(name: str, letter: DeadLetter) -> Html:
                     [tag("span", fact) for fact in facts if fact],
                 ),
                 tag("code", text(letter.payload, _BRIEF)) if letter.payload else None,
-                failures(letter.history, letter.traceback),
+                failures(letter.history, text(letter.traceback, _WHOLE)),
             ),
         ]
     )
@@ -327,7 +329,7 @@ def _lane(lane: LaneRow) -> Html:
     return tag("span", lane_name(lane.group), tag("em", "paused") if lane.paused else None, title=lane.group)
 
 
-def lanes(found: Sequence[LaneRow], look: Snapshot) -> Html:
+def lanes(found: Sequence[LaneRow]) -> Html:
     """The lanes that have work or are held back, to be paused and served again."""
     rows = [
         (
@@ -347,42 +349,37 @@ def lanes(found: Sequence[LaneRow], look: Snapshot) -> Html:
         for lane in found
     ]
     columns = ("Lane", "Waiting", "In flight", "Limit", "Rate", "Jobs a turn", "")
-    told = f"These are the {len(found):,} deepest. {look.counts.in_lanes:,} jobs wait in lanes in all."
-    return join(
-        [
-            table(columns, rows, "No lane has work or is held back."),
-            tag("p", told, class_="empty") if len(found) == SHOWN_LANES else None,
-        ]
-    )
+    return table(columns, rows, "No lane has work or is held back.")
 
 
 def repeats(found: Sequence[Repeat]) -> Html:
-    """What is enqueued again and again, to be ended."""
+    """Return a table of repeats, each with a button to cancel it."""
     rows = [
         (
-            each.name,
-            each.cron or f"every {age(each.every_ms)}",
+            text(each.name, _BRIEF),
+            text(each.cron, _BRIEF) or f"every {age(each.every_ms)}",
             ago(each.next_ms),
             each.group and lane_name(each.group),
             tag("code", text(each.payload, _BRIEF)),
             tag(
                 "form",
-                tag("input", type="hidden", name="name", value=each.name),
-                tag("details", tag("summary", "End"), button("End it for good", "cancel", class_="bad")),
+                # Percent-encoding carries control characters through the page unchanged.
+                tag("input", type="hidden", name="quoted_name", value=quote(each.name)),
+                tag(
+                    "details", tag("summary", "Cancel"), button("Cancel this repeat", "cancel", class_="bad")
+                ),
                 method="post",
-            ),
+            )
+            if len(each.name) <= REPEAT_CHARS
+            else None,
         )
         for each in found
     ]
-    return table(
-        ("Name", "Schedule", "Next", "Lane", "Payload", ""), rows, "Nothing is enqueued again and again."
-    )
+    return table(("Name", "Schedule", "Next", "Lane", "Payload", ""), rows, "No repeats.")
 
 
-def job(
-    name: str, id: str, state: State, row: Mapping[str, bytes], log: Sequence[str], heard: Children | None
-) -> Html:
-    """Everything about one job, and what can be done with it."""
+def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
+    """Return a job's fields and the buttons that act on it."""
     if state is State.ABSENT:
         ended = f"{name} has no job {id}: it ended and is forgotten, was removed, or never was."
         return tag("p", ended, class_="empty")
@@ -409,8 +406,6 @@ def job(
             _payload(payload)
             if payload is not None
             else tag("p", "Its payload is removed, its id is taken for a while.", class_="empty"),
-            _children(name, heard) if heard else None,
-            tag("section", tag("h2", "Log"), tag("pre", "\n".join(log))) if log else None,
         ]
     )
 
@@ -432,14 +427,14 @@ def _parent(name: str, row: Mapping[str, str]) -> Html | None:
     return job_link(row.get("parent_queue") or name, row["parent"]) if row.get("parent") else None
 
 
-def _payload(payload: bytes) -> Html:
+def _payload(payload: Excerpt) -> Html:
     """A payload as far as a page can show it: JSON laid out, and bytes that are no text spelled out."""
-    size = f"{len(payload):,} bytes"
+    size = f"{payload.size:,} bytes"
     try:
         shown = payload.decode()
     except UnicodeDecodeError:
         shown, size = text(payload, _WHOLE), f"{size} that are no text"
-    if shown[:1] in ("{", "[") and len(shown) <= _WHOLE:
+    if shown[:1] in ("{", "[") and len(shown) <= _WHOLE and len(payload) == payload.size:
         try:
             shown = json.dumps(json.loads(shown), indent=2, ensure_ascii=False)
         except (ValueError, RecursionError):
@@ -449,14 +444,24 @@ def _payload(payload: bytes) -> Html:
     return tag("section", tag("h2", "Payload ", tag("small", size)), tag("pre", shown))
 
 
-def _children(name: str, heard: Children) -> Html | None:
+def log(lines: Sequence[str]) -> Html | None:
+    """Return the section with a job's log, unless it is empty."""
+    return tag("section", tag("h2", "Log"), tag("pre", "\n".join(lines))) if lines else None
+
+
+def children(name: str, heard: Children) -> Html | None:
+    """Return the section with a job's finished children, unless there are none."""
+    if not heard.results and not heard.failures:
+        return None
     rows = [
         (job_link(name, id), "done", tag("code", text(result, _BRIEF)))
         for id, result in heard.results.items()
     ]
-    rows += [(job_link(name, id), "dead", tag("code", why[:_BRIEF])) for id, why in heard.failures.items()]
+    rows += [
+        (job_link(name, id), "dead", tag("code", text(why, _BRIEF))) for id, why in heard.failures.items()
+    ]
     return tag(
         "section",
-        tag("h2", "Children that ended"),
-        table(("Job", "Outcome", "What came of it"), rows, "None so far."),
+        tag("h2", "Finished children"),
+        table(("Job", "Outcome", "Result"), rows),
     )

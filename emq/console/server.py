@@ -11,6 +11,7 @@ import json
 import logging
 import secrets
 from collections.abc import AsyncIterator, Mapping
+from dataclasses import replace
 from email.message import Message
 from http import HTTPStatus
 from http.client import HTTPException, parse_headers
@@ -192,6 +193,7 @@ class _Server:
             writer.write(b":\n\n" if page == before else f"data: {told}\n\n".encode())
             await writer.drain()
             before = page
+            request = replace(request, refresh=page.status == HTTPStatus.OK)
             await asyncio.sleep(_BEAT_S)
 
     def _check_sender(self, method: str, headers: Message) -> None:

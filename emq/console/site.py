@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TypeAlias
+from urllib.parse import unquote
 
 from ..connection.connector import Connector
-from ..display import lane_name, number_of
+from ..display import lane_name, number_of, text
 from ..errors import (
     EmqError,
     Gone,
@@ -19,11 +20,13 @@ from ..errors import (
     WrongState,
     reason_of,
 )
+from ..previews import PAGE_LOG_BYTES, Previews
 from ..queue.jobs import Queue
 from ..results import Requeued
 from . import pages
 from .history import History, Snapshot
 from .markup import Html, Inner, join, tag
+from .paging import ROWS, Pager
 
 _KEPT_SENTENCES = 100
 
@@ -36,11 +39,13 @@ class Request:
         path: the parts of its address.
         query: what stands behind them.
         form: what was filled in and which button was pressed, as ``do``; None where a page is only looked at.
+        refresh: the browser already has the page and needs only its live parts.
     """
 
     path: tuple[str, ...]
     query: Mapping[str, str] = field(default_factory=dict)
     form: Mapping[str, Sequence[str]] | None = None
+    refresh: bool = False
 
     def one(self, name: str) -> str:
         """What was filled in once."""
@@ -101,7 +106,7 @@ class Site:
         if section is None:
             return _nothing("There is no such page.")
         try:
-            found = await section.answer(Request(path[1:], request.query, request.form))
+            found = await section.answer(replace(request, path=path[1:]))
         except EmqError as error:
             found = _failed(error) if request.form is None else f"That was not done: {reason_of(error)}."
         return Page("", Html(self._keep(found)), 303) if isinstance(found, str) else found
@@ -160,7 +165,7 @@ class Site:
             return Page(
                 name, tag("p", f"{name} cannot be counted: {self.known.broken[name]}", class_="note"), 502
             )
-        body = await self._tab(queue, tab, request, look)
+        body = Html() if request.refresh and tab else await self._tab(queue, tab, request, look)
         return (
             _nothing("There is no such page.")
             if body is None
@@ -168,30 +173,31 @@ class Site:
         )
 
     async def _tab(self, queue: Queue, tab: str, request: Request, look: Snapshot) -> Html | None:
-        name = queue.name
+        name, previews, pager = queue.name, Previews(queue), Pager(request.query)
         match tab:
             case "":
                 lanes = await queue.admin.browse_lanes(10) if look.counts.in_lanes else []
                 return pages.overview(name, [*self.known.looks.get(name, ()), look], lanes)
             case "pending" | "active" | "scheduled" | "parents":
-                found = await queue.admin.browse(tab, pages.PAGE, before=request.query.get("before", ""))
-                return pages.jobs(name, tab, found)
+                found = await queue.admin.browse_ids(tab, pages.PAGE, before=request.query.get("before", ""))
+                return pages.jobs(name, tab, [job async for job in previews.jobs(found)])
             case "dead":
-                after = request.query.get("after", "")
-                letters = await queue.dead_letters.browse(pages.PAGE, after=after, newest=True)
-                return pages.dead(name, letters, look.counts.dead)
-            case "lanes":
-                return pages.lanes(await queue.admin.browse_lanes(pages.SHOWN_LANES), look)
-            case "repeats":
-                return pages.repeats(await queue.repeats.browse())
-            case "job":
-                id = request.query.get("id", "").strip()
-                state, row = await queue.admin.state(id), await queue.admin.job(id) or {}
-                log = await queue.admin.logs(id) if "payload" in row else []
-                heard = await queue.flows.children(id)
-                return pages.job(
-                    name, id, state, row, log, heard if heard.results or heard.failures else None
+                ids = await queue.dead_letters.ids(
+                    pages.PAGE, after=request.query.get("after", ""), newest=True
                 )
+                return pages.dead(
+                    name, [letter async for letter in previews.dead_letters(ids)], look.counts.dead
+                )
+            case "lanes":
+                lanes = await queue.admin.browse_lanes(pager.end + 1)
+                return join([pages.lanes(pager.rows(lanes)), pager.links(len(lanes), exact=False)])
+            case "repeats":
+                # By name: due times change between one page and the next.
+                schedule = sorted(await queue.repeats.schedule())
+                repeats = [repeat async for repeat in previews.repeats(pager.rows(schedule))]
+                return join([pages.repeats(repeats), pager.links(len(schedule))])
+            case "job":
+                return await _job_page(queue, request.query)
         return None
 
     async def _do(self, queue: Queue, tab: str, request: Request) -> str:
@@ -211,8 +217,13 @@ class Site:
                 await queue.lanes.resume(request.one("group"))
                 return f"Lane {lane_name(request.one('group'))} is served."
             case "repeats", "cancel":
-                await queue.repeats.cancel(request.one("name"))
-                return f"{request.one('name')} is enqueued no more."
+                name = unquote(request.one("quoted_name")) or request.one("name")
+                cancelled = await queue.repeats.cancel(name)
+                return (
+                    f"Cancelled the repeat {text(name)}."
+                    if cancelled
+                    else f"There is no repeat {text(name)}."
+                )
             case "dead", "requeue-all":
                 return await self._requeue_all(queue)
             case "dead", _ if not ids:
@@ -243,11 +254,29 @@ class Site:
         letters, outcomes, after = queue.dead_letters, list[object](), ""
         there = await letters.count()
         while len(outcomes) < there and (
-            page := await letters.browse(min(pages.PAGE * 8, there - len(outcomes)), after=after)
+            page := await letters.ids(min(pages.PAGE * 8, there - len(outcomes)), after=after)
         ):
-            outcomes += await letters.requeue_many([letter.id for letter in page])
-            after = page[-1].id
+            outcomes += await letters.requeue_many(page)
+            after = page[-1]
         return _requeued(outcomes)
+
+
+async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
+    """Return a job's row, one page of its finished children and one page of its log."""
+    id, previews = query.get("id", "").strip(), Previews(queue)
+    state, row = await queue.admin.state(id), await previews.job(id)
+    child_pager, log_pager = Pager(query, "children"), Pager(query, "log")
+    children, count = await previews.children(id, child_pager.offset, ROWS)
+    log = await previews.log(id, log_pager.offset, ROWS, PAGE_LOG_BYTES)
+    return join(
+        [
+            pages.job(queue.name, id, state, row),
+            pages.children(queue.name, children),
+            child_pager.links(count),
+            pages.log(log.lines),
+            log_pager.links(log.total, back="Newer lines", forward="Older lines"),
+        ]
+    )
 
 
 def _requeued(outcomes: Iterable[object]) -> str:

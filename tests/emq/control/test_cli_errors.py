@@ -36,6 +36,12 @@ async def test_bad_argument_is_one_line(
     assert cause in line
 
 
+def test_purge_accepts_an_age_older_than_the_calendar(valkey_url: str, queue: str) -> None:
+    done = run_here(("purge", queue, "--older", "999999999d", "--json", "--url", valkey_url), "", 0)
+
+    assert '"jobs": 0' in done.stdout
+
+
 def test_malformed_compiler_setting_is_one_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CC", '"cc')
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))

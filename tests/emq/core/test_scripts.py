@@ -17,6 +17,7 @@ import emq
 from emq.keys import NODE_KEYS, Keyspace, folder, script
 from emq.keys import slot as slot_of
 from emq.nodes import FEW, NodeKeeper
+from emq.previews import Previews
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
@@ -123,7 +124,9 @@ def test_a_header_names_every_reply_of_the_body(verb: str) -> None:
     shaped = {reply for reply in head.replies if reply.startswith("{") or reply == "n"}
 
     assert errors | values == head.replies - shaped
-    assert bool(shaped) == bool(re.search(r"return (\{|served|failed|verdicts|settlements|heard|at )", code))
+    assert bool(shaped) == bool(
+        re.search(r"return (\{|served|failed|verdicts|settlements|heard|excerpts|at )", code)
+    )
 
 
 @pytest.mark.parametrize("verb", VERBS)
@@ -201,7 +204,8 @@ class Recorder:
 Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
 
 OWNERS = {
-    owner.__name__: owner for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, NodeKeeper, Repeats)
+    owner.__name__: owner
+    for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, NodeKeeper, Previews, Repeats)
 }
 
 
@@ -284,6 +288,12 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("obliterate", "Admin.obliterate", [b"0", 1], lambda _, admin: admin.obliterate()),
     ("repair", "Admin.repair", [b"0", []], lambda _, admin: admin.repair()),
     ("state", "Admin.state", b"lane", lambda _, admin: admin.state(ID)),
+    (
+        "preview",
+        "Previews.values",
+        [],
+        lambda jobs, _: Previews(jobs).values(Keyspace("cm").job(ID), "hash", ["payload", "group"]),
+    ),
     ("update_data", "Admin.update_data", 1, lambda _, admin: admin.update_data(ID, b"")),
     ("update_progress", "Admin.update_progress", 1, lambda _, admin: admin.update_progress(ID, "")),
     ("add_log", "Admin.add_log", [1], lambda _, admin: admin.add_log(ID, "")),

@@ -1,0 +1,68 @@
+"""Page through a long list by an offset in the query string."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import TypeVar
+from urllib.parse import urlencode
+
+from .markup import Html, tag
+
+ROWS = 100
+
+_OFFSET_DIGITS = 12
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True)
+class Pager:
+    """The position in one list of a page.
+
+    Attributes:
+        query: the request's query string.
+        parameter: the name under which it holds this list's offset.
+    """
+
+    query: Mapping[str, str]
+    parameter: str = "offset"
+
+    @property
+    def offset(self) -> int:
+        """The number of rows to skip; 0 if the parameter is missing or malformed."""
+        value = self.query.get(self.parameter, "")
+        return int(value) if value.isdecimal() and len(value) <= _OFFSET_DIGITS else 0
+
+    @property
+    def end(self) -> int:
+        """The offset of the next page."""
+        return self.offset + ROWS
+
+    def rows(self, items: Sequence[T]) -> Sequence[T]:
+        """Return the items on this page."""
+        return items[self.offset : self.end]
+
+    def links(
+        self, count: int, *, exact: bool = True, back: str = "Previous", forward: str = "Next"
+    ) -> Html | None:
+        """Return the position and links to the adjacent pages, unless the list fits on one.
+
+        Args:
+            count: the length of the list, or a lower bound if not ``exact``.
+        """
+        if not self.offset and count <= ROWS:
+            return None
+        position = f"{self.offset + 1:,} to {min(self.end, count):,}" + (f" of {count:,}" if exact else "")
+        return tag(
+            "nav",
+            self._link(back, max(0, min(self.offset, count) - ROWS)) if self.offset else None,
+            tag("span", position if self.offset < count else "This page is past the end of the list."),
+            self._link(forward, self.end) if self.end < count else None,
+            class_="pager",
+            aria_label="Pagination",
+        )
+
+    def _link(self, label: str, offset: int) -> Html:
+        kept = {name: value for name, value in self.query.items() if name != "said"}
+        return tag("a", label, href="?" + urlencode({**kept, self.parameter: offset}), class_="button")

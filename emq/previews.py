@@ -1,0 +1,142 @@
+"""Read jobs for display in bounded memory.
+
+A stored value can be as large as the server allows, whichever client wrote it. The console and the `emq` command
+therefore have the server send only the beginning of each.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal, Self
+
+from .connection.wire import Reply, ServerError, Word, checked
+from .keys import Keyspace, script
+from .limits import KIB, MIB, truncated
+from .queue.flows import CHILD_OUTCOMES, read_children
+from .queue.jobs import Queue
+from .queue.repeats import REPEAT_FIELDS, Repeat, read_repeat
+from .queue.views import DEAD_FIELDS, FIELDS, DeadLetter, JobRow, dead_letter, job_row
+from .results import Children
+
+PREVIEW_BYTES = 64 * KIB
+"""The part of a stored value that is read."""
+
+LINE_BYTES = 2 * KIB
+"""The same for a line of a log page that exceeds its budget."""
+
+PAGE_LOG_BYTES = 256 * KIB
+JSON_LOG_BYTES = 8 * MIB
+"""The budgets of a log page: for a person to read, and for a program."""
+
+_BATCH = 100  # rows per round trip, and values per script call
+
+
+class Excerpt(bytes):
+    """A stored value, or its beginning followed by a truncation marker. ``size`` is the stored length."""
+
+    size: int
+
+    @classmethod
+    def of(cls, head: bytes, size: int) -> Self:
+        """Return the excerpt of a value of ``size`` bytes that begins with ``head``."""
+        excerpt = cls(truncated(head, len(head), size))
+        excerpt.size = size
+        return excerpt
+
+
+@dataclass(frozen=True, slots=True)
+class LogPage:
+    """Consecutive lines of a job's log, oldest first, and the number of lines in the whole log."""
+
+    lines: list[str]
+    total: int
+
+
+class Previews:
+    """Excerpts of what one queue stores."""
+
+    def __init__(self, queue: Queue) -> None:
+        self._conn = queue.conn
+        self._keys = Keyspace(queue.name)
+
+    async def job(self, id: str) -> dict[str, Excerpt]:
+        """Return every field of a job's row, or nothing if there is no row."""
+        key = self._keys.job(id)
+        return await self._fields(key, await self._conn.command("HKEYS", key))
+
+    async def jobs(self, due_ms: Mapping[str, int | None]) -> AsyncIterator[JobRow]:
+        """Yield a summary of each job, given its id and due time."""
+        ids = list(due_ms)
+        async for at, reply in self._rows([self._keys.job(id) for id in ids], FIELDS):
+            yield job_row(ids[at], _excerpts(reply), due_ms[ids[at]])
+
+    async def dead_letters(self, ids: Sequence[str]) -> AsyncIterator[DeadLetter]:
+        """Yield the dead letters with these ids."""
+        async for at, reply in self._rows([self._keys.job(id) for id in ids], DEAD_FIELDS):
+            yield dead_letter(ids[at], _by_name(DEAD_FIELDS, _excerpts(reply)))
+
+    async def repeats(self, schedule: Sequence[tuple[bytes, int]]) -> AsyncIterator[Repeat]:
+        """Yield the repeats in a part of ``Repeats.schedule()``, skipping cancelled and unreadable ones."""
+        keys = [self._keys.record(name.decode(errors="replace")) for name, _ in schedule]
+        async for at, reply in self._rows(keys, REPEAT_FIELDS):
+            if isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
+                continue
+            if any(record := _excerpts(reply)):
+                yield read_repeat(*schedule[at], record)
+
+    async def log(self, id: str, offset: int, limit: int, budget: int) -> LogPage:
+        """Return up to ``limit`` lines, skipping the newest ``offset``.
+
+        Lines are whole if together they fit in ``budget`` bytes. Otherwise each is cut to `LINE_BYTES`.
+        """
+        key = self._keys.logs(id)
+        total = await self._conn.command("LLEN", key)
+        indexes = range(max(0, total - offset - limit), total - offset)
+        lines = await self.values(key, "list", indexes, LINE_BYTES)
+        sizes = [line.size for line in lines if line is not None]
+        if max(sizes, default=0) > LINE_BYTES and sum(sizes) <= budget:
+            lines = await self.values(key, "list", indexes, max(sizes))
+        return LogPage([line.decode(errors="replace") for line in lines if line is not None], total)
+
+    async def children(self, id: str, offset: int, limit: int) -> tuple[Children, int]:
+        """Return a page of a parent's finished children in id order, and their total number."""
+        keys = [self._keys.heard(id, outcome) for outcome in CHILD_OUTCOMES]
+        replies = await self._conn.pipeline([("HKEYS", key) for key in keys])
+        ids = sorted({child for reply in replies for child in checked(reply)})
+        outcomes = [await self._fields(key, ids[offset : offset + limit]) for key in keys]
+        return read_children(*outcomes), len(ids)
+
+    async def values(
+        self, key: str, kind: Literal["hash", "list"], items: Sequence[Word], width: int = PREVIEW_BYTES
+    ) -> list[Excerpt | None]:
+        """Return up to ``width`` bytes of some hash fields or list elements, with ``None`` for a missing one.
+
+        Source: lua/preview.lua
+        """
+        found: list[Excerpt | None] = []
+        for at in range(0, len(items), _BATCH):
+            args = (kind, width, *items[at : at + _BATCH])
+            found += _excerpts(await self._conn.run(script("preview"), (key, self._keys.base), args))
+        return found
+
+    async def _fields(self, key: str, names: Sequence[bytes]) -> dict[str, Excerpt]:
+        return _by_name(
+            [name.decode(errors="replace") for name in names], await self.values(key, "hash", names)
+        )
+
+    async def _rows(self, keys: Sequence[str], fields: Sequence[str]) -> AsyncIterator[tuple[int, Reply]]:
+        """Yield the index of each hash and the script's reply for it."""
+        args: Sequence[Word] = ("hash", PREVIEW_BYTES, *fields)
+        for start in range(0, len(keys), _BATCH):
+            calls = [((key, self._keys.base), args) for key in keys[start : start + _BATCH]]
+            for numbered in enumerate(await self._conn.flush(script("preview"), calls), start):
+                yield numbered
+
+
+def _excerpts(reply: Reply) -> list[Excerpt | None]:
+    return [Excerpt.of(*value) if value else None for value in checked(reply)]
+
+
+def _by_name(names: Sequence[str], values: Sequence[Excerpt | None]) -> dict[str, Excerpt]:
+    return {name: value for name, value in zip(names, values, strict=True) if value is not None}

@@ -1,0 +1,27 @@
+--[[
+preview: read the beginning and the size of stored values, so that a client can display values of any size.
+
+KEYS   1 row        hash    a job's row, or any other hash or list of the queue
+       2 base       string  emq:{q}:
+ARGV   1 kind       string  'hash' or 'list'
+       2 width      int     bytes to return of each value
+       3.. item     a field of the hash, or an index into the list
+REPLY  {{head, size} ...}   one for each item, in input order; {} for a missing one
+       EMQARG               width is malformed
+]]
+local row, base = KEYS[1], KEYS[2]
+local kind, width = ARGV[1], ARGV[2]
+
+-- include: number
+
+width = positive(width)
+if not width then
+  return redis.error_reply('EMQARG width must be a whole number above 0')
+end
+
+local excerpts = {}
+for at = 3, #ARGV do
+  local value = redis.call(kind == 'list' and 'LINDEX' or 'HGET', row, ARGV[at])
+  excerpts[at - 2] = value and { string.sub(value, 1, width), #value } or {}
+end
+return excerpts
