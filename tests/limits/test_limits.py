@@ -1,0 +1,45 @@
+"""docs/reference/limits.md matches the code, and each limit holds under a memory cap."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+from pkgutil import resolve_name
+
+import pytest
+
+from tests.servers import Kind, ServerProcess
+
+ROOT = Path(__file__).parents[2]
+PAGE = (ROOT / "docs/reference/limits.md").read_text("utf-8")
+UNITS = {"": 1, "bytes": 1, "characters": 1, "KiB": 2**10, "MiB": 2**20}
+DOCUMENTED = {
+    constant: int(number.replace(",", "")) * UNITS[unit]
+    for number, unit, constant in re.findall(
+        r"^\|[^|]+\| ([\d,]+) ?(\w*) \|.+\| `(.+)` \|$", PAGE, re.MULTILINE
+    )
+}
+
+
+def test_table_matches_the_constants() -> None:
+    rows = re.findall(r"^\| (?!\*\*|Input \|)", PAGE, re.MULTILINE)
+
+    assert len(DOCUMENTED) == len(rows)
+    assert {constant: resolve_name(constant) for constant in DOCUMENTED} == DOCUMENTED
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux applies RLIMIT_DATA to all allocations")
+@pytest.mark.usefixtures("starts_processes")
+def test_every_limit_holds_under_a_memory_cap(short_folder: Path) -> None:
+    server = ServerProcess(Kind.VALKEY, short_folder).start()
+    try:
+        command = [sys.executable, "-m", "tests.limits", server.url]
+        run = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=300, check=False)
+    finally:
+        server.stop()
+
+    print(run.stdout)  # `pytest -s` shows how long each probe took
+    assert run.returncode == 0, run.stderr[-5_000:]
+    assert {line.split()[0] for line in run.stdout.splitlines()} == set(DOCUMENTED)
