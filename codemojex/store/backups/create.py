@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Literal
 
 from codemojex.store import revision, sqlite
-from codemojex.store.backups import access, pg_archives, sqlite_files, tables
+from codemojex.store.backups import access, checksum, pg_archives, sqlite_files, tables
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.backups.staging import staged
 from codemojex.store.backups.transfer import transfer
@@ -62,4 +62,6 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
             pg_archives.validate(part)
         elif damage := sqlite_files.find_damage(part):
             raise BadBackup(f"No backup was written: the database at {shown(source)} is damaged ({damage}).")
+        else:
+            checksum.append(part)
     return Backup("pg_dump" if needs_pg_dump else "sqlite", found, players, file.stat().st_size)

@@ -13,7 +13,7 @@ from tempfile import mkdtemp
 
 from sqlalchemy import Connection, NullPool, create_engine
 
-from codemojex.store.backups import access, tables
+from codemojex.store.backups import access, checksum, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotEmpty
 from codemojex.store.backups.staging import staged
 
@@ -45,6 +45,8 @@ def open_backup(file: Path) -> Iterator[Connection]:
     """Open a backup for reading. Raises `DamagedBackup` unless it is intact."""
     if damage := find_damage(file):
         raise DamagedBackup(file, damage)
+    if checksum.is_wrong(file):
+        raise DamagedBackup(file, "checksum mismatch")
     engine = create_engine(access.sqlite_url(file), creator=lambda: _read_only(file), poolclass=NullPool)
     with access.store_errors(engine.url), engine.connect() as backup:
         yield backup

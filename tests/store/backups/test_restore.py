@@ -82,6 +82,18 @@ def test_damaged_backup_of_an_older_revision_changes_nothing(own_database_url, f
     assert contents(own_database_url) == before
 
 
+def test_checksum_detects_a_corrupt_value_but_allows_an_edit(sqlite_url, file):
+    add_player(sqlite_url, 1, "Lovelace")
+    backups.back_up(sqlite_url, file)
+    file.write_bytes(file.read_bytes().replace(b"Lovelace", b"Lovelacf"))
+    with pytest.raises(DamagedBackup, match="checksum"):
+        backups.restore(sqlite_url, file, replace=True)
+
+    add_player(f"sqlite:///{file}", 2)
+
+    assert backups.restore(sqlite_url, file, replace=True).players == 2
+
+
 def test_backup_without_a_table_changes_nothing(own_database_url, file):
     execute(own_database_url, "ALTER TABLE bans RENAME TO hidden")
     backups.back_up(own_database_url, file)

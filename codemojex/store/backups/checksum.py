@@ -1,0 +1,47 @@
+"""A checksum for SQLite backups, because SQLite itself cannot detect a corrupt value.
+
+It is stored in one extra page at the end of the file. SQLite takes the page count from the file's header and ignores
+that page, so the backup remains an ordinary database. See https://www.sqlite.org/fileformat.html#the_database_header.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from pathlib import Path
+from typing import BinaryIO
+
+
+def append(file: Path) -> None:
+    """Add the checksum page to a SQLite file that no connection has open."""
+    with file.open("r+b") as opened:
+        page_size, label = _read_header(opened)
+        digest = _digest(opened, page_size, file.stat().st_size // page_size)
+        opened.write((label + digest).ljust(page_size, b"\0"))
+
+
+def is_wrong(file: Path) -> bool:
+    """Return whether a valid SQLite file has a checksum that does not match it."""
+    with file.open("rb") as opened:
+        page_size, label = _read_header(opened)
+        digest = _digest(opened, page_size, file.stat().st_size // page_size - 1)
+        last_page = opened.read()
+    return last_page.startswith(label) and not last_page.startswith(label + digest)
+
+
+def _read_header(file: BinaryIO) -> tuple[int, bytes]:
+    """Return the page size and the bytes that identify the checksum page.
+
+    They include SQLite's change counter, so a backup that was edited with SQLite counts as having no checksum.
+    """
+    header = file.read(28)
+    page_size, change_counter = int.from_bytes(header[16:18]), header[24:28]
+    return 65_536 if page_size == 1 else page_size, b"codemojex sha256" + change_counter
+
+
+def _digest(file: BinaryIO, page_size: int, pages: int) -> bytes:
+    """Hash the first ``pages`` pages, and leave the file positioned after them."""
+    file.seek(0)
+    digest = hashlib.sha256()
+    for _ in range(pages):
+        digest.update(file.read(page_size))
+    return digest.digest()
