@@ -21,6 +21,7 @@ from ..ids import set_node
 from ..keys import OF_QUEUES, Script, queue_of, slot
 from ..nodes import NodeKeeper
 from .delivery import Delivery, Frames, OnDemand
+from .eviction import warn_of_eviction
 from .native import Executor, NativeSupport, Wire, fill, is_missing, on_each_primary, scan
 from .subscription import Subscription, subscribe
 from .urls import parse_url
@@ -108,6 +109,8 @@ async def connect(
     Ids that this process mints from now on carry a node id that it leases from the server, until its last connector is
     closed. Where the server gives none out, they carry one drawn at random, and the log says so.
 
+    Logs a warning, once per process, if the server's ``maxmemory-policy`` lets it evict keys.
+
     Args:
         url: ``redis://``, ``rediss://``, ``unix://``, or their cluster and sentinel forms; see emq/connection/urls.py.
         wire: 4 sends scripts, 6 native commands, "auto" native commands where every primary has them.
@@ -129,6 +132,7 @@ async def connect(
     opening = functools.partial(open_connector, url, wire, remember_ms)
     conn = await until_reached(opening, f"the queue server at {parse_url(url).shown}", log, within_s)
     try:
+        await warn_of_eviction(conn._topology)
         await conn._keep_node()
     except BaseException:
         await conn.close()

@@ -158,7 +158,7 @@ async def on_each_primary(topology: Topology, frame: bytes, timeout_s: float) ->
         Uncertain: a connection failed before its reply came.
     """
     servers = await topology.primaries()
-    replies = await asyncio.gather(*(_exchange(server, frame, timeout_s) for server in servers))
+    replies = await asyncio.gather(*(exchange(server, frame, timeout_s) for server in servers))
     return [(server.shown, reply) for server, reply in zip(servers, replies, strict=True)]
 
 
@@ -172,13 +172,14 @@ async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncItera
         cursor = b"0"
         while True:
             step = pack(("SCAN", cursor, "MATCH", pattern, "COUNT", _SCAN_STEP))
-            cursor, keys = checked(await _exchange(server, step, timeout_s))
+            cursor, keys = checked(await exchange(server, step, timeout_s))
             yield keys
             if cursor == b"0":
                 break
 
 
-async def _exchange(server: Server, frame: bytes, timeout_s: float) -> Reply:
+async def exchange(server: Server, frame: bytes, timeout_s: float) -> Reply:
+    """Send one packed command to one server and return its reply, without following redirections."""
     wire = await server.take()
     try:
         (reply,) = await wire.exchange([frame], 1, timeout_s)

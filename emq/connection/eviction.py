@@ -1,0 +1,58 @@
+"""Warns about servers that evict keys when their memory is full."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import re
+from typing import TYPE_CHECKING
+
+from ..errors import EmqError
+from .native import exchange
+from .wire import pack, pairs
+
+if TYPE_CHECKING:
+    from .server import Server
+    from .topology import Topology
+
+TIMEOUT_S = 1.0
+"""The longest that an unresponsive primary delays a connect."""
+
+log: logging.Logger = logging.getLogger("emq.connection")
+
+_warned: set[tuple[str, str]] = set()
+
+
+async def warn_of_eviction(topology: Topology) -> None:
+    """Log a warning for each primary whose policy is not ``noeviction``, once per process."""
+    await asyncio.gather(*map(_check, await topology.primaries()))
+
+
+async def _check(server: Server) -> None:
+    policy = None
+    with contextlib.suppress(EmqError, TimeoutError):
+        async with asyncio.timeout(TIMEOUT_S):
+            policy = await _policy(server)
+    if not policy or policy == "noeviction" or (server.shown, policy) in _warned:
+        return
+    _warned.add((server.shown, policy))
+    # Jobs have no expiry; completed ids, results, rate limits and node ids do.
+    risk = "forget completed ids, so resent jobs run twice" if policy.startswith("volatile-") else "lose jobs"
+    log.warning(
+        "the queue server at %s has maxmemory-policy %s: when full, it can %s. Set maxmemory-policy to noeviction",
+        server.shown,
+        policy,
+        risk,
+    )
+
+
+async def _policy(server: Server) -> str | None:
+    """Return the eviction policy, if this user may read it. Managed services often allow INFO but not CONFIG."""
+    info = await exchange(server, pack(("INFO", "memory")), TIMEOUT_S)
+    if isinstance(info, bytes) and (found := re.search(rb"\bmaxmemory_policy:([\w-]+)", info)):
+        return found[1].decode()
+    config = await exchange(server, pack(("CONFIG", "GET", "maxmemory-policy")), TIMEOUT_S)
+    if isinstance(config, list | dict):
+        return pairs(config).get("maxmemory-policy", b"").decode(errors="replace")
+    return None
