@@ -29,7 +29,8 @@ PAGE_LOG_BYTES = 256 * KIB
 JSON_LOG_BYTES = 8 * MIB
 """The budgets of a log page: for a person to read, and for a program."""
 
-_BATCH = 100  # rows per round trip, and values per script call
+_BATCH = 100  # rows per flush, and values per script call
+_UNANSWERED = 4  # calls that the server runs before it turns to another client
 
 
 class Excerpt(bytes):
@@ -68,21 +69,19 @@ class Previews:
     async def jobs(self, due_ms: Mapping[str, int | None]) -> AsyncIterator[JobRow]:
         """Yield a summary of each job, given its id and due time."""
         ids = list(due_ms)
-        async for at, reply in self._rows([self._keys.job(id) for id in ids], FIELDS):
-            yield job_row(ids[at], _excerpts(reply), due_ms[ids[at]])
+        async for at, values in self._rows([self._keys.job(id) for id in ids], FIELDS):
+            yield job_row(ids[at], values, due_ms[ids[at]])
 
     async def dead_letters(self, ids: Sequence[str]) -> AsyncIterator[DeadLetter]:
         """Yield the dead letters with these ids."""
-        async for at, reply in self._rows([self._keys.job(id) for id in ids], DEAD_FIELDS):
-            yield dead_letter(ids[at], _by_name(DEAD_FIELDS, _excerpts(reply)))
+        async for at, values in self._rows([self._keys.job(id) for id in ids], DEAD_FIELDS):
+            yield dead_letter(ids[at], _by_name(DEAD_FIELDS, values))
 
     async def repeats(self, schedule: Sequence[tuple[bytes, int]]) -> AsyncIterator[Repeat]:
         """Yield the repeats in a part of ``Repeats.schedule()``, skipping cancelled and unreadable ones."""
         keys = [self._keys.record(name.decode(errors="replace")) for name, _ in schedule]
-        async for at, reply in self._rows(keys, REPEAT_FIELDS):
-            if isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
-                continue
-            if any(record := _excerpts(reply)):
+        async for at, record in self._rows(keys, REPEAT_FIELDS, skip_wrong_type=True):
+            if any(record):
                 yield read_repeat(*schedule[at], record)
 
     async def log(self, id: str, offset: int, limit: int, budget: int) -> LogPage:
@@ -115,7 +114,7 @@ class Previews:
         Source: lua/preview.lua
         """
         found: list[Excerpt | None] = []
-        for at in range(0, len(items), _BATCH):
+        while (at := len(found)) < len(items):
             args = (kind, width, *items[at : at + _BATCH])
             found += _excerpts(await self._conn.run(script("preview"), (key, self._keys.base), args))
         return found
@@ -125,13 +124,18 @@ class Previews:
             [name.decode(errors="replace") for name in names], await self.values(key, "hash", names)
         )
 
-    async def _rows(self, keys: Sequence[str], fields: Sequence[str]) -> AsyncIterator[tuple[int, Reply]]:
-        """Yield the index of each hash and the script's reply for it."""
+    async def _rows(
+        self, keys: Sequence[str], fields: Sequence[str], *, skip_wrong_type: bool = False
+    ) -> AsyncIterator[tuple[int, list[Excerpt | None]]]:
+        """Yield the index of each hash and the excerpts of its ``fields``."""
         args: Sequence[Word] = ("hash", PREVIEW_BYTES, *fields)
         for start in range(0, len(keys), _BATCH):
             calls = [((key, self._keys.base), args) for key in keys[start : start + _BATCH]]
-            for numbered in enumerate(await self._conn.flush(script("preview"), calls), start):
-                yield numbered
+            for at, reply in enumerate(await self._conn.flush(script("preview"), calls, _UNANSWERED), start):
+                if skip_wrong_type and isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
+                    continue
+                found = _excerpts(reply)
+                yield at, found + await self.values(keys[at], "hash", fields[len(found) :])
 
 
 def _excerpts(reply: Reply) -> list[Excerpt | None]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import emq
+from emq.keys import Keyspace
 from emq.previews import LINE_BYTES, PREVIEW_BYTES, Previews
 from tests.emq.core.makers import Maker
 
@@ -33,4 +34,5 @@ async def test_repeat_schedule_merges_intervals_and_cron(jobs: emq.Queue) -> Non
     schedule = await jobs.repeats.schedule()
 
     assert [name for name, _ in schedule] == [b"minutely", b"daily"]
+    await jobs.conn.command("SET", Keyspace(jobs.name).record("daily"), "not a hash")
     assert [repeat async for repeat in Previews(jobs).repeats(schedule)] == await jobs.repeats.browse()

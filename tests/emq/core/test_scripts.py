@@ -291,7 +291,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     (
         "preview",
         "Previews.values",
-        [],
+        [[], []],
         lambda jobs, _: Previews(jobs).values(Keyspace("cm").job(ID), "hash", ["payload", "group"]),
     ),
     ("update_data", "Admin.update_data", 1, lambda _, admin: admin.update_data(ID, b"")),
