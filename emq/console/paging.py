@@ -43,17 +43,19 @@ class Pager:
         """Return the items on this page."""
         return items[self.offset : self.end]
 
-    def links(
-        self, count: int, *, exact: bool = True, back: str = "Previous", forward: str = "Next"
-    ) -> Html | None:
+    def links(self, count: int, *, exact: bool = True, from_end: bool = False) -> Html | None:
         """Return the position and links to the adjacent pages, unless the list fits on one.
 
         Args:
             count: the length of the list, or a lower bound if not ``exact``.
+            from_end: the list is a log, whose first page has its last lines.
         """
         if not self.offset and count <= ROWS:
             return None
-        position = f"{self.offset + 1:,} to {min(self.end, count):,}" + (f" of {count:,}" if exact else "")
+        first, last, back, forward = self.offset + 1, min(self.end, count), "Previous", "Next"
+        if from_end:
+            first, last, back, forward = count - last + 1, count - self.offset, "Newer lines", "Older lines"
+        position = f"{first:,} to {last:,}" + (f" of {count:,}" if exact else "")
         return tag(
             "nav",
             self._link(back, max(0, min(self.offset, count) - ROWS)) if self.offset else None,

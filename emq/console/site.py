@@ -274,7 +274,7 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
             pages.children(queue.name, children),
             child_pager.links(count),
             pages.log(log.lines),
-            log_pager.links(log.total, back="Newer lines", forward="Older lines"),
+            log_pager.links(log.total, from_end=True),
         ]
     )
 

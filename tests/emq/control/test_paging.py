@@ -67,7 +67,9 @@ async def test_all_log_lines_are_listed(make: Maker, jobs: emq.Queue, valkey_url
     newer, older = await command_pages(valkey_url, "job", jobs.name, id)
 
     assert older["log"] + newer["log"] == log
-    assert sorted(re.findall(r"line \d+", await console_pages(jobs, "job", "Older lines", id=id))) == log
+    pages = await console_pages(jobs, "job", "Older lines", id=id)
+    assert sorted(re.findall(r"line \d+", pages)) == log
+    assert ">951 to 1,050 of 1,050<" in pages
 
 
 async def test_all_finished_children_are_listed(jobs: emq.Queue) -> None:
