@@ -70,3 +70,13 @@ async def settings_file(case: Case) -> None:
 @exceeds("codemojex.cli.setup.MAX_TOKEN_LENGTH")
 async def token(case: Case) -> None:
     assert f"{case.limit:,}" in await refusal("init", stdin=HUGE_TEXT)
+
+
+@exceeds("codemojex.swarm.options.MAX_PLAYERS")
+async def swarm_players(case: Case) -> None:
+    assert f"{case.limit:,}" in await refusal("swarm", "--players", str(case.limit + 1))
+
+
+@exceeds("codemojex.swarm.options.MAX_PROCESSES")
+async def swarm_workers(case: Case) -> None:
+    assert f"{case.limit:,}" in await refusal("swarm", "--workers", str(case.limit + 1))
