@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 from sqlalchemy import inspect, make_url, select
 from sqlalchemy.exc import OperationalError
 
+from codemojex.play.upkeep.audit import rules
 from codemojex.store import backups, revision, schema
 from codemojex.store.backups import transfer
 from codemojex.store.backups.errors import BadBackup, InUse, NotEmpty
+from tests.commands import codemojex_here
 from tests.store.backups.support import (
     add_history,
     add_player,
@@ -109,6 +113,16 @@ def test_source_takes_no_writes_during_the_copy(own_database_url, new_url):
 
     add_player(url, 1)
     assert copy(own_database_url, new_url, progress=write).rows["players"] == 1
+
+
+def test_command_audits_every_page_of_games(sqlite_url, new_url, tmp_path, monkeypatch):
+    monkeypatch.setattr(rules, "_BATCH", 2)
+    add_history(sqlite_url)
+    execute(sqlite_url, "UPDATE games SET nonce = 'changed'")
+
+    done = codemojex_here("db", "copy", "--json", new_url, home=tmp_path, DATABASE_URL=sqlite_url)
+
+    assert json.loads(done.stdout)["violations"]["secret_does_not_match"] == 3
 
 
 def test_only_violations_that_the_source_lacks_roll_the_copy_back(sqlite_url, new_url):

@@ -82,7 +82,14 @@ def _broken(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
     )
     if since is not None:
         query = query.where(listed(games.c.id, "games"))
-    return [str(row.id) for row in tx.execute(query.order_by(games.c.id), since) if not _intact(row)]
+    broken: list[str] = []
+    page = query = query.order_by(games.c.id).limit(_BATCH)
+    while True:
+        rows = tx.execute(page, since).all()
+        broken += [str(row.id) for row in rows if not _intact(row)]
+        if len(rows) < _BATCH:
+            return broken
+        page = query.where(games.c.id > rows[-1].id)
 
 
 def _intact(row: AnyRow) -> bool:
