@@ -22,6 +22,7 @@ from pathlib import Path
 
 from .errors import MalformedQueue
 from .ids import gate, gate_group
+from .limits import QUEUE_CHARS
 
 SHARED_BASE = "{emq}:"
 """What the keys begin with that belong to no queue; all are in one slot."""
@@ -33,8 +34,9 @@ VERSION_KEY = SHARED_BASE + "version"
 VERSION = "echomq:3.0.0"
 LANE_END = ":pending"
 
-_queue_name = re.compile(r"[A-Za-z0-9._-]{1,128}").fullmatch
-_queue_key = re.compile(rb"emq:\{([A-Za-z0-9._-]{1,128})\}:").match
+_QUEUE_NAME = f"[A-Za-z0-9._-]{{1,{QUEUE_CHARS}}}"
+_queue_name = re.compile(_QUEUE_NAME).fullmatch
+_queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
 
 OF_QUEUES = "emq:{*}:[^j]*"
 """Matches keys of all queues but those of single jobs, of which there are too many to look at."""
@@ -56,7 +58,7 @@ class Keyspace:
     def __init__(self, queue: str) -> None:
         if not isinstance(queue, str) or not _queue_name(queue) or queue == "emq":
             raise MalformedQueue(
-                f"{queue!r:.60} cannot name a queue: use 1 to 128 of A-Z a-z 0-9 . _ - , and not 'emq'"
+                f"{queue!r:.60} cannot name a queue: use 1 to {QUEUE_CHARS} of A-Z a-z 0-9 . _ - , and not 'emq'"
             )
         self.queue: str = queue
         base = f"emq:{{{queue}}}:"

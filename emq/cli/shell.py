@@ -64,8 +64,8 @@ def host_and_port(address: str, option: str) -> tuple[str, int]:
         BadParameter: the host or the port is invalid.
     """
     host, _, port = address.rpartition(":")
-    if not port.isdecimal() or int(port) > 65_535:
-        raise typer.BadParameter(f"{address!r} has no port: say 9100 or 0.0.0.0:9100", param_hint=option)
+    if not port.isdecimal() or len(port) > 10 or int(port) > 65_535:
+        raise typer.BadParameter(f"{address!r:.60} has no port: say 9100 or 0.0.0.0:9100", param_hint=option)
     try:
         host.encode("idna")
     except UnicodeError as error:
