@@ -101,11 +101,13 @@ def shown(url: URL) -> str:
 
 
 def _with_options(url: URL) -> URL:
-    """``url``, if what stands behind its question mark can be read."""
+    """Return ``url`` if its options are valid."""
     try:
         url.get_dialect()().create_connect_args(url)
     except (ArgumentError, ValueError) as error:
         raise MalformedDatabaseUrl(f"DATABASE_URL has an option that cannot work: {error}.") from None
+    except TypeError:  # SQLAlchemy makes a tuple of a repeated option
+        raise MalformedDatabaseUrl("DATABASE_URL must have each option only once.") from None
     return url
 
 
