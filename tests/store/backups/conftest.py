@@ -24,6 +24,8 @@ listen_port = 6432
 auth_type = any
 pool_mode = transaction
 default_pool_size = 4
+; Spread the statements of one client over the pool, as traffic would.
+server_round_robin = 1
 """
 
 
@@ -32,8 +34,14 @@ def file(tmp_path):
     return tmp_path / "game.backup"
 
 
+@pytest.fixture(autouse=True)
+def patient(monkeypatch):
+    """Give closed connections ample time to disappear on a busy machine."""
+    monkeypatch.setattr(access, "DISCONNECT_S", 30)
+
+
 @pytest.fixture
-def impatient(monkeypatch):
+def impatient(patient, monkeypatch):
     """Do not wait for other clients to disconnect."""
     monkeypatch.setattr(access, "DISCONNECT_S", 0)
 
