@@ -289,6 +289,8 @@ Listen = Annotated[
     str, typer.Option(metavar="[HOST:]PORT", help="Where it listens; for this machine alone without a host.")
 ]
 
+_CONNECT_FIRST_S = 2.0
+
 _console_log: logging.Logger = logging.getLogger("emq.console")
 
 
@@ -324,11 +326,15 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
         asyncio.get_running_loop().add_signal_handler(number, told.set)
     opening = functools.partial(open_connector, url, 4)
     async with serving(site, port, host=host, token=token) as address:
-        tell(as_json, f"the console is at {address} and Ctrl-C ends it", {"url": address}, "serving")
         reaching = asyncio.create_task(
             until_reached(opening, f"the queue server at {shown}", _console_log, None)
         )
         waiting = asyncio.create_task(told.wait())
+        # Connect first if that is quick, so that the first page does not report a false outage.
+        await asyncio.wait((reaching, waiting), timeout=_CONNECT_FIRST_S, return_when=asyncio.FIRST_COMPLETED)
+        if reaching.done():
+            site.known.conn = reaching.result()
+        tell(as_json, f"the console is at {address} and Ctrl-C ends it", {"url": address}, "serving")
         await asyncio.wait((reaching, waiting), return_when=asyncio.FIRST_COMPLETED)
         if reaching.done():
             async with reaching.result() as site.known.conn:  # a wrong password is no reason to wait

@@ -105,8 +105,8 @@ async def _console(game, http):
             route = re.sub(r"\d+", "{id}", re.sub(r"^/queue/[^/]+", "/queue/{name}", urlsplit(link).path))
             if route not in seen:
                 seen.add(route)
-                async with http.get(origin + link, raise_for_status=True) as response:
-                    links += re.findall(r'<a [^>]*href="(/[^"]*)"', await response.text())
+                page = await _get_until(http, origin + link, ())  # 503 until the console has connected
+                links += re.findall(r'<a [^>]*href="(/[^"]*)"', page)
                 yield f"route console GET {route}"
     finally:
         console.terminate()
