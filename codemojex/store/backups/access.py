@@ -6,6 +6,7 @@ behind a connection pooler.
 
 from __future__ import annotations
 
+import os
 import sqlite3
 import time
 from collections.abc import Iterator
@@ -39,7 +40,7 @@ WHERE datname = current_database() AND pid <> pg_backend_pid()
 
 def sqlite_path(url: URL) -> Path | None:
     """Return the absolute path of a SQLite database, or None for PostgreSQL."""
-    return Path(url.database or "").resolve() if url.get_backend_name() == "sqlite" else None
+    return Path(os.path.realpath(url.database or "")) if url.get_backend_name() == "sqlite" else None
 
 
 def sqlite_url(path: Path) -> URL:

@@ -7,11 +7,13 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from psycopg import sql
 from sqlalchemy import URL, Connection
 
 from codemojex.store import revision
 from codemojex.store.backups import tables
 from codemojex.store.backups.access import (
+    driver_of,
     require_folder,
     require_no_clients,
     sqlite_path,
@@ -115,7 +117,7 @@ def _frozen(url: URL) -> Iterator[Connection]:
         )
     with transaction(url, exclusive=True) as tx:
         if tx.dialect.name == "postgresql":
-            tx.exec_driver_sql(f"LOCK TABLE {tables.quoted(tx, names)} IN SHARE MODE")
+            driver_of(tx).execute(sql.SQL("LOCK TABLE {} IN SHARE MODE").format(tables.identifiers(names)))
         yield tx
 
 

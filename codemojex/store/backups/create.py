@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
@@ -38,7 +39,7 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
     access.require_folder(file)
     if revision.is_missing(source):
         raise BadBackup(f"There is no database to back up at {shown(source)}.")
-    if path and file.resolve() in sqlite_files.files_of(path):
+    if path and Path(os.path.realpath(file)) in sqlite_files.files_of(path):
         raise BadBackup(f"{file} is part of the database itself; choose another file.")
     if file.exists() and not replace:
         raise BadBackup(f"{file} already exists; choose another file or add --replace.")

@@ -85,10 +85,9 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> Restored:
     with _emptied(target, replace) as tx:
         pg_archives.load(file, access.driver_of(tx))
         _require_complete(tx, file, found)
-        names = tables.existing(tx)
-        if tables.HEARTBEATS in names:
-            tx.exec_driver_sql(tables.CLEAR_HEARTBEATS)
-        tx.exec_driver_sql(f"ANALYZE {tables.quoted(tx, names)}")
+        if tables.HEARTBEATS in tables.existing(tx):
+            tx.exec_driver_sql("DELETE FROM heartbeats")
+        tables.analyze(tx)
         return Restored(found, tables.count_rows(tx, "players"))
 
 

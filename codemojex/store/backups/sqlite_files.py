@@ -78,7 +78,7 @@ def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Path | 
 def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection) -> None:
     backup.backup(target)  # one transaction, which SQLite rolls back after a crash
     if target.execute("SELECT 1 FROM sqlite_master WHERE name = ?", [tables.HEARTBEATS]).fetchall():
-        target.execute(tables.CLEAR_HEARTBEATS)
+        target.execute("DELETE FROM heartbeats")
         target.commit()
 
 

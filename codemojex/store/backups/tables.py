@@ -6,7 +6,8 @@ from collections.abc import Iterable
 from functools import cache
 
 import psycopg
-from sqlalchemy import Connection, NullPool, create_engine, func, inspect, select, table
+from psycopg import sql
+from sqlalchemy import Connection, MetaData, NullPool, Table, create_engine, func, inspect, select, table
 
 from codemojex.store import revision
 from codemojex.store.backups.access import driver_of, require_no_clients
@@ -17,7 +18,6 @@ from codemojex.store.schema import metadata
 VERSION = "alembic_version"
 # Never carried over: the processes they describe would be reported as dead.
 HEARTBEATS = "heartbeats"
-CLEAR_HEARTBEATS = "DELETE FROM heartbeats"
 
 
 def existing(tx: Connection) -> list[str]:
@@ -51,9 +51,14 @@ def columns_at(wanted: str) -> frozenset[str]:
         return frozenset(columns(tx))
 
 
-def quoted(tx: Connection, names: Iterable[str]) -> str:
-    """Return identifiers as a comma-separated SQL list."""
-    return ", ".join(map(tx.dialect.identifier_preparer.quote_identifier, names))
+def identifiers(names: Iterable[str]) -> sql.Composed:
+    """Return names as a quoted list for a PostgreSQL statement."""
+    return sql.SQL(", ").join(map(sql.Identifier, names))
+
+
+def analyze(tx: Connection) -> None:
+    """Gather PostgreSQL's planner statistics, which newly loaded tables lack."""
+    driver_of(tx).execute(sql.SQL("ANALYZE {}").format(identifiers(existing(tx))))
 
 
 def create_all(tx: Connection, wanted: str) -> None:
@@ -72,11 +77,11 @@ def drop_all(tx: Connection) -> None:
     names = existing(tx)
     if tx.dialect.name == "sqlite":
         for name in names:
-            tx.exec_driver_sql(f"DROP TABLE {quoted(tx, [name])}")
+            Table(name, MetaData()).drop(tx)
     elif names:
         require_no_clients(tx)
         try:
-            driver_of(tx).execute(f"DROP TABLE {quoted(tx, names)}")
+            driver_of(tx).execute(sql.SQL("DROP TABLE {}").format(identifiers(names)))
         except psycopg.errors.DependentObjectsStillExist as error:
             example = (error.diag.message_detail or "").partition("\n")[0]
             raise BadBackup(

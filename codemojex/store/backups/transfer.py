@@ -7,7 +7,9 @@ from contextlib import closing, contextmanager
 from typing import TypeAlias
 
 import psycopg
-from sqlalchemy import Connection, DateTime, TableClause, column, func, inspect, select, table, text
+from psycopg import sql
+from sqlalchemy import Connection, DateTime, MetaData, TableClause, column, func, inspect, select, table
+from sqlalchemy.schema import AddConstraint, DropConstraint
 
 from codemojex.store.backups import tables
 from codemojex.store.backups.access import driver_of, store_errors
@@ -19,12 +21,6 @@ Progress: TypeAlias = Callable[[str, int, int], None]
 """Receives the current step, the rows copied so far, and the total."""
 
 BATCH_ROWS = 2_000
-
-_FOREIGN_KEYS = text("""
-SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) AS dropping,
-       format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(oid)) AS adding
-FROM pg_constraint WHERE contype = 'f' AND conrelid = ANY(CAST(:names AS regclass[]))
-""")
 
 
 def no_progress(step: str, done: int, total: int) -> None:
@@ -92,7 +88,9 @@ def _insert(target: Connection, described: TableClause, rows: Iterable[AnyRow]) 
     if target.dialect.name == "sqlite":
         target.execute(described.insert(), [dict(zip(keys, row, strict=True)) for row in rows])
         return
-    statement = f"COPY {tables.quoted(target, [described.name])} ({tables.quoted(target, keys)}) FROM STDIN"
+    statement = sql.SQL("COPY {} ({}) FROM STDIN").format(
+        sql.Identifier(described.name), tables.identifiers(keys)
+    )
     try:
         with driver_of(target).cursor() as cursor, cursor.copy(statement) as copy:
             for row in rows:
@@ -114,13 +112,15 @@ def _bulk_load(target: Connection, names: list[str]) -> Iterator[None]:
     if target.dialect.name == "sqlite":
         yield
         return
-    keys = target.execute(_FOREIGN_KEYS, {"names": names}).all()
+    reflected = MetaData()
+    reflected.reflect(target, only=names)
+    keys = [key for each in reflected.tables.values() for key in each.foreign_key_constraints]
     for key in keys:
-        target.exec_driver_sql(key.dropping)
+        target.execute(DropConstraint(key))
     yield
-    target.exec_driver_sql(f"ANALYZE {tables.quoted(target, names)}")
+    tables.analyze(target)
     for key in keys:
-        target.exec_driver_sql(key.adding)
+        target.execute(AddConstraint(key))
 
 
 def _advance_sequence(target: Connection, described: TableClause) -> None:

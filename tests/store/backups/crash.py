@@ -15,7 +15,8 @@ _copy = psycopg.Cursor.copy
 
 
 def _copy_until_guesses(cursor, statement):
-    if "guesses" in os.fsdecode(statement).split()[1]:
+    text = statement.decode() if isinstance(statement, bytes) else statement.as_string()
+    if "guesses" in text.split()[1]:
         os.kill(os.getpid(), signal.SIGKILL)
     return _copy(cursor, statement)
 

@@ -57,6 +57,7 @@ def test_commands_warn_when_they_fall_back_to_the_default_database(tmp_path):
         ("backup --replace .", "must be a file"),
         ("backup --replace game.sqlite3", "database itself"),
         ("backup --replace game.sqlite3-wal", "database itself"),
+        ("db copy sqlite:///loop/a", "loop does not exist"),
         ("restore missing", "does not exist"),
         ("restore .", "not a file"),
         ("restore --replace .env", "not a codemojex backup"),
@@ -70,7 +71,8 @@ def test_commands_warn_when_they_fall_back_to_the_default_database(tmp_path):
     ],
 )
 def test_bad_argument_gets_one_line_without_a_password(run, tmp_path, line, cause):
-    before = {path: path.read_bytes() for path in tmp_path.iterdir()}
+    (tmp_path / "loop").symlink_to("loop")
+    before = {path: path.read_bytes() for path in tmp_path.iterdir() if path.exists()}
 
     done = run(line.format(folder=tmp_path))
 
@@ -78,4 +80,4 @@ def test_bad_argument_gets_one_line_without_a_password(run, tmp_path, line, caus
     assert (done.returncode > 0, done.stdout) == (True, "")
     assert cause in error
     assert "hush" not in error
-    assert {path: path.read_bytes() for path in tmp_path.iterdir()} == before
+    assert {path: path.read_bytes() for path in tmp_path.iterdir() if path.exists()} == before
