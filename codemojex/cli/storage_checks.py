@@ -8,9 +8,9 @@ from datetime import datetime, timedelta
 from sqlalchemy import Connection, exists, func, select
 
 from codemojex.cli.findings import Finding, Level
+from codemojex.process.connections import open_database
 from codemojex.settings import Settings
 from codemojex.store import deployment, revision
-from codemojex.store.engine import open_store
 from codemojex.store.errors import StoreError
 from codemojex.store.schema import guesses, players
 
@@ -47,22 +47,20 @@ def _retention_finding(settings: Settings) -> Finding:
 
 async def check_previous_database(settings: Settings) -> list[Finding]:
     """Warn if DATABASE_URL names an empty database while the default SQLite file has players."""
-    default_url = settings.model_copy(update={"database_url": None}).store_url
+    default = settings.model_copy(update={"database_url": None})
     try:
-        if not await _has_players(default_url) or await _has_players(settings.store_url):
+        if not await _has_players(default) or await _has_players(settings):
             return []
     except StoreError:
         return []  # the database check reports a problem with the one in use
     seen = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} has some"
-    cure = f"to move them, stop the bot and run `DATABASE_URL={shlex.quote(default_url)} codemojex db copy TARGET_URL`"
+    command = f"DATABASE_URL={shlex.quote(default.store_url)} codemojex db copy TARGET_URL"
+    cure = f"to move them, stop the bot and run `{command}`"
     return [Finding("previous database", Level.NOTE, seen, cure)]
 
 
-async def _has_players(url: str) -> bool:
-    store = open_store(url)
-    try:
+async def _has_players(settings: Settings) -> bool:
+    async with open_database(settings, any_revision=True) as store:
         if revision.is_missing(store.url) or await revision.current(store) is None:
             return False
         return bool(await store.read(lambda tx: tx.scalar(select(exists().select_from(players)))))
-    finally:
-        await store.aclose()
