@@ -41,6 +41,7 @@ _CHARTED_S = 1_800.0
 _SHORTEST_S = 120.0
 _PARTS = 60
 _SHOWN = 50
+_FETCHED = _SHOWN + 1  # the extra row shows that a list is longer
 _BURSTS = 5
 _PROBE_S = 2.0
 _VERDICT = re.compile(r'^codemojex_guesses_enqueued_total\{verdict="(\w+)"\} (\S+)', re.MULTILINE)
@@ -65,8 +66,8 @@ class Snapshot:
         return cls(
             Health.read(tx),
             reports.latest_guesses(tx, _CHARTED),
-            reports.waiting_chats(tx, _SHOWN),
-            reports.poisoned_updates(tx, _SHOWN),
+            reports.waiting_chats(tx, _FETCHED),
+            reports.poisoned_updates(tx, _FETCHED),
             reports.last_seen(tx),
         )
 
@@ -144,7 +145,7 @@ class GamePages:
 
     async def _games(self, request: Request) -> Answer:
         if "id" not in request.query:
-            return Page("Games", games(await self._store.read(lambda tx: reports.open_games(tx, _SHOWN))))
+            return Page("Games", games(await self._store.read(lambda tx: reports.open_games(tx, _FETCHED))))
         number = int(request.query["id"]) if request.query["id"].isdecimal() else 0
         if request.form is not None:
             now, tz = (await SharedClock.of(self._store))(), self._settings.daily_tz
@@ -155,7 +156,7 @@ class GamePages:
                 else "The game is over. Its players will be notified."
             )
         found, those = await self._store.read(
-            lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, _SHOWN, number))
+            lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, _FETCHED, number))
         )
         return Page(f"Game {number}", game(number, found[0] if found else None, those))
 
@@ -166,7 +167,7 @@ class GamePages:
             return Page(
                 id, trace(id, steps, self._settings.guess_queue if self._settings.guess_shards == 1 else "")
             )
-        newest = await self._store.read(lambda tx: reports.latest_guesses(tx, _SHOWN))
+        newest = await self._store.read(lambda tx: reports.latest_guesses(tx, _FETCHED))
         return Page("Guesses", guesses(newest))
 
     async def _players(self, request: Request) -> Answer:
@@ -241,7 +242,7 @@ def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[
     at = [began + (part + 1) * width for part in range(_PARTS)]
     pace: Points = [(when, len(part) * 60 / width) for when, part in zip(at, parts, strict=True)]
     made = [
-        chart("Guesses per minute", f"{pace[-1][1] or 0:,.3g}", [pace]),
+        chart("Guesses per minute", f"{pace[-1][1] or 0:,.0f}", [pace]),
         chart("Queue depth", f"{depths[-1][1] or 0:,.0f}" if depths else "-", [depths]),
     ]
     for title, stage in (("Scoring", "scored_at"), ("Reply", "told_at")):
@@ -285,6 +286,11 @@ def _ms(since: datetime | None, now: datetime) -> int | None:
     return None if since is None else max(0, round((now - since).total_seconds() * 1_000))
 
 
+def _capped_table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], empty: str = "") -> Html:
+    more = tag("p", f"Showing the first {_SHOWN}.", class_="empty") if len(rows) > _SHOWN else None
+    return join([table(columns, rows[:_SHOWN], empty), more])
+
+
 def _chats(waiting: Sequence[WaitingChat]) -> Html | None:
     rows = [
         (
@@ -302,7 +308,11 @@ def _chats(waiting: Sequence[WaitingChat]) -> Html | None:
         for chat in waiting
     ]
     columns = ("Chat", "Messages", "Oldest", "Send attempts", "")
-    return tag("section", tag("h2", "Chats with pending messages"), table(columns, rows)) if rows else None
+    return (
+        tag("section", tag("h2", "Chats with pending messages"), _capped_table(columns, rows))
+        if rows
+        else None
+    )
 
 
 def _failed_updates(found: Sequence[PoisonedUpdate]) -> Html | None:
@@ -315,7 +325,7 @@ def _failed_updates(found: Sequence[PoisonedUpdate]) -> Html | None:
         tag(
             "section",
             tag("h2", "Failed updates"),
-            table(("Update", "When", "Player", "Error"), rows),
+            _capped_table(("Update", "When", "Player", "Error"), rows),
             tag("form", again, method="post", class_="bar"),
         )
         if rows
@@ -338,7 +348,7 @@ def games(found: Sequence[OpenGame]) -> Html:
         for each in found
     ]
     columns = ("Game", "Room", "Chat", "Level and mode", "Guesses", "Opened", "Closes")
-    return live("games", table(columns, rows, "No games in progress."))
+    return live("games", _capped_table(columns, rows, "No games in progress."))
 
 
 def game(number: int, found: OpenGame | None, those: Sequence[GuessTimes]) -> Html:
@@ -388,7 +398,7 @@ def _guess_table(those: Sequence[GuessTimes]) -> Html:
         for guess in those
     ]
     columns = ("Guess", "Player", "Game", "Admitted", "Scored after", "Replied after")
-    return table(columns, rows, "There are no guesses.")
+    return _capped_table(columns, rows, "There are no guesses.")
 
 
 def guesses(newest: Sequence[GuessTimes]) -> Html:

@@ -11,7 +11,7 @@ from datetime import timedelta
 import pytest
 
 import emq
-from codemojex.ops.console import GamePages, charts
+from codemojex.ops.console import GamePages, charts, game
 from codemojex.play.admission import updates
 from codemojex.play.upkeep import reports, sweep
 from codemojex.settings import Settings
@@ -42,17 +42,17 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
         # when
         number = str(table.game.id)
         health, games, guesses = [await get(site, path) for path in ("health", "games", "guesses")]
-        game, trace = await get(site, "games", id=number), await get(site, "guesses", id=scored.id)
+        one_game, trace = await get(site, "games", id=number), await get(site, "guesses", id=scored.id)
 
         # then
         assert "A guess has waited for its score" in health.body
         assert "codemojex maintenance off" in health.body
         assert "ValueError" in health.body
         assert f'href="/games?id={number}"' in games.body
-        assert all(guess.id in page.body for guess in (scored, waiting) for page in (guesses, game))
+        assert all(guess.id in page.body for guess in (scored, waiting) for page in (guesses, one_game))
         steps = [trace.body.find(f">{step}<") for step in ("Admitted", "Queued", "Scored", "Told")]
         assert 0 < steps[0] < steps[1] < steps[2] < steps[3]
-        shown = "".join(page.body for page in (health, games, guesses, game, trace))
+        shown = "".join(page.body for page in (health, games, guesses, one_game, trace))
         assert not {*SECRET, *NEAR} & {*shown}
 
         # when, then
@@ -66,6 +66,13 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
         assert "over" in await press(site, "games", "end", {"id": number})
         assert "No games in progress" in (await get(site, "games")).body
     await store.aclose()
+
+
+@pytest.mark.parametrize("count", [50, 51])
+def test_a_truncated_list_says_so(count: int) -> None:
+    page = game(1, None, [reports.GuessTimes("JOB", 1, 1, T0, T0, T0, T0)] * count)
+    assert page.count(">JOB<") == 50
+    assert ("Showing the first 50" in page) is (count > 50)
 
 
 def test_charts_say_how_long_nine_of_ten_take() -> None:
