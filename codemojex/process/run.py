@@ -91,8 +91,8 @@ async def run(
         if not await _before_stop(opening, stopping):
             return
         app, parts = opening.result()
-        # A simulation serves no real players: it must neither stand in for a dead role nor leave one behind.
-        if not app.overrides.simulated:
+        # Local play serves no real players: it must neither stand in for a dead role nor leave one behind.
+        if app.overrides.monitored or not app.overrides.simulated:
             parts.append(app.heartbeat_part())
         supervisor = Supervisor(parts, fatal=fatal, stopping=stopping)
         app.watched.restarts = supervisor.restarts

@@ -51,6 +51,7 @@ class Overrides:
         dice: draws secrets, codes of rooms and hints.
         clock: what time it is for the game, aware UTC; None: what the database's server says.
         simulated: Telegram is, and has another bot at each start: the database belongs to none of them.
+        monitored: send heartbeats although simulated, so that a load test can be watched in the console.
     """
 
     usual: Wishes = field(default_factory=Wishes)
@@ -59,6 +60,7 @@ class Overrides:
     dice: random.Random = field(default_factory=random.SystemRandom)
     clock: Callable[[], datetime] | None = None
     simulated: bool = False
+    monitored: bool = False
 
 
 class App:

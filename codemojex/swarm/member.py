@@ -32,7 +32,9 @@ def main() -> None:
     threading.Thread(target=_leave_with_parent, daemon=True).start()
     settings = read_settings(_env_file=None)
     start_logs(settings)
-    overrides = Overrides(budgets=Budgets.loopback() if asked.lifted else Budgets(), simulated=True)
+    overrides = Overrides(
+        budgets=Budgets.loopback() if asked.lifted else Budgets(), simulated=True, monitored=True
+    )
     roles = run.Roles(**dict.fromkeys(asked.roles, True))
 
     def started(*_: object) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
@@ -11,6 +12,7 @@ import emq
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.heartbeats import Role
 from codemojex.store.schema import heartbeats
+from tests.commands import codemojex_here
 from tests.system.deployment import on_sqlite, until
 from tests.system.monitor import Monitor, start_role
 
@@ -55,3 +57,12 @@ async def test_the_bot_logs_maintenance_mode_once_per_change(deployment, store):
     await until(partial(logged, "maintenance mode is off"), "the end is logged")
 
     assert bot.said.count("maintenance mode is") == 2
+
+
+def test_local_play_leaves_no_heartbeat(starts_processes, short_folder):
+    assert codemojex_here("play", home=short_folder, stdin="/new\n").returncode == 0
+
+    doctor = codemojex_here("doctor", "--json", home=short_folder / "play")
+
+    assert doctor.returncode == 0, doctor.stdout
+    assert [role["processes"] for role in json.loads(doctor.stdout)["roles"].values()] == [[], [], []]
