@@ -32,11 +32,8 @@ class _Shared:
 
 def _share(connection: Connection) -> None:
     engine = connection.engine
-    own = connection.get_execution_options().get("compiled_cache")
-    # That of a `Store` knows statements by what they say, too, where this one takes the place.
-    place, name = (engine, "_compiled_cache") if own is None else (own, "_alike")
-    if not isinstance(getattr(place, name), _Shared):
-        setattr(place, name, _Shared(type(engine.dialect)))
+    if not isinstance(engine._compiled_cache, _Shared):
+        engine._compiled_cache = _Shared(type(engine.dialect))
 
 
 def share() -> None:

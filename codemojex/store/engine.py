@@ -21,8 +21,7 @@ from sqlalchemy import URL, Connection, Engine, create_engine, event
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.exc import TimeoutError as PoolTimeout
 from sqlalchemy.pool import AsyncAdaptedQueuePool
-from sqlalchemy.util import LRUCache
-from sqlalchemy.util.concurrency import greenlet_spawn
+from sqlalchemy.util import greenlet_spawn
 
 from codemojex.background import Retry
 from codemojex.compat.transactions import run_async
@@ -279,37 +278,6 @@ class Store:
         return (StoreLocked if is_locked(cause) else StoreDown)(explained(cause, self.url))
 
 
-class _Compiled:
-    """An engine's compiled statements, found by which object they are: to hash a large one costs as much as to run it.
-
-    One that is made anew for each use is found by what it says, as SQLAlchemy finds all.
-    """
-
-    def __init__(self) -> None:
-        self._alike: LRUCache[Any, Any] = LRUCache(_STATEMENTS)
-        self._same: dict[tuple[Any, ...], tuple[Any, Any]] = {}
-
-    def get(self, key: tuple[Any, ...]) -> Any:
-        """What ``key`` was compiled to; None: nothing yet."""
-        # The second part stands for the statement, and is kept with it.
-        same = id(key[1]), *key[2:]
-        found = self._same.get(same)
-        if found is not None:
-            return found[1]
-        compiled = self._alike.get(key)
-        if compiled is not None:
-            if len(self._same) >= _STATEMENTS:
-                self._same.clear()
-            self._same[same] = key[1], compiled
-        return compiled
-
-    def __setitem__(self, key: tuple[Any, ...], compiled: Any) -> None:
-        self._alike[key] = compiled
-
-
-_STATEMENTS = 500
-
-
 _SNAPSHOT = {"isolation_level": "REPEATABLE READ", "postgresql_readonly": True}
 
 
@@ -328,7 +296,6 @@ def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
 def _engine(url: URL, connections: int) -> Engine:
     # An error's text ends in logs, and a settlement's parameters hold the secret.
     options: dict[str, Any] = {"pool_size": connections, "max_overflow": 0, "hide_parameters": True}
-    options["execution_options"] = {"compiled_cache": _Compiled()}
     if url.get_backend_name() == "sqlite":
         engine = create_engine(
             url.set(drivername="sqlite+codemojex"),
@@ -338,15 +305,16 @@ def _engine(url: URL, connections: int) -> Engine:
         )
         event.listen(engine, "connect", prepare)
         return engine
-    # Brings the driver, which nobody needs who has SQLite.
-    from codemojex.store.postgres_connection import dial
+    # These imports are slow, and a SQLite deployment needs neither.
+    from sqlalchemy.ext.asyncio import create_async_engine
 
-    engine = create_engine(
-        url.set(drivername="postgresql+codemojex"),
-        pool_pre_ping=True,  # a server that was restarted costs nobody a transaction
-        connect_args={name: value for name, value in postgres.OPTIONS.items() if name not in url.query},
+    from codemojex.store.postgres_connection import connect
+
+    engine = create_async_engine(
+        url,
+        async_creator=lambda: connect(engine),
+        pool_pre_ping=True,  # a restarted server fails no transaction
         **options,
-    )
-    event.listen(engine, "do_connect", dial)
+    ).sync_engine
     event.listen(engine, "connect", postgres.prepare)
     return engine

@@ -96,10 +96,10 @@ def prepare(connection: Any, record: Any) -> None:
     cursor = connection.cursor()
     try:
         cursor.execute("SELECT pg_backend_pid()")
-        if cursor.fetchone()[0] == connection.info.backend_pid:
+        if cursor.fetchone()[0] == record.driver_connection.info.backend_pid:
             cursor.execute(_SETTINGS, _settings(local=False))
         else:
-            connection.prepare_threshold = None
+            record.driver_connection.prepare_threshold = None
             record.info[_POOLED] = True
         connection.commit()
     except BaseException:

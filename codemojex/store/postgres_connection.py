@@ -1,102 +1,78 @@
-"""A connection to PostgreSQL for code without `await`, on which each answer has a deadline.
+"""PostgreSQL connections on which every request has a deadline. Imported only when PostgreSQL is used.
 
-Such code runs in a greenlet of the event loop, which others have whenever an answer is waited for. Imported only where
-PostgreSQL is used.
-
-The kernel notices a dead line, since keepalives go unanswered. It does not notice a server, pooler or proxy that takes
-every byte and never answers; the deadline does.
+TCP keepalives detect a dead connection, but not a server, pooler or proxy that accepts data and never answers.
 """
 
 from __future__ import annotations
 
-import contextlib
-import select
-from collections.abc import Sequence
-from typing import Any, cast
+import asyncio
+import os
+import socket
+from collections.abc import Awaitable
+from contextlib import suppress
+from typing import Any, Self, TypeVar
 
 import psycopg
-from psycopg.abc import RV, PQGen
-from psycopg.errors import _WaitTimeout
-from psycopg.pq import TransactionStatus
-from psycopg.waiting import Ready, Wait
-from sqlalchemy.dialects import registry
-from sqlalchemy.dialects.postgresql.psycopg import PGDialect_psycopg
-from sqlalchemy.util.concurrency import await_
+from sqlalchemy import Engine
 
-from codemojex.store.postgres import answer_s
-from codemojex.store.statements import PlainSavepoints
+from codemojex.store import postgres
+
+T = TypeVar("T")
 
 _CANCEL_S = 2.0
-_NEAR_MS = 1
 
 
-class Dialect(PlainSavepoints, PGDialect_psycopg):
-    """SQLAlchemy's, for transactions in greenlets of an event loop: its pool and its locks let others run."""
-
-    supports_statement_cache = True
-    is_async = True
-
-
-registry.register("postgresql.codemojex", __name__, "Dialect")
+async def connect(engine: Engine) -> psycopg.AsyncConnection[Any]:
+    """Open a connection for ``engine``. Options in its URL override `postgres.OPTIONS`."""
+    arguments, options = engine.dialect.create_connect_args(engine.url)
+    return await _Connection.connect(*arguments, **{**postgres.OPTIONS, **options}, cursor_factory=_Cursor)
 
 
-class GreenletConnection(psycopg.Connection[Any]):
-    """A connection for code without `await`.
+class _Connection(psycopg.AsyncConnection[Any]):
+    async def commit(self) -> None:
+        await _with_deadline(self, super().commit())
 
-    Most answers are there sooner than the event loop has gone round, which costs more than the statement. So an answer
-    is waited for on the spot for a millisecond, and then through the loop, as all others of that transaction are.
+    async def rollback(self) -> None:
+        await _with_deadline(self, super().rollback())
+
+
+class _Cursor(psycopg.AsyncCursor[Any]):
+    async def execute(self, *args: Any, **kwargs: Any) -> Self:
+        return await _with_deadline(self.connection, super().execute(*args, **kwargs))
+
+    async def executemany(self, *args: Any, **kwargs: Any) -> None:
+        await _with_deadline(self.connection, super().executemany(*args, **kwargs))
+
+
+async def _with_deadline(connection: psycopg.AsyncConnection[Any], request: Awaitable[T]) -> T:
+    """Await ``request``, and close the connection if the answer is late.
+
+    `asyncio.timeout` would not do: psycopg reacts to cancellation by waiting for the server again.
+
+    Raises:
+        psycopg.OperationalError: No answer came in time. The server may or may not have carried out the request.
     """
-
-    def __init__(self, line: BoundedConnection) -> None:
-        super().__init__(line.pgconn)
-        self._line = line
-        self._near = True
-        self._answer = select.poll()
-        self._answer.register(line.pgconn.socket, select.POLLIN)
-
-    def wait(self, gen: PQGen[RV], *_how: Any, **_named: Any) -> RV:
-        """Everything that goes over the line comes through here."""
-        self._near |= self.pgconn.transaction_status == TransactionStatus.IDLE
-        try:
-            state = next(gen)
-            while self._near and state == Wait.R:
-                self._near = bool(self._answer.poll(_NEAR_MS))
-                if self._near:
-                    state = gen.send(Ready.R)
-        except StopIteration as ended:
-            return cast(RV, ended.value)
-        return await_(self._line.wait(_going_on(gen, state)))
-
-
-def _going_on(gen: PQGen[RV], state: Wait) -> PQGen[RV]:
-    """The rest of ``gen``, which waits for ``state``."""
+    seconds = postgres.answer_s()
+    aborting: list[asyncio.Task[None]] = []
+    loop = asyncio.get_running_loop()
+    timer = loop.call_later(seconds, lambda: aborting.append(loop.create_task(_abort(connection))))
     try:
-        while True:
-            state = gen.send((yield state))
-    except StopIteration as ended:
-        return cast(RV, ended.value)
+        result = await request
+        if not aborting:
+            return result
+    except psycopg.Error:
+        if not aborting:
+            raise
+    finally:
+        timer.cancel()
+    await aborting[0]
+    await connection.close()
+    raise psycopg.OperationalError(f"no answer within {seconds:g} s")
 
 
-def dial(_dialect: Any, _record: Any, address: Sequence[Any], options: dict[str, Any]) -> GreenletConnection:
-    """Connect; a listener for SQLAlchemy's "do_connect"."""
-    return GreenletConnection(await_(BoundedConnection.connect(*address, **options)))
-
-
-class BoundedConnection(psycopg.AsyncConnection[Any]):
-    """A connection whose server has so long for each answer; past it the connection is closed for good."""
-
-    async def wait(self, gen: PQGen[RV], *how: Any, **named: Any) -> RV:
-        """Everything that goes over the line comes through here.
-
-        Raises:
-            psycopg.OperationalError: no answer in time; whether the server did what it was asked is not known.
-        """
-        seconds = answer_s()
-        try:
-            return await super().wait(gen, *how, **{"timeout": seconds, **named})
-        except _WaitTimeout:
-            with contextlib.suppress(psycopg.Error):
-                # What nobody waits for any more shall not go on, and keep its locks.
-                await self.cancel_safe(timeout=_CANCEL_S)
-            self.pgconn.finish()
-            raise psycopg.OperationalError(f"no answer within {seconds:g} s") from None
+async def _abort(connection: psycopg.AsyncConnection[Any]) -> None:
+    """Cancel the statement so that it releases its locks, then wake its caller by shutting down the socket."""
+    with suppress(psycopg.Error):
+        await connection.cancel_safe(timeout=_CANCEL_S)
+    with suppress(psycopg.Error, OSError), socket.socket(fileno=os.dup(connection.fileno())) as duplicate:
+        duplicate.shutdown(socket.SHUT_RDWR)

@@ -25,8 +25,6 @@ from sqlalchemy.dialects.sqlite.pysqlite import SQLiteDialect_pysqlite
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.util.concurrency import await_, in_greenlet
 
-from codemojex.store.statements import PlainSavepoints
-
 T = TypeVar("T")
 
 BUSY_MS = 1_000  # then `Store` tries again, and counts it
@@ -36,8 +34,8 @@ _BUSY = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
 _LOOK_S = 0.001
 
 
-class Dialect(PlainSavepoints, SQLiteDialect_pysqlite):
-    """SQLAlchemy's, for transactions in greenlets of an event loop: its pool and its locks let others run."""
+class Dialect(SQLiteDialect_pysqlite):
+    """The standard dialect, marked as async so that waiting for the pool yields to the event loop."""
 
     supports_statement_cache = True
     is_async = True

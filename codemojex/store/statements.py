@@ -296,19 +296,3 @@ _PLAYER = select(players.c.id).where(players.c.id == bindparam("player")).with_f
 # A set-returning function gives its rows in the order of the array, so everybody locks in one order.
 _IDS = func.unnest(cast(bindparam("players"), ARRAY(TelegramId))).column_valued("id")
 _FINISHERS = select(cast(func.pg_advisory_xact_lock(_IDS), Text))
-
-
-class PlainSavepoints:
-    """For a dialect: savepoints by words alone. SQLAlchemy compiles a statement for each, since each has a name."""
-
-    def do_savepoint(self, connection: Connection, name: str) -> None:
-        """Begin one."""
-        connection.exec_driver_sql(f"SAVEPOINT {name}")
-
-    def do_rollback_to_savepoint(self, connection: Connection, name: str) -> None:
-        """Take back what came after it."""
-        connection.exec_driver_sql(f"ROLLBACK TO SAVEPOINT {name}")
-
-    def do_release_savepoint(self, connection: Connection, name: str) -> None:
-        """End it; what came after it stays."""
-        connection.exec_driver_sql(f"RELEASE SAVEPOINT {name}")

@@ -28,7 +28,7 @@ async def _left(store) -> str:
     def ask() -> str:
         with store._engine.connect() as connection:
             found = connection.execution_options(isolation_level="AUTOCOMMIT")
-            return found.connection.driver_connection.execute("SHOW lock_timeout").fetchone()[0]
+            return found.scalar(text("SHOW lock_timeout"))
 
     return await greenlet_spawn(ask)
 
