@@ -164,8 +164,8 @@ def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None])
 
 async def _previous_database(settings: Settings, saved: Mapping[str, str]) -> str | None:
     """If the database has no players, return the URL of the replaced or default database that may have some."""
+    from codemojex.process.connections import usage_of
     from codemojex.store.errors import MalformedDatabaseUrl, StoreError
-    from codemojex.store.usage import usage_of
 
     if (await usage_of(settings.store_url)).players:
         return None

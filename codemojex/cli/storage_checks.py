@@ -5,14 +5,14 @@ from __future__ import annotations
 import shlex
 from datetime import datetime, timedelta
 
-from sqlalchemy import Connection, exists, func, select
+from sqlalchemy import Connection, func, select
 
 from codemojex.cli.findings import Finding, Level
-from codemojex.process.connections import open_database
+from codemojex.process.connections import usage_of
 from codemojex.settings import Settings
-from codemojex.store import deployment, revision
+from codemojex.store import deployment
 from codemojex.store.errors import StoreError
-from codemojex.store.schema import guesses, players
+from codemojex.store.schema import guesses
 
 _WINDOW = timedelta(days=30)
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
@@ -49,7 +49,7 @@ async def check_previous_database(settings: Settings) -> list[Finding]:
     """Warn if DATABASE_URL names an empty database while the default SQLite file has players."""
     default = settings.model_copy(update={"database_url": None})
     try:
-        if not await _has_players(default) or await _has_players(settings):
+        if not (await usage_of(default.store_url)).players or (await usage_of(settings.store_url)).players:
             return []
     except StoreError:
         return []  # the database check reports a problem with the one in use
@@ -57,10 +57,3 @@ async def check_previous_database(settings: Settings) -> list[Finding]:
     command = f"DATABASE_URL={shlex.quote(default.store_url)} codemojex db copy TARGET_URL"
     cure = f"to move them, stop the bot and run `{command}`"
     return [Finding("previous database", Level.NOTE, seen, cure)]
-
-
-async def _has_players(settings: Settings) -> bool:
-    async with open_database(settings, any_revision=True) as store:
-        if revision.is_missing(store.url) or await revision.current(store) is None:
-            return False
-        return bool(await store.read(lambda tx: tx.scalar(select(exists().select_from(players)))))

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from codemojex.local.saved_games import TERMINAL_PLAYER_ID
 from codemojex.local.web.storage import PERSON_IDS
+from codemojex.process.connections import usage_of
 from codemojex.settings import BadSettings, Settings
 from codemojex.store.errors import database_url, shown
-from codemojex.store.usage import Usage, usage_of
+from codemojex.store.usage import Usage
 
 
 async def isolating_overrides(exported: Settings) -> dict[str, str]:

@@ -19,6 +19,7 @@ from codemojex.settings import BadSettings, Settings
 from codemojex.store import deployment, revision
 from codemojex.store.engine import Store, StoreDown, open_store
 from codemojex.store.errors import StoreError
+from codemojex.store.usage import Usage, read_usage
 from codemojex.upkeep import audit
 
 if TYPE_CHECKING:
@@ -70,6 +71,18 @@ async def open_database(
         yield store
     finally:
         await store.aclose()
+
+
+async def usage_of(url: str, ignored_players: Collection[int] = ()) -> Usage:
+    """Return who uses the database at ``url``. A missing SQLite file is unused, and is not created.
+
+    Raises:
+        StoreError: The database cannot be read.
+    """
+    async with contextlib.aclosing(open_store(url)) as store:
+        if revision.is_missing(store.url):
+            return Usage()
+        return await store.read(lambda tx: read_usage(tx, ignored_players))
 
 
 @contextlib.asynccontextmanager

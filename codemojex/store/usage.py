@@ -7,9 +7,7 @@ from dataclasses import dataclass
 
 from sqlalchemy import Connection, func, inspect, select
 
-from codemojex.store import deployment, revision, schema
-from codemojex.store.engine import open_store
-from codemojex.store.errors import database_url
+from codemojex.store import deployment, schema
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,25 +18,11 @@ class Usage:
     players: int = 0
 
 
-async def usage_of(url: str, ignored_players: Collection[int] = ()) -> Usage:
-    """Return who uses the database at ``url``. A missing SQLite file is unused, and is not created.
-
-    Raises:
-        StoreError: the database cannot be read.
-    """
-    if revision.is_missing(database_url(url)):
-        return Usage()
-
-    def read(tx: Connection) -> Usage:
-        tables, player = inspect(tx).get_table_names(), schema.players.c.id
-        count = select(func.count()).where(player > 0, player.not_in(ignored_players))
-        return Usage(
-            deployment.known_owner(tx) if schema.deployment.name in tables else None,
-            tx.execute(count).scalar_one() if schema.players.name in tables else 0,
-        )
-
-    store = open_store(url)
-    try:
-        return await store.read(read)
-    finally:
-        await store.aclose()
+def read_usage(tx: Connection, ignored_players: Collection[int] = ()) -> Usage:
+    """Return who uses the database. It may have no tables yet."""
+    tables, player = inspect(tx).get_table_names(), schema.players.c.id
+    count = select(func.count()).where(player > 0, player.not_in(ignored_players))
+    return Usage(
+        deployment.known_owner(tx) if schema.deployment.name in tables else None,
+        tx.execute(count).scalar_one() if schema.players.name in tables else 0,
+    )

@@ -20,9 +20,9 @@ from pydantic import SecretStr
 from codemojex.background import collecting_little
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
+from codemojex.process.connections import usage_of
 from codemojex.settings import BadSettings, Settings, read_settings
 from codemojex.store import revision
-from codemojex.store.usage import usage_of
 from codemojex.swarm.member import STARTED
 from codemojex.swarm.monitor import Monitor, used_s
 from codemojex.swarm.options import SwarmOptions

@@ -8,9 +8,10 @@ import pytest
 
 from codemojex import background
 from codemojex.local.play_isolation import isolating_overrides
+from codemojex.process.connections import usage_of
 from codemojex.settings import read_settings
 from codemojex.store import deployment
-from codemojex.store.usage import Usage, usage_of
+from codemojex.store.usage import Usage
 from tests.commands import codemojex_here
 
 
