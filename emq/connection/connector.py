@@ -22,6 +22,7 @@ from ..keys import OF_QUEUES, Script, queue_of, slot
 from ..nodes import NodeKeeper
 from .delivery import Delivery, Frames, OnDemand
 from .eviction import warn_of_eviction
+from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, fill, is_missing, on_each_primary, scan
 from .subscription import Subscription, subscribe
 from .urls import parse_url
@@ -129,10 +130,9 @@ async def connect(
     """
     if node is not None:
         set_node(node)
-    opening = functools.partial(open_connector, url, wire, remember_ms)
+    opening = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
     conn = await until_reached(opening, f"the queue server at {parse_url(url).shown}", log, within_s)
     try:
-        await warn_of_eviction(conn._topology)
         await conn._keep_node()
     except BaseException:
         await conn.close()
@@ -140,8 +140,10 @@ async def connect(
     return conn
 
 
-async def open_connector(url: str, wire: Wire = "auto", remember_ms: int = REMEMBER_MS) -> Connector:
-    """As :func:`connect`, for who mints no ids: no node id is leased."""
+async def open_connector(
+    url: str, wire: Wire = "auto", remember_ms: int = REMEMBER_MS, *, check_eviction: bool = False
+) -> Connector:
+    """Like :func:`connect`, but lease no node id, and warn about eviction only if ``check_eviction`` is true."""
     endpoint = parse_url(url)
     if wire not in (4, 6, "auto"):
         raise EmqError(f"wire is 4, 6 or 'auto', not {wire!r}")
@@ -154,6 +156,8 @@ async def open_connector(url: str, wire: Wire = "auto", remember_ms: int = REMEM
     )
     try:
         await executors.insist()
+        if check_eviction:
+            await warn_of_eviction(topology)
     except BaseException:
         await conn.close()
         raise
@@ -471,7 +475,7 @@ class Connector:
             raise EmptyPipeline("there is nothing to send")
         self._check()
         load = _loading(script) if script else None
-        wait_s = min(migration_timeout_s, self._migration_timeout_s)
+        wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
         return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._turn)
 
     @contextlib.asynccontextmanager

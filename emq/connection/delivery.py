@@ -226,8 +226,23 @@ class Delivery:
             if type(reply) is ServerError and attempt.turn < _TURNS and self._curable(reply):
                 again.setdefault(reply, []).append(place)
             else:
-                self._replies[place] = reply
+                self._replies[place] = self._explained(reply) if type(reply) is ServerError else reply
         return again
+
+    def _explained(self, error: ServerError) -> ServerError:
+        """Add the cause and the fix to a cluster error that reaches the caller."""
+        if error.code == "TRYAGAIN":
+            return ServerError(
+                error.code,
+                f"slot {self._slot} is migrating to another cluster node. Retry later; "
+                "if the reshard was interrupted, run `valkey-cli --cluster fix HOST:PORT`",
+            )
+        if error.code in ("MOVED", "ASK") and not self._topology.clustered:
+            return ServerError(
+                error.code,
+                f"{error.message} (this server is a cluster node: use redis+cluster://, or rediss+cluster:// for TLS)",
+            )
+        return error
 
     def _curable(self, error: ServerError) -> bool:
         if error.code == "NOSCRIPT":

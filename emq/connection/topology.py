@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from bisect import bisect_right
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, Protocol
 
 from ..errors import NotSent, Uncertain, Unreachable
@@ -194,6 +195,7 @@ async def discover(endpoint: Endpoint) -> Topology:
         Unreachable: nothing answered, or the server refused the connection.
         VersionMismatch: the server's queues are of another wire version.
     """
+    _check_tls_files(endpoint)
     topology: Topology
     if endpoint.kind is Kind.CLUSTER:
         topology = Cluster(endpoint)
@@ -210,6 +212,17 @@ async def discover(endpoint: Endpoint) -> Topology:
         await topology.close()
         raise
     return topology
+
+
+def _check_tls_files(endpoint: Endpoint) -> None:
+    """Name an unreadable TLS file, which the ssl module's own error does not."""
+    for option in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"):
+        if path := endpoint.options.get(option):
+            try:
+                Path(path).open("rb").close()
+            except (OSError, ValueError) as error:
+                reason = error.strerror if isinstance(error, OSError) else error
+                raise Unreachable(f"cannot read the {option} file {path!r:.300}: {reason}") from error
 
 
 async def _check_cluster_version(topology: Topology, endpoint: Endpoint) -> None:

@@ -8,6 +8,8 @@ in between leaves it where it is: it is said again, and a parent counts each chi
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import logging
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -16,6 +18,7 @@ from typing import Any, Literal, NamedTuple, TypeAlias, cast
 
 from ..connection.connector import Connector
 from ..connection.delivery import OnDemand
+from ..connection.migration import migration_wait
 from ..connection.wire import Reply, ServerError, Word, checked, pack_script, pairs
 from ..errors import (
     EmptyPipeline,
@@ -196,7 +199,8 @@ class Flows:
 
         Source: lua/flow_deliver.lua
         """
-        return await Outbox(self._conn, self._keys.queue).deliver(positive(limit, "limit"))
+        async with contextlib.aclosing(Outbox(self._conn, self._keys.queue)) as outbox:
+            return await outbox.deliver(positive(limit, "limit"))
 
     async def _send(self, calls: Sequence[_Call]) -> tuple[list[Reply], EmqError | None]:
         """The reply to each call, ``None`` where there is none, and then why."""
@@ -370,8 +374,6 @@ POISON_KEEP = 1_000
 
 _FAILURE = b"\0fail\0"  # begins the signal of a child that died
 
-Fate: TypeAlias = Literal["told", "waits", "poison"]
-
 
 class Signal(NamedTuple):
     """What a child came to, on its way to its parent.
@@ -411,96 +413,130 @@ def _split(raw: bytes, parts: int) -> list[bytes]:
     return found if len(found) == parts else [b""] * parts
 
 
+class _Receipt(NamedTuple):
+    """The result of sending signals to one queue. ``error`` is why some of them are still in the outbox."""
+
+    delivered: int
+    removed: int
+    error: EmqError | None
+
+
 class Outbox:
-    """The outbox of one queue.
+    """The outbox of one queue. Close it after use.
 
     Args:
         conn: an open connector.
         queue: the queue's name.
+        patience_s: seconds to wait for a parent queue. A slower delivery continues in the background, and its queue
+            is skipped until it ends. By default every delivery is awaited.
+
+    Attributes:
+        blocked: the parent queues that failed or were too slow in the last call of :meth:`deliver`.
     """
 
-    def __init__(self, conn: Connector, queue: str) -> None:
+    def __init__(self, conn: Connector, queue: str, patience_s: float | None = None) -> None:
         self._conn = conn
         self._keys = Keyspace(queue)
+        self._patience_s = patience_s
+        self._sending: dict[str, asyncio.Task[_Receipt]] = {}
+        self.blocked: set[str] = set()
 
     async def deliver(self, limit: int) -> int:
-        """Tell parents what waits here for them, up to ``limit`` signals by 100 at a time; returns how many were told.
+        """Deliver about ``limit`` signals at most, a page at a time, and return how many were delivered.
 
-        A signal that cannot be told now goes behind the others, and one that never can is set aside.
+        Signals for an unavailable queue stay in place and do not count. Those that no queue can take are quarantined.
 
         Raises:
-            EmqError: why some could not be told; the others were.
+            EmqError: why some signals were not delivered. The others were.
 
         Source: lua/flow_deliver.lua
         """
-        told, trouble = 0, dict[str, EmqError]()
-        for _ in range(0, limit, PAGE):
-            page: list[bytes] = await self._conn.command("LRANGE", self._keys.outbox, 0, PAGE - 1)
-            if not page:
-                break
-            fates = await self._tell(page, trouble)
-            await self._take_out(page, fates)
-            told += fates.count("told")
+        self.blocked = set()
+        receipts = self._collect()
+        offset = removed = 0
+        while removed < limit:
+            page: list[bytes] = await self._conn.command(
+                "LRANGE", self._keys.outbox, offset, offset + PAGE - 1
+            )
+            malformed = await self._dispatch(page)
+            new = self._collect()
+            receipts += new
+            gone = malformed + sum(receipt.removed for receipt in new)
+            offset, removed = max(0, offset + len(page) - gone), removed + gone
             # A failure that climbs a deep flow puts its next step into this outbox.
-            climbing = not trouble and any(raw.startswith(_FAILURE) for raw in page)
+            climbing = gone and any(raw.startswith(_FAILURE) for raw in page)
             if len(page) < PAGE and not climbing:
                 break
-        for error in trouble.values():
-            raise error
-        return told
+        for receipt in receipts:
+            if receipt.error:
+                raise receipt.error
+        return sum(receipt.delivered for receipt in receipts)
 
-    async def _tell(self, page: Sequence[bytes], trouble: dict[str, EmqError]) -> list[Fate]:
-        """What becomes of each signal; ``trouble`` has the queues that cannot be told now, with the reason."""
-        fates: list[Fate] = ["poison"] * len(page)
-        by_queue: dict[str, dict[int, Signal]] = {}
-        for at, raw in enumerate(page):
-            if signal := Signal.read(raw):
-                by_queue.setdefault(signal.queue, {})[at] = signal
-        for queue, signals in by_queue.items():
-            for at, fate in zip(signals, await self._ask(queue, [*signals.values()], trouble), strict=True):
-                fates[at] = fate
-        return fates
+    async def aclose(self) -> None:
+        """Cancel the deliveries in flight. Their signals stay in the outbox."""
+        for task in self._sending.values():
+            task.cancel()
+        await asyncio.gather(*self._sending.values(), return_exceptions=True)
 
-    async def _ask(self, queue: str, signals: Sequence[Signal], trouble: dict[str, EmqError]) -> list[Fate]:
-        if queue in trouble:
-            return ["waits"] * len(signals)
+    async def _dispatch(self, page: Sequence[bytes]) -> int:
+        """Send a page to its parent queues concurrently. Return how many malformed signals were quarantined."""
+        by_queue: dict[str, list[tuple[bytes, Signal]]] = {}
+        malformed = []
+        for raw in page:
+            if (signal := Signal.read(raw)) is None:
+                malformed.append(raw)
+            elif signal.queue not in self.blocked:
+                by_queue.setdefault(signal.queue, []).append((raw, signal))
+        await self._remove([], malformed)
+        for queue, entries in by_queue.items():
+            self._sending[queue] = asyncio.create_task(self._send(queue, entries))
+        if by_queue:
+            await asyncio.wait([self._sending[queue] for queue in by_queue], timeout=self._patience_s)
+        return len(malformed)
+
+    def _collect(self) -> list[_Receipt]:
+        """Return the receipts of finished deliveries, and block the queues of failed and unfinished ones."""
+        finished = [queue for queue, task in self._sending.items() if task.done()]
+        receipts = {queue: self._sending.pop(queue).result() for queue in finished}
+        self.blocked.update(self._sending, (queue for queue, receipt in receipts.items() if receipt.error))
+        return list(receipts.values())
+
+    async def _send(self, queue: str, entries: Sequence[tuple[bytes, Signal]]) -> _Receipt:
+        raws, signals = zip(*entries, strict=True)
         _, parents, children, policies, words = map(list, zip(*signals, strict=True))
         columns: Any = (parents, children, policies, words)
         unknown: list[Reply] = [None] * len(signals)
         k = Keyspace(queue)
         how, keys = script("flow_deliver"), (k.pending, k.base)
         try:
-            replies = await flush_chunks(
-                self._conn, how, keys, columns, unknown, _as_it_is, payloads=columns[-1]
-            )
+            with migration_wait(0):  # the outbox keeps the signals for the next pass
+                replies = await flush_chunks(
+                    self._conn, how, keys, columns, unknown, _as_it_is, payloads=columns[-1]
+                )
         except EmqError as error:
-            trouble[queue] = error
-            return ["waits"] * len(signals)
-        for reply in replies:
-            if _fate(reply) == "waits":
-                trouble[queue] = ServerRefused(reply.code, reply.message)
-        return list(map(_fate, replies))
+            return _Receipt(0, 0, error)
+        delivered, poison, refusal = [], [], None
+        for raw, reply in zip(raws, replies, strict=True):
+            if not isinstance(reply, ServerError):
+                delivered.append(raw)
+            elif reply.code == "NOPERM" or Refused(reply.code).transient:
+                refusal = ServerRefused(reply.code, f"{reply.message} (parent queue {queue})")
+            else:
+                poison.append(raw)
+        await self._remove(delivered, poison)
+        return _Receipt(len(delivered), len(delivered) + len(poison), refusal)
 
-    async def _take_out(self, page: Sequence[bytes], fates: Sequence[Fate]) -> None:
-        """First it is written where it goes, then taken out: at worst it is in both places, and told twice."""
+    async def _remove(self, delivered: Sequence[bytes], poison: Sequence[bytes]) -> None:
+        """Remove signals from the outbox. Poison is copied to its own list first, so a crash loses nothing."""
         k = self._keys
         kept: list[tuple[Word, ...]] = []
-        for raw, fate in zip(page, fates, strict=True):
-            if fate == "waits":
-                kept.append(("RPUSH", k.outbox, raw))
-            elif fate == "poison":
-                log.error("what a child came to cannot be told, and is kept in %s: %.200r", k.poison, raw)
-                kept += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -POISON_KEEP, -1)]
-        for commands in (kept, [("LREM", k.outbox, 1, raw) for raw in page]):
+        for raw in poison:
+            log.error("cannot deliver a child result to its parent; it is kept in %s: %.200r", k.poison, raw)
+            kept += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -POISON_KEEP, -1)]
+        for commands in (kept, [("LREM", k.outbox, 1, raw) for raw in (*delivered, *poison)]):
             for reply in await self._conn.pipeline(commands) if commands else ():
                 checked(reply)
 
 
 def _as_it_is(reply: Reply) -> Reply:
     return reply
-
-
-def _fate(reply: Reply) -> Fate:
-    if isinstance(reply, ServerError):
-        return "waits" if reply.code == "NOPERM" or Refused(reply.code).transient else "poison"
-    return "told"

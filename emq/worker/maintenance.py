@@ -1,26 +1,17 @@
-"""Keeping a queue moving: lapsed leases go back to waiting on a beat, and what is due becomes ready when it is.
-
-Parents in other queues are told what their children came to.
-"""
+"""Keeps a queue moving: reaps expired leases, promotes due jobs and fires repeats."""
 
 from __future__ import annotations
 
 import asyncio
-import logging
 import math
 import random
 import time
 from collections.abc import Awaitable, Callable
 
 from ..backoff import Outage
-from ..errors import ServerRefused
-from ..queue.flows import Outbox
 from ..queue.jobs import Queue
-from ..results import Refused
 
 LIMIT = 1_000
-
-log: logging.Logger = logging.getLogger("emq.worker")
 
 SHORTEST_SLEEP_S = 0.01
 """Between two promotions: where jobs are due one after the other, those of a moment are promoted together."""
@@ -33,7 +24,7 @@ class Maintenance:
     token that wakes a parked worker, which then promotes and learns of it; where none is parked, the beat finds it.
 
     Args:
-        queue: the queue, with its repeats and its outbox.
+        queue: the queue, with its repeats.
         beat_ms: about how often; each wait is up to a quarter longer or shorter, so that workers that were
             started together do not stay together.
         outage: what to do about interruptions.
@@ -45,10 +36,8 @@ class Maintenance:
     ) -> None:
         self._jobs = queue.lanes
         self._repeats = queue.repeats
-        self._outbox = Outbox(queue.conn, queue.name)
         self._beat_s = beat_ms / 1000
         self._outage = outage
-        self._refusals = Outage(f"the worker of {queue.name}", log)
         self._pause = pause
         self._due_at = math.inf
         self._sooner = asyncio.Event()
@@ -59,26 +48,21 @@ class Maintenance:
         """Tend until cancelled."""
         beat_at = -math.inf
         while True:
-            reaped, delivered, trouble_s = 0, 0, 0.0
+            reaped, trouble_s = 0, 0.0
             if on_beat := time.monotonic() >= beat_at:
                 reaped, trouble_s = await self._reap()
-                delivered = await self._deliver()
             promoted, promote_trouble_s = await self._promote()
             if trouble_s := max(trouble_s, promote_trouble_s):
                 await self._pause(trouble_s)
                 continue
-            if max(reaped, promoted, delivered) >= LIMIT:
+            if max(reaped, promoted) >= LIMIT:
                 continue
             if on_beat:
                 beat_at = time.monotonic() + self.jittered_s()
             await self._sleep_until(beat_at)
 
     async def promote_now(self) -> bool:
-        """Promote outside of the beat: a worker was woken and found nothing; whether that made something ready.
-
-        It may have been woken for the outbox, too.
-        """
-        await self._deliver()
+        """Promote without waiting for the next tick. Return whether any job became ready."""
         promoted, trouble_s = await self._promote()
         self._sooner.set()
         if trouble_s:
@@ -123,19 +107,3 @@ class Maintenance:
         self._due_at = math.inf if left_ms is None else time.monotonic() + (left_ms + 1) / 1000
         self.promoted += promoted
         return promoted, 0.0
-
-    async def _deliver(self) -> int:
-        """How many parents were told; trouble with their queues is no reason to neglect this one."""
-        try:
-            delivered = await self._outbox.deliver(LIMIT)
-        except Exception as error:  # a worker outlives whatever happens here
-            if isinstance(error, ServerRefused) and not Refused(error.code).transient:
-                # The server answers. What this worker may not tell waits for one that may, and it for nothing.
-                self._outage.succeeded("telling the parents of jobs")
-                self._refusals.failed("telling the parents of jobs", error)
-            else:
-                self._outage.failed("telling the parents of jobs", error)
-            return 0
-        self._outage.succeeded("telling the parents of jobs")
-        self._refusals.succeeded("telling the parents of jobs")
-        return delivered

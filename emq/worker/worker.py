@@ -26,6 +26,7 @@ from .lease import Lease
 from .lease_keeper import LeaseKeeper, LoopGuard
 from .maintenance import Maintenance
 from .options import WorkerOptions, WorkerStats
+from .relay import Relay
 
 HURRY_S = 0.1
 KEEPER_WITHIN_S = 0.5
@@ -104,6 +105,7 @@ class Worker:
         self._outage = Outage(f"the worker of {queue.name}", log)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
         self._maintenance = Maintenance(queue, self._options.beat_ms, self._outage, self._pause)
+        self._relay = Relay(queue, self._maintenance.jittered_s, self._outage)
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(
             self._jobs, self._outage, self._pause, self._note_settled, self._publisher
@@ -165,8 +167,8 @@ class Worker:
         self._begun = True
         self._keeper.start(LoopGuard(self._jobs.name, self._options.lease_ms, self._dispatcher.overdue))
         helpers = [
-            asyncio.create_task(helper)
-            for helper in (self._maintenance.run(), self._completer.run(), self._publisher.run())
+            asyncio.create_task(helper.run())
+            for helper in (self._maintenance, self._relay, self._completer, self._publisher)
         ]
         for helper in helpers:
             helper.add_done_callback(self._note_end)
@@ -217,11 +219,12 @@ class Worker:
             # Before the claim: what is given back during it may be due at once.
             idle = until_empty and not self._dispatcher.held and not len(self._completer)
             if idle:
+                idle = await self._relay.deliver()
                 await self._maintenance.promote_now()
             capacity = self._dispatcher.capacity
             if not capacity:
                 await self._dispatcher.changed.wait()
-            elif await self._claim(capacity) or (woken and await self._maintenance.promote_now()):
+            elif await self._claim(capacity) or (woken and await self._look_for_due_work()):
                 woken = False
             elif self._free_in_s is not None:
                 if woken:  # by a job that has to wait as well, and the next one may come at once
@@ -233,6 +236,11 @@ class Worker:
                 await self._wait_for_settlement()
             else:
                 woken = await self._wait_for_work()
+
+    async def _look_for_due_work(self) -> bool:
+        """Follow up a wake token that led to no claim. Return whether any job became ready."""
+        self._relay.wake()
+        return await self._maintenance.promote_now()
 
     async def _claim(self, capacity: int) -> bool:
         """Take up to ``room`` jobs in hand; false when none waits."""

@@ -67,3 +67,13 @@ async def test_plain_text_to_a_tls_port_is_not_sent(tls: tuple[str, Path]) -> No
     url, _ = tls
     with pytest.raises(emq.NotSent):
         await emq.connect(url.replace("rediss", "redis") + "?socket_timeout=2")
+
+
+@pytest.mark.parametrize("scheme", ["rediss", "rediss+cluster"])
+@pytest.mark.parametrize("option", ["ssl_ca_certs", "ssl_certfile"])
+async def test_a_missing_file_is_named(
+    tls: tuple[str, Path], tmp_path: Path, scheme: str, option: str
+) -> None:
+    url, _ = tls
+    with pytest.raises(Unreachable, match=rf"{option} file .*missing\.pem"):
+        await emq.connect(f"{url.replace('rediss', scheme)}?{option}={tmp_path}/missing.pem")

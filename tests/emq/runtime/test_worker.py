@@ -243,6 +243,9 @@ async def test_idle_workers_do_a_beats_worth_of_commands_and_no_more(
         options = WorkerOptions(beat_ms=400)
         async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
             await until(lambda: worker._waiting is not None)
+            # Startup is not idling: wait for the first reap, promotion and look at the outbox.
+            await until(lambda: own_real_server.calls().get("zrangebyscore", 0) >= 2)
+            await until(lambda: "lrange" in own_real_server.calls())
             before, began = own_real_server.calls(), time.monotonic()
 
             # when

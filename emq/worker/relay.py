@@ -1,0 +1,83 @@
+"""Delivers child results to parent queues in a separate task, so that an unavailable one cannot stall the worker."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import time
+from collections.abc import Callable
+
+from ..backoff import Outage
+from ..errors import ServerRefused
+from ..queue.flows import Outbox
+from ..queue.jobs import Queue
+from ..results import Refused
+
+LIMIT = 1_000
+
+PATIENCE_S = 0.25
+"""How long a pass waits for a parent queue before it leaves that delivery running and moves on."""
+
+_RETRY_S = 0.1
+_ACTION = "delivering child results to parent queues"
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class Relay:
+    """Empties a queue's outbox periodically, and when woken.
+
+    Args:
+        queue: the children's queue.
+        interval_s: returns the seconds until the next periodic pass.
+        outage: records transient failures.
+    """
+
+    def __init__(self, queue: Queue, interval_s: Callable[[], float], outage: Outage) -> None:
+        self._outbox = Outbox(queue.conn, queue.name, PATIENCE_S)
+        self._interval_s = interval_s
+        self._outage = outage
+        self._refusals = Outage(f"the worker of {queue.name}", log)
+        self._woken = asyncio.Event()
+        self._lock = asyncio.Lock()
+
+    async def run(self) -> None:
+        """Deliver until cancelled."""
+        async with contextlib.aclosing(self._outbox):
+            while True:
+                self._woken.clear()
+                began = time.monotonic()
+                finished = await self.deliver()
+                if self._outbox.blocked:
+                    # Every pass rereads the blocked signals, so a long backlog needs a longer rest.
+                    await asyncio.sleep(_RETRY_S + time.monotonic() - began)
+                    if not finished:
+                        continue
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(self._interval_s()):
+                        await self._woken.wait()
+
+    def wake(self) -> None:
+        """Request a pass without waiting for it."""
+        self._woken.set()
+
+    async def deliver(self) -> bool:
+        """Make one pass. Return whether everything that this worker may deliver was delivered."""
+        try:
+            async with self._lock:
+                while await self._outbox.deliver(LIMIT) >= LIMIT:
+                    pass
+        except Exception as error:  # the worker must survive any failure here
+            if isinstance(error, ServerRefused) and not Refused(error.code).transient:
+                # Not an outage: these signals wait for a worker that has the permission.
+                self._outage.succeeded(_ACTION)
+                self._refusals.failed(_ACTION, error)
+                return True
+            self._outage.failed(_ACTION, error)
+            return False
+        if self._outbox.blocked:
+            return False
+        self._outage.succeeded(_ACTION)
+        self._refusals.succeeded(_ACTION)
+        return True
