@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from .errors import MalformedArgument, MalformedPayload
 
 KIB = 1 << 10
@@ -26,6 +28,7 @@ FLOW_DEPTH = 5_000
 FLOW_JOBS = 1_000_000
 
 _LONGEST_CHARACTER = 4  # bytes of UTF-8
+_MARKER = re.compile(rb"\[truncated from (\d[\d,]*) bytes\]\Z")
 
 
 def require_length(text: str, limit: int, what: str) -> None:
@@ -59,6 +62,13 @@ def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:
         if value[end] & 0xC0 == 0x80:  # inside a UTF-8 sequence
             end -= 1
     return value[:end] + marker
+
+
+def original_size(size: int, tail: bytes) -> int:
+    """Return the length that a stored value had before :func:`note` truncated it, given its length and its end."""
+    if 0 <= NOTE_BYTES - size < _LONGEST_CHARACTER and (marker := _MARKER.search(tail)):
+        return max(size, int(marker[1].replace(b",", b"")))
+    return size
 
 
 def note(text: str | bytes) -> bytes:

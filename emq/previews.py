@@ -12,7 +12,7 @@ from typing import Literal, Self
 
 from .connection.wire import Reply, ServerError, Word, checked
 from .keys import Keyspace, script
-from .limits import KIB, MIB, truncated
+from .limits import KIB, MIB, original_size, truncated
 from .queue.flows import CHILD_OUTCOMES, read_children
 from .queue.jobs import Queue
 from .queue.repeats import REPEAT_FIELDS, Repeat, read_repeat
@@ -39,9 +39,9 @@ class Excerpt(bytes):
     size: int
 
     @classmethod
-    def of(cls, head: bytes, size: int) -> Self:
-        """Return the excerpt of a value of ``size`` bytes that begins with ``head``."""
-        excerpt = cls(truncated(head, len(head), size))
+    def of(cls, head: bytes, size: int, tail: bytes = b"") -> Self:
+        """Return the excerpt of a value of ``size`` bytes that begins with ``head`` and ends with ``tail``."""
+        excerpt = cls(truncated(head, len(head), original_size(size, tail)))
         excerpt.size = size
         return excerpt
 

@@ -2,14 +2,14 @@
 preview: read the beginning and the size of stored values, so that a client can display values of any size.
 
 The server copies each whole value into the script. It stops after 4 MiB so that other clients get a turn, and the caller
-asks again for the remaining items.
+asks again for the remaining items. The tail is the last 64 bytes of a cut value, where it may have a truncation marker.
 
 KEYS   1 row        hash    a job's row, or any other hash or list of the queue
        2 base       string  emq:{q}:
 ARGV   1 kind       string  'hash' or 'list'
        2 width      int     bytes to return of each value
        3.. item     a field of the hash, or an index into the list
-REPLY  {{head, size} ...}   one for each item read, in input order; {} for a missing one
+REPLY  {{head, size, tail} ...} one for each item read, in input order; {} for a missing one
        EMQARG               width is malformed
 ]]
 local row, base = KEYS[1], KEYS[2]
@@ -25,7 +25,7 @@ end
 local excerpts, bytes_left = {}, 4 * 1024 * 1024
 for at = 3, #ARGV do
   local value = redis.call(kind == 'list' and 'LINDEX' or 'HGET', row, ARGV[at])
-  excerpts[at - 2] = value and { string.sub(value, 1, width), #value } or {}
+  excerpts[at - 2] = value and { string.sub(value, 1, width), #value, #value > width and string.sub(value, -64) or '' } or {}
   bytes_left = bytes_left - (value and #value or 0)
   if bytes_left <= 0 then
     break

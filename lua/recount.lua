@@ -8,10 +8,12 @@ KEYS   1 active     zset    jobs in flight
        3 base       string  emq:{q}:
 ARGV   1 cursor     string  '0' at the beginning, then what the last step answered
        2 count      int     look at about so many keys of the server, 1 to 10000
+       3 mode       string  'dry' only counts the problems; anything else corrects them
 BUILT  job:<id>     hash    its group
        gactive      hash    in-flight count of each group: counted at the beginning
        glimit       hash    limit of the group
        paused       set     parked groups
+       resting      zset    lanes that are out of the ring until their rate limit allows a job
        groups       set     groups whose lane has jobs
        wake:emq     list    one token when a lane comes into the rota
        wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
@@ -20,7 +22,7 @@ REPLY  {cursor, righted}    '0' when nothing is left; how many counts were wrong
        EMQSTATE             more than 10,000 jobs are in flight
 ]]
 local active, ring, base = KEYS[1], KEYS[2], KEYS[3]
-local cursor, count = ARGV[1], ARGV[2]
+local cursor, count, mode = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: branded
@@ -34,34 +36,55 @@ if cursor == '0' and redis.call('ZCARD', active) > 10000 then
   return redis.error_reply('EMQSTATE too many jobs are in flight to count them at once: pause the queue until most are done')
 end
 
--- Write down how many jobs of each group are in flight; returns how many groups had another count.
-local function count_flying()
-  local members, counted, righted = redis.call('ZRANGE', active, 0, -1), {}, 0
-  for at = 1, #members do
-    local id = members[at]
+local apply = mode ~= 'dry'
+
+-- The number of active jobs in each group.
+local function count_active()
+  local counted = {}
+  for _, id in ipairs(redis.call('ZRANGE', active, 0, -1)) do
     local group = branded(id) and redis.call('HGET', base .. 'job:' .. id, 'group')
     if group then
       counted[group] = (counted[group] or 0) + 1
     end
   end
+  return counted
+end
+
+-- Correct the stored in-flight counts; returns how many were wrong.
+local function correct_counts()
+  local counted, righted = count_active(), 0
   local known = redis.call('HGETALL', base .. 'gactive')
   for at = 1, #known, 2 do
     local group = known[at]
     if not counted[group] then
-      redis.call('HDEL', base .. 'gactive', group)
+      if apply then
+        redis.call('HDEL', base .. 'gactive', group)
+      end
       righted = righted + 1
     elseif known[at + 1] == digits(counted[group]) then
       counted[group] = nil
     end
   end
   for group, jobs in pairs(counted) do
-    redis.call('HSET', base .. 'gactive', group, digits(jobs))
+    if apply then
+      redis.call('HSET', base .. 'gactive', group, digits(jobs))
+    end
     righted = righted + 1
   end
   return righted
 end
 
-local righted = cursor == '0' and count_flying() or 0
+-- A dry run cannot rely on the stored counts, because it has not corrected them.
+local actual
+local function in_flight(group)
+  if apply then
+    return in_flight_of(base, group)
+  end
+  actual = actual or count_active()
+  return actual[group] or 0
+end
+
+local righted = cursor == '0' and correct_counts() or 0
 local pattern = string.format('%sg:*:pending', base)
 local step = redis.call('SCAN', cursor, 'MATCH', pattern, 'COUNT', digits(count))
 local listed = {}
@@ -71,9 +94,13 @@ end
 for at = 1, #step[2] do
   local group = string.sub(step[2][at], #base + 3, -9)
   if branded(group) then
-    redis.call('SADD', base .. 'groups', group)
-    if not listed[group] and is_open(base, group, in_flight_of(base, group)) then
-      ring_in(base, group)
+    if apply then
+      redis.call('SADD', base .. 'groups', group)
+    end
+    if not listed[group] and not redis.call('ZSCORE', base .. 'resting', group) and is_open(base, group, in_flight(group)) then
+      if apply then
+        ring_in(base, group)
+      end
       listed[group] = true
       righted = righted + 1
     end

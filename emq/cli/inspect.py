@@ -30,7 +30,7 @@ from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, Rate, State
 from ..results import Counts
-from .shell import HERE, Json, Queue, Url, echo, lane_of, on, say_json, show, table
+from .shell import HERE, Json, Queue, Url, echo, lane_of, on, read_from, say_json, show, table
 
 _LOOKED_AT = 20_000
 """Ids that a look at many lanes asks for."""
@@ -84,7 +84,7 @@ def stats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
             "notes": found,
         }
 
-    found = on(url, look)
+    found = read_from(url, look)
     if as_json:
         say_json(found)
         return
@@ -125,7 +125,7 @@ def peek(
         named = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
         return [_job(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(named))]
 
-    found = on(url, look)
+    found = read_from(url, look)
     if as_json:
         for job in found:
             say_json(job)
@@ -178,7 +178,7 @@ def job(
             found["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
         return found, log.total
 
-    found, log_lines = on(url, look)
+    found, log_lines = read_from(url, look)
     if as_json:
         say_json(found)
     elif found["state"] != State.ABSENT:
@@ -215,7 +215,7 @@ def dead(
         await _print_rows(letters, as_json, f"{queue}: dead letters", columns, cells)
         return ids
 
-    ids = on(url, look)
+    ids = read_from(url, look)
     if len(ids) > number:
         echo(f"emq: there are more: --after {ids[number - 1]}", err=True)
 
@@ -229,7 +229,7 @@ def lanes(
 ) -> None:
     """List the lanes that have jobs, a limit or a pause, deepest first."""
     end = offset + number
-    found = on(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
+    found = read_from(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
     if as_json:
         for lane in found[offset:end]:
             say_json(asdict(lane))
@@ -269,7 +269,7 @@ def repeats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
         columns = ("name", "lane", "schedule", "next, UTC", "payload")
         await _print_rows(found, as_json, f"{queue}: repeats", columns, cells)
 
-    on(url, look)
+    read_from(url, look)
 
 
 def _job(row: JobRow) -> dict[str, object]:
@@ -417,7 +417,7 @@ def queues(
             found += await asyncio.gather(*(_counted(conn, name) for name in names[at : at + _AT_ONCE]))
         return sorted(found, key=lambda one: (-int(str(one.get("waiting", 0))), str(one["queue"])))
 
-    found = on(url, look)
+    found = read_from(url, look)
     if as_json:
         for one in found:
             say_json(one)
@@ -437,7 +437,7 @@ async def _counted(conn: Connector, name: str) -> dict[str, object]:
     admin = conn.queue(name).admin
     try:
         counts = await admin.counts()
-    except ServerRefused as error:  # a key of the wrong type, or one that this user may not read
+    except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
         return {"queue": name, "trouble": str(error)}
     return {"queue": name, "waiting": counts.waiting, **asdict(counts), "paused": await admin.paused()}
 
@@ -466,6 +466,6 @@ def browse(
         )
         return list(found)
 
-    ids = on(url, look)
+    ids = read_from(url, look)
     if len(ids) == number:
         echo(f"emq: there may be more: --before {ids[-1]}", err=True)

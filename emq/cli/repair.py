@@ -8,29 +8,43 @@ from typing import Annotated
 import typer
 
 from ..connection.connector import Connector
-from ..queue.repair import Orphan
-from .shell import HERE, Json, Queue, Url, counting, echo, on, tell
+from ..display import number_of
+from ..errors import EmqError
+from ..keys import Keyspace
+from ..queue.repair import Orphan, repair_lanes, repair_orphans
+from .shell import HERE, Json, Queue, Url, counting, echo, on, say_json, tell
 
 
 def repair(
     queue: Queue,
     url: Url = HERE,
     apply: Annotated[
-        bool, typer.Option("--apply", help="Repair the jobs. The default is a dry run.")
+        bool, typer.Option("--apply", help="Make the repairs. The default is a dry run.")
     ] = False,
     as_json: Json = False,
 ) -> None:
-    """Find and repair orphaned jobs, which exist but would never run. Safe on a live queue."""
+    """Find and repair orphaned jobs and lanes that no worker would serve. Safe on a live queue."""
     outcome = "repaired" if apply else "found"
 
-    async def scan(conn: Connector) -> list[Orphan]:
+    async def scan(conn: Connector) -> tuple[list[Orphan], int]:
+        keys = Keyspace(queue)
+        lane_problems = await repair_lanes(conn, keys, apply)
         with counting(f"orphaned jobs {outcome}", quiet=as_json) as progress:
-            return await conn.queue(queue).admin.repair(apply=apply, progress=progress)
+            orphans = await repair_orphans(conn, keys, apply, progress)
+        if not orphans and not lane_problems and queue not in [name async for name in conn.queues()]:
+            raise EmqError(f"no such queue: {queue}. `emq queues` lists the queues at {conn.address}")
+        return orphans, lane_problems
 
-    orphans = on(url, scan)
+    orphans, lane_problems = on(url, scan)
+    action = "restored" if apply else "would be restored"
     for orphan in orphans:
-        tell(as_json, f"{orphan.id}  {orphan.old_state} -> {orphan.new_state}", asdict(orphan), outcome)
+        line = f"{orphan.id}  orphaned (was {orphan.old_state or 'unknown'}), {action} as {orphan.new_state}"
+        tell(as_json, line, asdict(orphan), outcome)
     if not as_json:
-        jobs = "job" if len(orphans) == 1 else "jobs"
-        advice = " Nothing was changed; add --apply to repair." if orphans and not apply else ""
-        echo(f"{outcome.capitalize()} {len(orphans):,} orphaned {jobs} in {queue}.{advice}")
+        problems = f"{number_of(len(orphans), 'orphaned job')} and {number_of(lane_problems, 'lane problem')}"
+        advice = (
+            " Nothing was changed; add --apply to repair." if (orphans or lane_problems) and not apply else ""
+        )
+        echo(f"{outcome.capitalize()} {problems} in {queue}.{advice}")
+    elif lane_problems:
+        say_json({"queue": queue, "lane": None, "outcome": outcome, "lane_problems": lane_problems})

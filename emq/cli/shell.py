@@ -19,6 +19,7 @@ from rich.console import Console
 from rich.table import Table
 
 from ..connection.connector import Connector, open_connector
+from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..connection.urls import parse_url
 from ..errors import EmqError
 from ..escaping import SafeFormatter, printable
@@ -46,15 +47,22 @@ Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask.")]
 
 
 def on(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
-    """What ``work`` finds out over a connection to ``url``; which server that is, is said on stderr."""
+    """Run ``work`` on a connection to ``url``. The server's address and any warnings go to stderr."""
 
     async def ask() -> T:
-        async with await open_connector(url, wire=4) as conn:
+        async with await open_connector(url, wire=4, check_eviction=True) as conn:
             found = await work(conn)
             echo(f"emq: on {parse_url(url).shown}", err=True)
             return found
 
+    start_logging(logging.WARNING, "emq: %(message)s")
     return asyncio.run(ask())
+
+
+def read_from(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
+    """Like :func:`on`, but report a slot migration instead of waiting for it to end."""
+    with migration_wait(INSPECTION_WAIT_S):
+        return on(url, work)
 
 
 def host_and_port(address: str, option: str) -> tuple[str, int]:

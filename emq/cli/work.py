@@ -324,7 +324,7 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
     told, shown = asyncio.Event(), parse_url(url).shown
     for number in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(number, told.set)
-    opening = functools.partial(open_connector, url, 4)
+    opening = functools.partial(open_connector, url, 4, check_eviction=True)
     async with serving(site, port, host=host, token=token) as address:
         reaching = asyncio.create_task(
             until_reached(opening, f"the queue server at {shown}", _console_log, None)

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from ..connection.connector import Connector
+from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..errors import EmqError, ServerRefused, reason_of
 from ..queue.views import Ages, Rate
 from ..results import Counts
@@ -98,10 +99,11 @@ class History:
         assert self.conn is not None  # noqa: S101  nobody knows a queue before
         admin = self.conn.queue(name).admin
         try:
-            counts, ages = await admin.counts(), await admin.ages()
-            steering, lanes = await admin.steering(), self.conn.queue(name).lanes
-            held = sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
-        except ServerRefused as error:  # a key of the wrong type, or one that this user may not read
+            with migration_wait(INSPECTION_WAIT_S):
+                counts, ages = await admin.counts(), await admin.ages()
+                steering, lanes = await admin.steering(), self.conn.queue(name).lanes
+                held = sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
+        except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
             self.broken[name] = str(error)
             return None
         self.broken.pop(name, None)

@@ -48,7 +48,7 @@ def live(part: str, /, *inner: Inner, element: str = "div", **attributes: str | 
 
 def queues(known: History) -> Html:
     """Every queue, those that need somebody first."""
-    seen = {name: looks[-1] for name, looks in known.looks.items() if looks}
+    seen = {name: looks[-1] for name, looks in known.looks.items() if looks and name not in known.broken}
     cards = [
         tag("li", _card(name, seen[name], known.looks[name]))
         for name in sorted(
@@ -440,7 +440,7 @@ def _payload(payload: Excerpt) -> Html:
         except (ValueError, RecursionError):
             size = f"{size}, no valid JSON"
     if len(shown) > _WHOLE:
-        shown, size = shown[:_WHOLE] + "…", f"{size}, of which this is the beginning"
+        shown, size = shown[:_WHOLE] + "…", f"{size}, truncated"
     return tag("section", tag("h2", "Payload ", tag("small", size)), tag("pre", shown))
 
 

@@ -175,7 +175,7 @@ class _Server:
             async with asyncio.timeout(_ANSWER_S):
                 page = await self._site.answer(request)
         except TimeoutError as error:
-            said = f"That took longer than {_ANSWER_S:g} s and was stopped. What was done until then stays."
+            said = f"The request timed out after {_ANSWER_S:g} s. Any changes already made were kept."
             raise _Refusal(HTTPStatus.GATEWAY_TIMEOUT, said) from error
         if page.status == HTTPStatus.SEE_OTHER:
             query = urlencode({**request.query, "said": page.body})

@@ -9,6 +9,7 @@ from typing import TypeAlias
 from urllib.parse import unquote
 
 from ..connection.connector import Connector
+from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..display import lane_name, number_of, text
 from ..errors import (
     EmqError,
@@ -29,6 +30,7 @@ from .markup import Html, Inner, join, tag
 from .paging import ROWS, Pager
 
 _KEPT_SENTENCES = 100
+_ACTION_WAIT_S = 5.0  # for a migrating slot
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +108,8 @@ class Site:
         if section is None:
             return _nothing("There is no such page.")
         try:
-            found = await section.answer(replace(request, path=path[1:]))
+            with migration_wait(INSPECTION_WAIT_S if request.form is None else _ACTION_WAIT_S):
+                found = await section.answer(replace(request, path=path[1:]))
         except EmqError as error:
             found = _failed(error) if request.form is None else f"That was not done: {reason_of(error)}."
         return Page("", Html(self._keep(found)), 303) if isinstance(found, str) else found

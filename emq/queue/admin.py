@@ -16,7 +16,7 @@ from ..results import Counts
 from .batches import Progress, encoded, positive
 from .events import Events
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
-from .repair import Orphan, repair
+from .repair import Orphan, repair_lanes, repair_orphans
 from .verbs import about
 from .views import FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
@@ -289,7 +289,9 @@ class Admin:
 
         Source: lua/repair.lua
         """
-        return await repair(self._conn, self._keys, apply, progress)
+        if apply:
+            await repair_lanes(self._conn, self._keys, apply)
+        return await repair_orphans(self._conn, self._keys, apply, progress)
 
     async def job(self, id: str) -> dict[str, bytes] | None:
         """The row of a job, field to value; ``None`` when there is none."""

@@ -418,14 +418,17 @@ class Lanes(QueueVerbs):
                 break
         return limit - left
 
-    async def recount(self) -> int:
+    async def recount(self, *, apply: bool = True) -> int:
         """Count again, from the jobs themselves, which lanes can be served and how many of their jobs are in flight.
 
         For a queue whose keys somebody has changed by hand, or whose workers keep other books. It looks through the
         server's keys, by 5,000 a step, so that no other client waits.
 
+        Args:
+            apply: correct the problems. If false, only count them.
+
         Returns:
-            How much was put right: lanes that nobody would have served, and wrong numbers of jobs in flight.
+            The number of problems: lanes missing from the ring, and wrong in-flight counts.
 
         Raises:
             WrongState: more than 10,000 jobs are in flight; nothing was done.
@@ -433,7 +436,9 @@ class Lanes(QueueVerbs):
         Source: lua/recount.lua
         """
         k = self._keys
-        steps = self._conn.scan_with(script("recount"), (k.active, k.ring, k.base), (_RECOUNT_STEP,))
+        steps = self._conn.scan_with(
+            script("recount"), (k.active, k.ring, k.base), (_RECOUNT_STEP, "" if apply else "dry")
+        )
         return sum([int(corrected) async for _, corrected in steps])
 
     async def depth(self, group: str) -> int:

@@ -34,7 +34,9 @@ class Orphan:
     group: str | None
 
 
-async def repair(conn: Connector, keys: Keyspace, apply: bool, progress: Progress | None) -> list[Orphan]:
+async def repair_orphans(
+    conn: Connector, keys: Keyspace, apply: bool, progress: Progress | None
+) -> list[Orphan]:
     """Return the orphans of a queue by id, and put them back if ``apply`` is true."""
     found: dict[str, Orphan] = {}  # SCAN may return a key twice
     args = (STEP, "apply" if apply else "")
@@ -44,10 +46,16 @@ async def repair(conn: Connector, keys: Keyspace, apply: bool, progress: Progres
             found[id] = Orphan(id, old_state, State(new_state), group or None)
         if progress is not None:
             progress(len(found))
-    if apply:
-        try:
-            # An orphan that was active may still count against its lane's limit.
-            await Lanes(conn, keys.queue).recount()
-        except WrongState:
-            log.warning("too many active jobs to recount the lanes; run `emq recount %s` later", keys.queue)
     return [found[id] for id in sorted(found)]
+
+
+async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:
+    """Return the number of lane problems, and correct them if ``apply`` is true.
+
+    Call it before :func:`repair_orphans`: an orphan that was active may still count against its lane's limit.
+    """
+    try:
+        return await Lanes(conn, keys.queue).recount(apply=apply)
+    except WrongState:
+        log.warning("too many active jobs to check the lanes; run `emq recount %s` later", keys.queue)
+        return 0

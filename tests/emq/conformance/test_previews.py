@@ -36,3 +36,12 @@ async def test_repeat_schedule_merges_intervals_and_cron(jobs: emq.Queue) -> Non
     assert [name for name, _ in schedule] == [b"minutely", b"daily"]
     await jobs.conn.command("SET", Keyspace(jobs.name).record("daily"), "not a hash")
     assert [repeat async for repeat in Previews(jobs).repeats(schedule)] == await jobs.repeats.browse()
+
+
+async def test_a_line_truncated_twice_keeps_its_original_size(make: Maker, jobs: emq.Queue) -> None:
+    id = await make.waiting(b"")
+    await jobs.admin.add_log(id, "é" * 2_000_000)
+
+    (line,) = (await Previews(jobs).log(id, 0, 1, budget=LINE_BYTES)).lines
+
+    assert line.endswith("é… [truncated from 4,000,000 bytes]")

@@ -22,7 +22,7 @@ HOSTILE = "<script>alert(1)</script>\x1b[2J\u202e\"'"
 PAYLOADS = {
     HOSTILE.encode(): "&lt;script&gt;alert(1)&lt;/script&gt;\\u001b[2J\\u202e&quot;&#x27;",
     b"\x00\xff\x89PNG": "6 bytes that are no text",
-    b"x" * 1_000_000: "1,000,000 bytes, of which this is the beginning",
+    b"x" * 1_000_000: "1,000,000 bytes, truncated",
     b'{"to": "Ada"}': "{\n  &quot;to&quot;: &quot;Ada&quot;\n}",
     b"[" * 10_000: "10,000 bytes, no valid JSON",
 }

@@ -6,6 +6,7 @@ import pytest
 
 import emq
 from emq.connection import eviction
+from tests.emq.control.test_cli import run_here
 from tests.servers import ServerProcess
 
 
@@ -35,3 +36,15 @@ async def test_connect_warns_once_for_each_evicting_policy(
     logged = [record.args[1] for record in caplog.records if record.name == "emq.connection"]
     assert logged == (evicting if warns else [])
     assert "hunter2" not in caplog.text
+
+
+def test_commands_warn_too(
+    own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(eviction, "TIMEOUT_S", 60.0)
+    monkeypatch.setattr(eviction, "_warned", set())
+    own_real_server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+
+    run_here(("stats", "mail", "--url", own_real_server.url), "", 0)
+
+    assert "maxmemory-policy allkeys-lru" in caplog.text
