@@ -23,6 +23,7 @@ import structlog
 from telegram.error import Conflict, InvalidToken, TelegramError
 
 from codemojex.background import Retry, rest, worth_telling
+from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
 from codemojex.store.engine import StoreDown
@@ -148,12 +149,14 @@ class Poller:
         last_good_at: when `getUpdates` last answered, monotonic seconds; None before the first time.
         trouble: why it did not answer since; empty when it did.
         standby: another process polls with this token, and this one waits for it to leave.
+        commits: whether the updates that arrive can be committed.
     """
 
     def __init__(self, source: UpdateSource, intake: Intake, handover: Handover | None = None) -> None:
         self.last_good_at: float | None = None
         self.standby = False
         self.trouble = ""
+        self.commits = CommitWatch()
         self._since: float | None = None  # in office since then
         self._conflicts, self._met_at = 0, float("-inf")
         self._source = source
@@ -236,7 +239,8 @@ class Poller:
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while True:
             try:
-                offset = await self._intake.handle(batch)
+                with self.commits.attempt():
+                    offset = await self._intake.handle(batch)
             except StoreDown as error:
                 seconds = retry.next_s()
                 if worth_telling(retry.failures):

@@ -24,6 +24,7 @@ from telegram import Bot, WebhookInfo
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.background import Batcher, Retry, rest, worth_telling
+from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate, Unreadable, is_json, read_update
 from codemojex.http_server import app_runner, listen
@@ -128,6 +129,7 @@ class Webhook:
         last_good_at: when a batch was last committed, monotonic seconds; None before the first.
         checked_at: when Telegram last said that it posts here, monotonic seconds; None before the first time.
         trouble: why Telegram did not take the webhook, or cannot post to it; empty when it can.
+        commits: whether the updates that arrive can be committed.
     """
 
     def __init__(
@@ -137,6 +139,7 @@ class Webhook:
         self.last_good_at: float | None = None
         self.checked_at: float | None = None
         self.trouble = ""
+        self.commits = CommitWatch()
         self._bot = bot
         self._handle = handle
         self._door = door
@@ -262,7 +265,8 @@ class Webhook:
             raise web.HTTPBadRequest(text=str(error)) from None
 
     async def _commit(self, batch: Sequence[RawUpdate]) -> list[None]:
-        await self._handle(batch)
+        with self.commits.attempt():
+            await self._handle(batch)
         self.last_good_at = time.monotonic()
         if self._said:
             self._said.clear()

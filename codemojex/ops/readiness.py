@@ -73,10 +73,12 @@ class PartState:
 
 
 def of_updates(entry: Poller | Webhook, now: float) -> PartState:
-    """How updates come in."""
+    """Return whether the bot receives and commits updates."""
     # Loaded already where there is a bot, and a worker does without.
     from codemojex.bot.webhook import Webhook
 
+    if problem := entry.commits.problem(now):
+        return PartState("updates", False, "blocked", problem, entry.last_good_at)
     return _of_webhook(entry, now) if isinstance(entry, Webhook) else _of_poller(entry, now)
 
 
@@ -87,7 +89,8 @@ def _of_poller(poller: Poller, now: float) -> PartState:
     because = f" ({poller.trouble})" if poller.trouble else ""
     if good_at is None:
         return PartState("updates", False, "starting", f"Telegram has not answered yet{because}")
-    if now - good_at > SILENT_S:
+    # The bot does not poll while it commits, so that time does not count against Telegram.
+    if now - max(good_at, poller.commits.committed_at) > SILENT_S:
         reason = f"Telegram has not answered getUpdates for {now - good_at:.0f} s{because}"
         return PartState("updates", False, "silent", reason, good_at)
     reason = f"the last getUpdates failed, retrying{because}" if poller.trouble else ""

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 import pytest
 
+from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import Poller
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.ops import readiness
@@ -138,3 +139,14 @@ def test_a_state_is_written_with_the_time_when_it_was_good_last():
     }
     assert not readiness.ready([ANSWERS, of_server("database", "away", None)])
     assert readiness.ready([ANSWERS])
+
+
+def test_poller_stuck_in_a_commit_does_not_blame_telegram():
+    stuck = poller(NOW - 131)
+    stuck.commits = CommitWatch(lambda: NOW - 131)
+
+    with stuck.commits.attempt():
+        state = of_updates(stuck, NOW)
+
+    assert (state.ready, state.state) == (False, "blocked")
+    assert "Telegram" not in state.reason

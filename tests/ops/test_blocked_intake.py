@@ -1,0 +1,77 @@
+"""A bot that cannot commit updates is not ready, and reports the cause."""
+
+import time
+
+import pytest
+
+from codemojex.bot import commit_watch, polling
+from codemojex.bot.commit_watch import BLOCKED_S, EXPIRES_S, CommitWatch
+from codemojex.bot.webhook import Webhook, WebhookAddress
+from codemojex.ops.readiness import SILENT_S, of_updates
+from codemojex.store.errors import StoreDown
+from tests.bot.test_webhook import UPDATE, Book
+
+DAMAGED = "The database is damaged"
+
+
+def fail(watch, error):
+    with pytest.raises(type(error)), watch.attempt():
+        raise error
+
+
+async def test_poller_blames_the_database_and_recovers(monkeypatch):
+    book = Book()
+    book.errors.append(StoreDown(DAMAGED))
+    poller = polling.Poller(None, book)
+    poller.last_good_at = time.monotonic() - 2 * SILENT_S
+    states = []
+
+    async def observe(*_):
+        states.append(of_updates(poller, time.monotonic()))
+
+    monkeypatch.setattr(commit_watch, "BLOCKED_S", 0)
+    monkeypatch.setattr(polling, "rest", observe)
+    await poller._commit([UPDATE])
+
+    (blocked,) = states
+    assert (blocked.ready, blocked.state) == (False, "blocked")
+    assert DAMAGED in blocked.reason
+    assert of_updates(poller, time.monotonic()).ready
+
+
+async def test_webhook_blames_the_database_and_recovers(monkeypatch):
+    monkeypatch.setattr(commit_watch, "BLOCKED_S", 0)
+    book = Book()
+    book.errors.append(StoreDown(DAMAGED))
+    webhook = Webhook(None, book.handle, WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", 0, "s"))
+    webhook.is_set = True
+
+    with pytest.raises(StoreDown):
+        await webhook._commit([UPDATE])
+    assert DAMAGED in of_updates(webhook, time.monotonic()).reason
+
+    await webhook._commit([UPDATE])
+    assert of_updates(webhook, time.monotonic()).ready
+
+
+def test_only_lasting_and_recent_failures_are_reported():
+    now = 0
+    watch = CommitWatch(lambda: now)
+    fail(watch, StoreDown(DAMAGED))
+    now += BLOCKED_S
+    assert not watch.problem(now)
+
+    fail(watch, ValueError("a player's text"))
+    assert watch.problem(now).endswith(": ValueError")
+
+    now += EXPIRES_S + 1
+    assert not watch.problem(now)
+    fail(watch, StoreDown(DAMAGED))
+    assert not watch.problem(now)
+
+
+def test_hanging_commit_is_reported():
+    watch = CommitWatch(lambda: 0)
+    with watch.attempt():
+        assert not watch.problem(1)
+        assert "has not finished" in watch.problem(2 * EXPIRES_S)
