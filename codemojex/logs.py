@@ -112,8 +112,8 @@ def _sentry(settings: Settings, secrets: Iterable[str]) -> list[logging.Handler]
         from codemojex.sentry import SentryHandler
     except ModuleNotFoundError:
         raise BadSettings(
-            f"SENTRY_DSN is set, and its library is not installed. Run `{sys.executable} -m pip install "
-            "'sentry-sdk>=3,<4'`, or take the variable away."
+            f"SENTRY_DSN is set, but sentry-sdk is not installed. Run `{sys.executable} -m pip install "
+            "'sentry-sdk>=3,<4'`, or unset SENTRY_DSN."
         ) from None
     return [SentryHandler(settings.sentry_dsn.get_secret_value().strip(), secrets)]
 

@@ -38,6 +38,8 @@ log = logging.getLogger(__name__)
 _QUEUE_NAME = re.compile(r"[A-Za-z0-9._-]{1,128}")
 WEBHOOK_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
 _WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
+_WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
+_SQLITE_URL = re.compile(r"sqlite[+\w]*:///(?P<path>[^?]+)")
 _QUOTES = "\"'`«„“”\u2018\u2019"
 _LISTEN = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
 
@@ -62,7 +64,20 @@ def _lower(value: object) -> str:
     return str(value).lower()
 
 
+def _refuse_windows_path(path: str) -> None:
+    """A Windows path would be created in the current folder. One that exists may hold data, so it stays valid."""
+    if _WINDOWS_PATH.match(path) and not os.path.exists(path):
+        raise ValueError("must not be a Windows path; use one like /var/lib/codemojex")
+
+
+def _has_usable_path(url: str | None) -> str | None:
+    if found := _SQLITE_URL.match(url or ""):
+        _refuse_windows_path(found["path"])
+    return url
+
+
 def _is_folder_name(value: Path) -> Path:
+    _refuse_windows_path(str(value))
     try:
         value.expanduser()
     except RuntimeError:
@@ -184,7 +199,7 @@ class Settings(BaseSettings):
     telegram_api_url: Annotated[str, BeforeValidator(_no_slash), AfterValidator(_is_web_root)] = (
         "https://api.telegram.org"
     )
-    database_url: str | None = None
+    database_url: Annotated[str | None, AfterValidator(_has_usable_path)] = None
     redis_url: str | None = None
     codemojex_home: Annotated[Path, AfterValidator(_is_folder_name)] = Path("~/.local/share/codemojex")
 

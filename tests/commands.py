@@ -16,6 +16,7 @@ from unittest import mock
 
 import structlog
 
+from codemojex.cli.common import warn_once
 from codemojex.cli.main import main
 
 
@@ -75,3 +76,4 @@ def _process_as_it_was() -> Iterator[None]:
     sys.setswitchinterval(interval)
     root.handlers, root.level = handlers, level
     structlog.reset_defaults()
+    warn_once.cache_clear()

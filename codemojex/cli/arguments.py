@@ -26,6 +26,16 @@ def integer_between(lowest: int, highest: int) -> Callable[[int | list[int] | No
     return check
 
 
+def telegram_id(value: str) -> int:
+    """Parse a player's ID, and explain how to find it when given a name."""
+    try:
+        return int(value)
+    except ValueError:
+        raise typer.BadParameter(
+            f"must be a numeric Telegram ID, got {value!r}. Look it up with `codemojex player find NAME`"
+        ) from None
+
+
 def valid_text(value: str | None) -> str | None:
     """Reject an argument with bytes that are not UTF-8, which the databases cannot store."""
     try:
@@ -43,6 +53,8 @@ Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmat
 PlayerId = Annotated[
     int,
     typer.Argument(
-        callback=integer_between(-MAX_PLAYER_ID, MAX_PLAYER_ID), help="Telegram ID, from `player find`."
+        parser=telegram_id,
+        callback=integer_between(-MAX_PLAYER_ID, MAX_PLAYER_ID),
+        help="Telegram ID, from `player find`.",
     ),
 ]

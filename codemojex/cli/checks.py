@@ -9,7 +9,7 @@ import typer
 
 from codemojex import background
 from codemojex.cli import echo
-from codemojex.cli.common import Json, load_settings
+from codemojex.cli.common import Json, load_admin_settings, load_settings
 
 
 def doctor(
@@ -46,15 +46,15 @@ def doctor(
 def audit(
     as_json: Json = False,
     everything: Annotated[
-        bool, typer.Option("--all", help="Look at everything again, however often it was in order.")
+        bool, typer.Option("--all", help="Also check data that passed an earlier audit.")
     ] = False,
 ) -> None:
-    """Count admitted, queued, scored and told guesses, and name every promise that does not hold.
+    """Check data consistency and list violations.
 
-    It looks at what is new since it last found everything in order, at games that are open, and at whatever waits.
-    Safe on a live system. Exit code 1 when a promise is broken.
+    By default, it checks open games, pending work, and changes since the last clean audit.
+    Safe on a live system. Exits with 1 if there is a violation.
     """
-    settings = load_settings()
+    settings = load_admin_settings()
 
     async def examine() -> Any:
         from codemojex.process.connections import examine as audit_all
@@ -72,20 +72,18 @@ def audit(
         say_json(report.as_dict())
     else:
         if report.since is None:
-            echo("looked at everything there is")
+            echo("Checked all data.")
         else:
-            echo(
-                f"looked at what can have changed since {report.since:%Y-%m-%d %H:%M} UTC; all the rest was in order"
-            )
+            echo(f"Checked open games, pending work, and changes since {report.since:%Y-%m-%d %H:%M} UTC.")
         for name, count in report.counts.items():
             echo(f"{name:<16} {count:>9}")
         for bad in report.violations:
             echo(f"BROKEN {bad.name}: {bad.count} (for example {', '.join(map(str, bad.samples))})")
         if report.unasked:
-            echo(f"the queue was not asked: {report.unasked}")
-        echo(f"it took {report.took_s:.1f} s")
+            echo(f"The queue was not checked: {report.unasked}")
+        echo(f"Finished in {report.took_s:.1f} s.")
         if not report.violations:
-            echo("every promise holds")
+            echo("No violations found.")
     if report.violations:
         raise SystemExit(1)
 
@@ -105,7 +103,7 @@ def repair(
     from codemojex.upkeep import repair as repairs
     from emq.cli.shell import say_json
 
-    settings = load_settings()
+    settings = load_admin_settings()
 
     async def find() -> list[repairs.Repair]:
         async with open_connections(settings) as opened:

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from functools import cache
+from pathlib import Path
 from typing import Annotated
 
 import structlog
 import typer
 
-from codemojex.setting_sources import current_file, find_sources
+from codemojex.cli import echo
+from codemojex.setting_sources import current_file, find_sources, settings_file
 from codemojex.settings import NAMES, Settings, misspelt_names, read_settings, unread_names
 
 log = structlog.get_logger(__name__)
@@ -23,15 +26,45 @@ def load_settings(**overrides: object) -> Settings:
     start_logs(settings)
     for unread in unread_names():
         if unread.meant is not None:
-            log.warning("a name in .env is not read", name=unread.name, meant=unread.meant)
+            log.warning("unknown setting in the settings file", name=unread.name, meant=unread.meant)
     for misspelt in misspelt_names():
-        log.warning("a name in the environment is not read", name=misspelt.name, meant=misspelt.meant)
+        log.warning("unknown setting in the environment", name=misspelt.name, meant=misspelt.meant)
     if folder := settings.overlooked_home:
         log.warning(
             "found a database outside XDG_DATA_HOME; set CODEMOJEX_HOME to use it", folder=str(folder)
         )
     _warn_about_ineffective_lines(settings)
     return settings
+
+
+def load_admin_settings() -> Settings:
+    """Call `load_settings` for a command that uses the database, and warn if that is the default one."""
+    settings = load_settings()
+    _warn_about_default_database(settings)
+    return settings
+
+
+def read_admin_settings() -> Settings:
+    """Like `load_admin_settings`, but without starting logging. A command may call it repeatedly."""
+    settings = read_settings()
+    _warn_about_default_database(settings)
+    return settings
+
+
+@cache
+def warn_once(message: str) -> None:
+    """Print a warning on stderr, unless this process has already printed it."""
+    echo(f"codemojex: warning: {message}", err=True)
+
+
+def _warn_about_default_database(settings: Settings) -> None:
+    """Warn if nothing chose the database, as when cron runs a command in the wrong folder."""
+    chosen = settings.database_url or "codemojex_home" in settings.model_fields_set
+    if not chosen and settings_file() is None:
+        warn_once(
+            f"no settings file in {Path.cwd()}, so the default database {settings.store_url} is used. "
+            "To choose another, run `codemojex --env-file FILE ...`."
+        )
 
 
 def _warn_about_ineffective_lines(settings: Settings) -> None:

@@ -13,7 +13,7 @@ import typer
 
 from codemojex import background
 from codemojex.cli import echo
-from codemojex.cli.common import Json, load_settings
+from codemojex.cli.common import Json, load_admin_settings
 from codemojex.settings import Settings, settings_file
 
 if TYPE_CHECKING:
@@ -27,7 +27,7 @@ BackupFile = Annotated[Path, typer.Argument(metavar="FILE", help="The backup fil
 @db.command("upgrade")
 def db_upgrade(as_json: Json = False) -> None:
     """Create the schema, or bring it up to date. Safe to run again."""
-    settings = _load_settings()
+    settings = load_admin_settings()
     from codemojex.store import revision
 
     if settings.database_url is None:
@@ -44,7 +44,7 @@ def db_downgrade(
     as_json: Json = False,
 ) -> None:
     """Return the schema to the previous release, keeping every game. Stop this version's processes first."""
-    settings = _load_settings()
+    settings = load_admin_settings()
     from codemojex.process.connections import open_database
     from codemojex.store import backups, revision
 
@@ -62,19 +62,22 @@ def db_downgrade(
 
 @db.command("check")
 def db_check(as_json: Json = False) -> None:
-    """Check that tables, indexes and constraints match this version. Exit code 1 if they do not."""
-    settings = _load_settings()
+    """Check that the schema matches this version and that a SQLite file is intact. Exit code 1 if not."""
+    settings = load_admin_settings()
     from codemojex.process.connections import open_database
     from codemojex.store import revision
+    from codemojex.store.errors import StoreDown
+    from codemojex.store.integrity import check_integrity
 
     async def check() -> None:
         async with open_database(settings) as store:
+            await check_integrity(store)
             await revision.check_indexes(store)
             await revision.check_tables(store)
 
     try:
         background.run(check)
-    except revision.SchemaError as error:
+    except (revision.SchemaError, StoreDown) as error:
         if as_json:
             _report(settings, as_json, [str(error)], {"ok": False})
         raise
@@ -100,7 +103,7 @@ def db_copy(
     """
     if context.args:
         context.fail("Give only the target URL; DATABASE_URL names the source")
-    settings = _load_settings()
+    settings = load_admin_settings()
     from codemojex.play.upkeep.audit import audit
     from codemojex.store import backups, revision
 
@@ -128,11 +131,13 @@ def db_copy(
 
 def backup(
     file: BackupFile,
-    replace: Annotated[bool, typer.Option("--replace", help="Overwrite FILE if it exists.")] = False,
+    replace: Annotated[
+        bool, typer.Option("--replace", help="Overwrite FILE if it is a backup or empty.")
+    ] = False,
     as_json: Json = False,
 ) -> None:
     """Back up the database to a file. Safe while the bot is running."""
-    settings = _load_settings()
+    settings = load_admin_settings()
     from rich.filesize import decimal
 
     from codemojex.store import backups
@@ -160,7 +165,7 @@ def restore(
 
     A restore that fails or is interrupted changes nothing.
     """
-    settings = _load_settings()
+    settings = load_admin_settings()
     from codemojex.store import backups, revision
 
     if settings.database_url is None:
@@ -169,10 +174,17 @@ def restore(
     lines = [
         f"Restored {file} to {_name(settings.store_url)} (schema {done.revision}, players: {done.players:,})."
     ]
+    if done.replaced_players is not None:
+        lines.append(f"Replaced the previous data (players: {done.replaced_players:,}).")
     if done.damaged_files:
         lines.append(f"The previous database was damaged. Its files were moved to {done.damaged_files}.")
     if needs_upgrade := done.revision != revision.head():
         lines.append("Run `codemojex db upgrade` next, unless you are rolling back to an older release.")
+    if done.maintenance:
+        lines.append(
+            "Maintenance mode is on, as it was when the backup was made. "
+            "Incoming messages are held until `codemojex maintenance off`."
+        )
     if days := settings.games_kept_days:
         lines.append(
             f"GAMES_KEPT_DAYS={days}: older games will be deleted at the next start. Set it to 0 to keep them."
@@ -180,19 +192,6 @@ def restore(
     _report(
         settings, as_json, lines, {"file": file.absolute(), "needs_upgrade": needs_upgrade, **asdict(done)}
     )
-
-
-def _load_settings() -> Settings:
-    """Load the settings, and warn if nothing chose the database, as when cron runs a command in the wrong folder."""
-    settings = load_settings()
-    chosen = settings.database_url or "codemojex_home" in settings.model_fields_set
-    if not chosen and settings_file() is None:
-        echo(
-            f"codemojex: warning: no settings file in {Path.cwd()}, so the default database {settings.store_url} "
-            "is used. To choose another, run `codemojex --env-file FILE ...`.",
-            err=True,
-        )
-    return settings
 
 
 def _name(url: str) -> str:

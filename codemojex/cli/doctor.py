@@ -1,4 +1,4 @@
-"""run `codemojex doctor`: check the installation and suggest a fix for each problem."""
+"""Run `codemojex doctor`: check the installation and suggest a fix for each problem."""
 
 from __future__ import annotations
 
@@ -25,6 +25,7 @@ from codemojex.store import deployment, revision
 from codemojex.store.clock import SharedClock, local_day
 from codemojex.store.engine import CONNECTIONS
 from codemojex.store.errors import StoreError
+from codemojex.store.integrity import check_integrity
 from codemojex.telegram_http import trouble
 from emq.display import printable
 from emq.embedded.programs import look_up
@@ -63,6 +64,7 @@ def say(findings: Sequence[Finding]) -> bool:
 async def _database(settings: Settings) -> list[Finding]:
     try:
         async with connections.open_database(settings) as store:
+            await check_integrity(store, quick=True)
             missing = await store.read(revision.missing_indexes)
             owner = await store.read(deployment.known_owner)
             since = await store.read(deployment.maintenance_at)

@@ -32,7 +32,7 @@ from codemojex.cli import (
     updates,
     webhook,
 )
-from codemojex.cli.common import Json, load_settings
+from codemojex.cli.common import Json, load_admin_settings, load_settings
 from codemojex.cli.settings import settings as show_settings
 from codemojex.env_file import EnvFileError
 from codemojex.setting_sources import current_file, find_sources, using_file
@@ -361,7 +361,7 @@ def console(
 
     Access from another machine needs CONSOLE_TOKEN, or the token printed at startup.
     """
-    settings = load_settings()
+    settings = load_admin_settings()
     from codemojex.process.console import serve_console
 
     background.run(lambda: serve_console(settings, listen, as_json))

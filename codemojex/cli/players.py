@@ -13,10 +13,10 @@ import typer
 
 from codemojex.cli import echo
 from codemojex.cli.arguments import JsonLines, Limit, PlayerId, Yes, valid_text
-from codemojex.cli.common import Json
+from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.settings import BadSettings, read_settings
+from codemojex.settings import BadSettings
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
@@ -162,6 +162,7 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
         return True
 
     if not yes:
+        read_admin_settings()  # any warning about the database must precede the question
         typer.confirm(f"Permanently delete all data of player {player}?", abort=True, err=as_json)
     if not transact(note):
         raise BadSettings(f"There is no player {player}.")
@@ -175,7 +176,7 @@ def ban(player: PlayerId, as_json: Json = False) -> None:
     from codemojex.play.privacy.pseudonyms import mark_of
     from codemojex.play.rooms import players
 
-    mark = mark_of(player, read_settings().token().encode())
+    mark = mark_of(player, read_admin_settings().token().encode())
     new, known = transact(lambda tx, now: (players.ban(tx, player, mark, now), players.is_known(tx, player)))
     message = f"Banned player {player}." if new else f"Player {player} is already banned."
     show_result(as_json, message, player=player, banned=True, changed=new)
@@ -189,7 +190,7 @@ def unban(player: PlayerId, as_json: Json = False) -> None:
     from codemojex.play.privacy.pseudonyms import mark_of
     from codemojex.play.rooms import players
 
-    mark = mark_of(player, read_settings().token().encode())
+    mark = mark_of(player, read_admin_settings().token().encode())
     if not transact(lambda tx, _: players.unban(tx, player, mark)):
         raise BadSettings(f"Player {player} is not banned.")
     show_result(as_json, f"Unbanned player {player}.", player=player, banned=False, changed=True)
@@ -200,7 +201,7 @@ def bans(limit: Limit = 50, as_json: JsonLines = False) -> None:
     """List bans, newest first. A player who was forgotten or never wrote is listed without an ID."""
     from codemojex.play.upkeep.player_lookup import list_bans
 
-    settings = read_settings()
+    settings = read_admin_settings()
     key = settings.token().encode() if settings.telegram_token else None
     show_list(
         lambda rows: read(lambda tx, _: list_bans(tx, key, rows)), limit, as_json, "No players are banned."
@@ -209,7 +210,7 @@ def bans(limit: Limit = 50, as_json: JsonLines = False) -> None:
 
 def _on_the_queue(work: Callable[..., Awaitable[T]]) -> T:
     """Call ``work`` with the lanes of the guess queue."""
-    settings = read_settings()
+    settings = read_admin_settings()
 
     async def ask() -> T:
         from codemojex.process.connections import open_queue_server
@@ -228,7 +229,7 @@ async def _is_known(player: int) -> bool | None:
     from codemojex.store.errors import StoreError
 
     try:
-        async with open_database(read_settings()) as store:
+        async with open_database(read_admin_settings()) as store:
             return await store.read(lambda tx: is_known(tx, player))
     except StoreError:
         return None

@@ -13,7 +13,7 @@ from codemojex.cli.common import load_settings
 from codemojex.cli.output import show_json, show_table
 from codemojex.cli.redaction import HIDDEN, redact_url
 from codemojex.setting_sources import current_file, find_sources
-from codemojex.settings import NAMES, settings_file
+from codemojex.settings import NAMES, Settings, read_settings, settings_file
 
 
 def settings(
@@ -27,7 +27,11 @@ def settings(
     if not effective and not as_json:
         echo(explained().rstrip())
         return
-    loaded = load_settings()
+    _show_effective(read_settings(), as_json)
+    load_settings()  # last, so that a failure to start logging or Sentry does not hide the values
+
+
+def _show_effective(loaded: Settings, as_json: bool) -> None:
     values = loaded.model_dump() | {"codemojex_home": loaded.home, "database_url": loaded.store_url}
     found = {
         name: {"value": _redact(name, values[name.lower()]), "source": source.kind, "line": source.line}

@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, TypeVar
 
 from codemojex import background
-from codemojex.settings import read_settings
+from codemojex.cli.common import read_admin_settings
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
@@ -32,7 +32,7 @@ def _with_store(work: Callable[[Store, datetime], Awaitable[T]]) -> T:
     from codemojex.process.connections import open_database
     from codemojex.store.clock import SharedClock
 
-    settings = read_settings()
+    settings = read_admin_settings()
 
     async def run() -> T:
         async with open_database(settings) as store:

@@ -205,7 +205,10 @@ async def examine(
 async def _examined(store: Store, settings: Settings, now: datetime, since: datetime | None) -> AuditReport:
     report = await _audited(store, now, since)
     if settings.redis_url is None and (report.holds or not (settings.home / "queue").exists()):
-        return replace(report, unasked="it is embedded, and nothing speaks against it")
+        return replace(
+            report,
+            unasked="it is embedded, and is checked only if it exists and the database has a violation",
+        )
     try:
         return await _with_queue(store, settings, now, report)
     except (emq.EmqError, BadSettings) as error:

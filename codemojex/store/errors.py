@@ -96,7 +96,9 @@ def database_url(text: str) -> URL:
 
 
 def shown(url: URL) -> str:
-    """The URL for a sentence: no password, no options."""
+    """Return the URL for display, without its password and options."""
+    if url.get_backend_name() == "sqlite":
+        return f"sqlite:///{url.database or ''}"  # SQLAlchemy would percent-encode the path
     return url.set(query={}).render_as_string(hide_password=True)
 
 
@@ -232,6 +234,8 @@ _OPTION = re.compile(
     r"invalid connection option|bad value for connect|connection is bad: .*\binvalid \w+ (value|number)"
 )
 
+RESTORE_ADVICE = "Stop codemojex and run `codemojex restore --replace FILE` with a backup"
+
 # By the primary part of SQLite's codes.
 _SQLITE = {
     sqlite3.SQLITE_BUSY: _Outage(
@@ -241,12 +245,13 @@ _SQLITE = {
         "cannot be opened",
         "Check that its folder exists and that this user may write there, or set DATABASE_URL to another file",
     ),
-    sqlite3.SQLITE_CORRUPT: _Outage(
-        "is damaged", "Stop codemojex and run `codemojex restore --replace FILE` with a backup"
-    ),
+    sqlite3.SQLITE_CORRUPT: _Outage("is damaged", RESTORE_ADVICE),
     sqlite3.SQLITE_ERROR: _Outage("lacks a table, a column or an index", "Run `codemojex db upgrade`"),
     sqlite3.SQLITE_FULL: _Outage("has no room left on its disk", "Make room there"),
-    sqlite3.SQLITE_NOTADB: _Outage("is a file of another kind", "Set DATABASE_URL to another file"),
+    sqlite3.SQLITE_NOTADB: _Outage(
+        "is a file of another kind, or is damaged",
+        "Set DATABASE_URL to another file, or run `codemojex restore --replace FILE` with a backup",
+    ),
     sqlite3.SQLITE_READONLY: _Outage(
         "can only be read", "Let this user write the file, those beside it with -wal and -shm, and the folder"
     ),

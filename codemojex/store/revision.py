@@ -165,6 +165,9 @@ _HEAD = "0026"
 _PREVIOUS = "0024"
 
 _CURE = "Run `codemojex db upgrade`"
+_CREATE_OR_RESTORE = (
+    f"{_CURE} for a new installation, or `codemojex restore FILE` to recover lost data from a backup"
+)
 _AGAIN = " Run it again once the version before has ended: it removes what only that one needs."
 
 _VERSION = table("alembic_version", column("version_num"))
@@ -196,13 +199,14 @@ async def check(store: Store) -> None:
     """
     if is_missing(store.url):
         raise SchemaMissing(
-            f"The database at {store.name} does not exist yet. {_CURE}, or set DATABASE_URL to one that does."
+            f"The database at {store.name} does not exist yet. To use another, set DATABASE_URL or run "
+            f"`codemojex --env-file FILE ...`. {_CREATE_OR_RESTORE}."
         )
     found, wanted = await current(store), head()
     if found == wanted:
         return
     if found is None:
-        raise SchemaMissing(f"The database at {store.name} has no tables yet. {_CURE}.")
+        raise SchemaMissing(f"The database at {store.name} has no tables yet. {_CREATE_OR_RESTORE}.")
     if found in _known():
         raise SchemaBehind(
             f"The database at {store.name} is at revision {found}, this program needs {wanted}. {_CURE}."

@@ -232,4 +232,4 @@ def steps_of(tx: Connection, guess_id: str) -> list[Step]:
     if notice.failure is not None and notice.sent_at is None:
         return [*steps, Step("dropped", notice.failed_at, notice.failure)]
     said = f"message {notice.message_id} in chat {notice.chat_id}, " if notice.message_id else ""
-    return [*steps, Step("told", notice.sent_at, f"{said}handed to Telegram {notice.sends} times")]
+    return [*steps, Step("told", notice.sent_at, f"{said}send attempts: {notice.sends}")]

@@ -10,6 +10,9 @@ import hashlib
 from pathlib import Path
 from typing import BinaryIO
 
+_LABEL = b"codemojex sha256"
+_PAGE_SIZES = [2**power for power in range(9, 17)]
+
 
 def append(file: Path) -> None:
     """Add the checksum page to a SQLite file that no connection has open."""
@@ -17,6 +20,14 @@ def append(file: Path) -> None:
         page_size, label = _read_header(opened)
         digest = _digest(opened, page_size, file.stat().st_size // page_size)
         opened.write((label + digest).ljust(page_size, b"\0"))
+
+
+def is_present(file: Path) -> bool:
+    """Return whether a file ends with a checksum page, even if its header is destroyed."""
+    with file.open("rb") as opened:
+        opened.seek(max(0, file.stat().st_size - max(_PAGE_SIZES)))
+        tail = opened.read()
+    return any(tail[-size:].startswith(_LABEL) for size in _PAGE_SIZES)
 
 
 def is_wrong(file: Path) -> bool:
@@ -35,7 +46,7 @@ def _read_header(file: BinaryIO) -> tuple[int, bytes]:
     """
     header = file.read(28)
     page_size, change_counter = int.from_bytes(header[16:18]), header[24:28]
-    return 65_536 if page_size == 1 else page_size, b"codemojex sha256" + change_counter
+    return 65_536 if page_size == 1 else page_size, _LABEL + change_counter
 
 
 def _digest(file: BinaryIO, page_size: int, pages: int) -> bytes:

@@ -29,7 +29,7 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
     """Write a snapshot of the database to ``file`` without blocking other clients.
 
     Args:
-        replace: overwrite ``file``, once the new backup is complete and checked.
+        replace: overwrite an earlier backup or an empty file, once the new backup is complete and checked.
 
     Raises:
         StoreError: the file cannot be written, or the database is missing, damaged or unavailable.
@@ -41,6 +41,8 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
         raise BadBackup(f"There is no database to back up at {shown(source)}.")
     if path and Path(os.path.realpath(file)) in sqlite_files.files_of(path):
         raise BadBackup(f"{file} is part of the database itself; choose another file.")
+    if file.exists() and not _is_replaceable(file):
+        raise BadBackup(f"{file} already exists and is not a codemojex backup; choose another file.")
     if file.exists() and not replace:
         raise BadBackup(f"{file} already exists; choose another file or add --replace.")
 
@@ -66,3 +68,19 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
         else:
             checksum.append(part)
     return Backup("pg_dump" if needs_pg_dump else "sqlite", found, players, file.stat().st_size)
+
+
+def _is_replaceable(file: Path) -> bool:
+    """Return whether a file is empty or recognizable as a backup, intact or not."""
+    try:
+        with file.open("rb") as opened:
+            header = opened.read(len(sqlite_files.MAGIC))
+        if header == sqlite_files.MAGIC:
+            return checksum.is_present(file) or not sqlite_files.is_foreign(file)
+        return (
+            sqlite_files.MAGIC.startswith(header)
+            or pg_archives.is_archive(header)
+            or checksum.is_present(file)
+        )
+    except OSError as error:
+        raise BadBackup(f"{file} already exists and cannot be read: {error.strerror}.") from None

@@ -8,8 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from sqlalchemy import URL, Connection
+from sqlalchemy.exc import DBAPIError
 
-from codemojex.store import revision
+from codemojex.store import deployment, revision
 from codemojex.store.backups import access, pg_archives, sqlite_files, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup, NotEmpty
 from codemojex.store.backups.transfer import transfer
@@ -22,11 +23,15 @@ class Restored:
 
     Attributes:
         damaged_files: the folder that a damaged SQLite database was moved to.
+        replaced_players: the number of players before the restore; None if there was no readable table.
+        maintenance: whether the restored data has maintenance mode on.
     """
 
     revision: str
     players: int
     damaged_files: Path | None = None
+    replaced_players: int | None = None
+    maintenance: bool = False
 
 
 def restore(url: str, file: Path, *, replace: bool = False) -> Restored:
@@ -70,35 +75,53 @@ def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> Restored:
     with sqlite_files.open_backup(file) as backup:
         found = _known_revision(target, file, tables.revision_of(backup))
         _require_complete(backup, file, found)
-        players = tables.count_rows(backup, "players")
+        players, maintenance = tables.count_rows(backup, "players"), _in_maintenance(backup, found)
         if path := access.sqlite_path(target):
-            return Restored(
-                found, players, sqlite_files.restore(access.driver_of(backup), path, replace=replace)
-            )
-        with _emptied(target, replace) as tx:
+            replaced = sqlite_files.restore(access.driver_of(backup), path, replace=replace)
+            return Restored(found, players, replaced.damaged_files, replaced.players, maintenance)
+        with _emptied(target, replace) as (tx, replaced_players):
             transfer(backup, tx, found)
-        return Restored(found, players)
+        return Restored(found, players, replaced_players=replaced_players, maintenance=maintenance)
 
 
 def _restore_archive(target: URL, file: Path, replace: bool) -> Restored:
     found = _known_revision(target, file, pg_archives.validate(file))
-    with _emptied(target, replace) as tx:
+    with _emptied(target, replace) as (tx, replaced_players):
         pg_archives.load(file, access.driver_of(tx))
         _require_complete(tx, file, found)
         if tables.HEARTBEATS in tables.existing(tx):
             tx.exec_driver_sql("DELETE FROM heartbeats")
         tables.analyze(tx)
-        return Restored(found, tables.count_rows(tx, "players"))
+        players, maintenance = tables.count_rows(tx, "players"), _in_maintenance(tx, found)
+        return Restored(found, players, replaced_players=replaced_players, maintenance=maintenance)
 
 
 @contextmanager
-def _emptied(target: URL, replace: bool) -> Iterator[Connection]:
-    """Yield a PostgreSQL transaction that has dropped the game's tables."""
+def _emptied(target: URL, replace: bool) -> Iterator[tuple[Connection, int | None]]:
+    """Yield a PostgreSQL transaction that has dropped the game's tables, and how many players they held."""
     with access.transaction(target) as tx:
         if not replace and tables.existing(tx):
             raise NotEmpty(target)
+        players = _previous_players(tx)
         tables.drop_all(tx)
-        yield tx
+        yield tx, players
+
+
+def _previous_players(tx: Connection) -> int | None:
+    if "players" not in tables.existing(tx):
+        return None
+    access.require_no_clients(tx)  # instead of waiting for their locks
+    try:
+        with tx.begin_nested():
+            return tables.count_rows(tx, "players")
+    except DBAPIError:  # a damaged table must not prevent the restore
+        return None
+
+
+def _in_maintenance(tx: Connection, found: str) -> bool:
+    return (
+        "deployment.maintenance_at" in tables.columns_at(found) and deployment.maintenance_at(tx) is not None
+    )
 
 
 def _known_revision(target: URL, file: Path, found: str | None) -> str:

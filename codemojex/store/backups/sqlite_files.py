@@ -10,6 +10,7 @@ from contextlib import closing, contextmanager, suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from tempfile import mkdtemp
+from typing import NamedTuple
 
 from sqlalchemy import Connection, NullPool, create_engine
 
@@ -18,6 +19,14 @@ from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotE
 from codemojex.store.backups.staging import staged
 
 MAGIC = b"SQLite format 3\0"
+_DAMAGE_ERRORS = ("SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_ERROR")
+
+
+class Replaced(NamedTuple):
+    """The database before a restore: its number of players, or the folder it was moved to if it was damaged."""
+
+    players: int | None = None
+    damaged_files: Path | None = None
 
 
 def files_of(path: Path) -> list[Path]:
@@ -40,6 +49,22 @@ def find_damage(file: Path) -> str | None:
     return None if result == "ok" else result.splitlines()[-1]
 
 
+def is_foreign(file: Path) -> bool:
+    """Return whether a SQLite file may be another application's working database."""
+    try:
+        with closing(_read_only(file)) as database:
+            names = _table_names(database)
+    except sqlite3.DatabaseError as error:
+        return not error.sqlite_errorname.startswith(_DAMAGE_ERRORS)
+    except UnicodeDecodeError:
+        return False
+    return bool(names) and not names >= {tables.VERSION, "players", "guesses"}
+
+
+def _table_names(database: sqlite3.Connection) -> set[str]:
+    return {name for (name,) in database.execute("SELECT name FROM sqlite_master WHERE type = 'table'")}
+
+
 @contextmanager
 def open_backup(file: Path) -> Iterator[Connection]:
     """Open a backup for reading. Raises `DamagedBackup` unless it is intact."""
@@ -59,20 +84,23 @@ def _read_only(file: Path) -> sqlite3.Connection:
     return sqlite3.connect(f"{file.as_uri()}?{mode}", uri=True)
 
 
-def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Path | None:
-    """Overwrite the database at ``path``. If it was damaged, return the folder that its files were moved to."""
+def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Replaced:
+    """Overwrite the database at ``path``, or move it aside if it is damaged."""
     url = access.sqlite_url(path)
     with access.store_errors(url):
         with closing(sqlite3.connect(path, isolation_level=None, timeout=access.DISCONNECT_S)) as target:
             if _lock_and_check(target, path):
                 if not replace and target.execute("SELECT 1 FROM sqlite_master LIMIT 1").fetchall():
                     raise NotEmpty(url)
+                players = None
+                if "players" in _table_names(target):
+                    ((players,),) = target.execute("SELECT count(*) FROM players")
                 target.execute("COMMIT")
                 _overwrite(target, backup)
-                return None
+                return Replaced(players)
         if not replace:
             raise BadBackup(f"The database at {path} is damaged; add --replace to move it aside and restore.")
-        return _replace_damaged(backup, path)
+        return Replaced(damaged_files=_replace_damaged(backup, path))
 
 
 def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection) -> None:
@@ -90,7 +118,7 @@ def _lock_and_check(target: sqlite3.Connection, path: Path) -> bool:
     except UnicodeDecodeError:
         return False
     except sqlite3.DatabaseError as error:
-        if error.sqlite_errorname.startswith(("SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_ERROR")):
+        if error.sqlite_errorname.startswith(_DAMAGE_ERRORS):
             return False
         raise
 

@@ -118,11 +118,13 @@ def test_killed_restore_changes_nothing(own_database_url, file):
 
 
 def test_killed_backup_keeps_the_previous_one(sqlite_url, file):
-    file.write_text("previous")
+    backups.back_up(sqlite_url, file)
+    previous = file.read_bytes()
+    add_player(sqlite_url, 1)
 
     crash_during("backup", "--replace", str(file), url=sqlite_url, folder=file.parent)
 
-    assert file.read_text() == "previous"
+    assert file.read_bytes() == previous
 
 
 def test_restore_names_a_view_instead_of_dropping_it(own_postgres_url, file):
