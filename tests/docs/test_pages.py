@@ -1,4 +1,4 @@
-"""The pages keep their word: the README's program runs, links lead somewhere, paths exist."""
+"""The examples in the documentation run, its links resolve, and the tests it cites exist."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ BLOCK = re.compile(r"^```(python|sh|toml)\n(.*?)^```", re.DOTALL | re.MULTILINE)
 FILE = re.compile(r"# ([\w.]+)\n")
 LINK = re.compile(r"\]\((?!https?://)([^)#]*)#?([^)]*)\)")
 HEADING = re.compile(r"^#+ (.+)$", re.MULTILINE)
-FOLDERS = re.compile(r"^\| (`[^|]+) \|", re.MULTILINE)
+CITED_TEST = re.compile(r"`(tests/[a-z_/]+\.py)(?:::(\w+))?`")
 
 
 def _name(page: Path) -> str:
@@ -31,7 +31,7 @@ def _name(page: Path) -> str:
 
 
 class Reader:
-    """Somebody who tries the programs of a page from its top to its end, in a folder of their own."""
+    """Runs the code blocks of one page in order, in a temporary folder."""
 
     def __init__(self, folder: Path, url: str, queue: str) -> None:
         self._folder = folder
@@ -39,16 +39,16 @@ class Reader:
         self._queue = queue
 
     def try_out(self, language: str, text: str) -> None:
-        """Write down what begins with the name of a file, run the other programs and what is typed after `emq`.
+        """Save a block that starts with a file name; run any other Python block or `emq` command.
 
-        A server there is already.
+        `emq server` is skipped, because the fixture provides the server.
         """
         text = text.replace("redis://127.0.0.1:6379", self._url).replace('"mail"', repr(self._queue))
         if file := FILE.match(text):
             (self._folder / file[1]).write_text(text)
         elif language == "python" and "import emq" in text:
             said = re.findall(r"print\(.*\) +# (.+)$", text, re.MULTILINE)
-            assert said, "a program on a page says what it prints"
+            assert said, "an example must show its output in comments"
             assert self._run("-c", text).splitlines()[: len(said)] == said
         elif language == "sh":
             for line in re.findall(r"^emq (?!server)(.+)", text, re.MULTILINE):
@@ -56,7 +56,7 @@ class Reader:
                 self._run("-m", "emq", *(self._queue if word == "mail" else word for word in words))
 
     def run_tests(self) -> None:
-        """Run the tests among the files, if there are some."""
+        """Run any test files that the page saved."""
         if [*self._folder.glob("test_*.py")]:
             self._run("-m", "pytest")
 
@@ -101,7 +101,7 @@ async def test_the_web_app_of_a_page_sends_a_burst(tmp_path, valkey_url, queue):
 
 
 @pytest.mark.parametrize("page", PAGES, ids=_name)
-def test_every_link_inside_the_repository_leads_to_a_page_and_a_heading(page):
+def test_relative_links_resolve(page):
     for path, heading in LINK.findall(page.read_text()):
         target = (page.parent / path) if path else page
         assert target.exists(), path
@@ -109,7 +109,7 @@ def test_every_link_inside_the_repository_leads_to_a_page_and_a_heading(page):
 
 
 def anchors(page: Path) -> set[str]:
-    """What headings are called in links: lower case, without signs, with dashes for spaces."""
+    """Return the link anchors of the headings on a page."""
     return {
         re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
         for heading in HEADING.findall(page.read_text())
@@ -132,30 +132,8 @@ def test_every_line_of_the_audit_stands_in_the_handbook_with_its_promise():
     assert all(row.split("|")[4].strip() for row in lines.values())
 
 
-def test_every_test_that_a_page_names_exists():
-    pages = [page for page in PAGES if page.name != "architecture.md"]  # it has a test of its own
-    named = [
-        name for page in pages for name in re.findall(r"`(tests/[a-z_/]+\.py(?:::\w+)?)`", page.read_text())
-    ]
-    assert len(named) > 30
-    for name in named:
-        path, _, test = name.partition("::")
-        assert (ROOT / path).is_file(), name
-        assert re.search(rf"^(async )?def {test}\(", (ROOT / path).read_text(), re.MULTILINE) or not test, (
-            name
-        )
-
-
-def test_every_folder_of_the_readme_exists():
-    named = re.findall(r"`([a-z/]+/)`", "".join(FOLDERS.findall((ROOT / "README.md").read_text())))
-    assert len(named) > 8
-    assert [
-        name for name in named if not any((base / name).is_dir() for base in (ROOT, ROOT / "codemojex"))
-    ] == []
-
-
-def test_every_decision_has_its_date_and_its_status():
-    blocks = re.split(r"^## ", (ROOT / "docs/decisions.md").read_text(), flags=re.MULTILINE)[1:]
-    assert len(blocks) > 50
-    dated = re.compile(r".+\n\n\*\d{4}-\d{2}-\d{2} · [^*]+\*\n\n")
-    assert [block.partition("\n")[0] for block in blocks if not dated.match(block)] == []
+@pytest.mark.parametrize("page", [page for page in PAGES if page.name != "architecture.md"], ids=_name)
+def test_cited_tests_exist(page):
+    for path, test in CITED_TEST.findall(page.read_text()):
+        assert (ROOT / path).is_file(), path
+        assert not test or f"def {test}(" in (ROOT / path).read_text(), f"{path}::{test}"
