@@ -13,7 +13,7 @@ from ..errors import Closed, EmqError, Gone, NotSent, ServerRefused, Stale, Unce
 from ..queue.events import EventPublisher
 from ..queue.verbs import QueueVerbs
 from ..results import DONE, Again, Dead, Done, Later, Outcome, Refused, Result, Settlement, shortened
-from .handlers import HeldJob
+from .job import HeldJob
 from .lease import Lease
 
 RETRIES_AT_ONCE = 8

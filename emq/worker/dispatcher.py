@@ -17,7 +17,8 @@ from typing import TypeAlias
 from ..queue.batches import CLAIM_SLICE
 from ..results import DONE, Again, Claim, Dead, Outcome
 from .completer import Completer, Ending
-from .handlers import HeldJob, JobRecords, Outcomes, named, stack_of
+from .handlers import Outcomes, named, stack_of
+from .job import HeldJob, JobRecords
 from .lease import Lease, held_of
 from .lease_keeper import LeaseKeeper
 from .options import WorkerOptions

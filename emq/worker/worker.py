@@ -21,9 +21,11 @@ from ..queue.jobs import Queue
 from . import handlers
 from .completer import Completer
 from .dispatcher import Dispatcher
-from .handlers import BatchHandler, EachHandler, JobRecords
+from .handlers import BatchHandler, EachHandler
+from .job import JobRecords
 from .lease import Lease
-from .lease_keeper import LeaseKeeper, LoopGuard
+from .lease_keeper import LeaseKeeper
+from .loop_guard import LoopGuard
 from .maintenance import Maintenance
 from .options import WorkerOptions, WorkerStats
 from .relay import Relay

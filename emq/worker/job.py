@@ -1,0 +1,161 @@
+"""The job that a handler receives, and the records that the handler keeps for it."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import AsyncIterator, Sequence
+from typing import Any, NamedTuple
+
+from ..errors import EmqError, Gone, LeaseLost, NotActive, Stale
+from ..queue.jobs import Queue
+from ..results import Children, brief
+from .lease import Lease, now
+
+
+class JobRecords:
+    """Keeps it in the rows of the jobs, as long as they are ours; one for a worker.
+
+    Each verb raises ``LeaseLost`` when the job is not ours any more, and the errors of the queue's own verbs.
+
+    Args:
+        queue: the worker's.
+        lease_ms: the length of the worker's leases.
+    """
+
+    def __init__(self, queue: Queue, lease_ms: int) -> None:
+        self._queue = queue
+        self._lease_ms = lease_ms
+
+    @property
+    def queue(self) -> str:
+        """The queue's name."""
+        return self._queue.name
+
+    async def progress(self, lease: Lease, value: str) -> None:
+        """How far the job has come."""
+        async with self._holding(lease):
+            await self._queue.admin.update_progress(lease.id, value)
+
+    async def log(self, lease: Lease, line: str) -> None:
+        """One more line of its log."""
+        async with self._holding(lease):
+            await self._queue.admin.add_log(lease.id, line)
+
+    async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
+        """What the next attempt may go on from; the lease ends a whole lease from now."""
+        sent_at, lease_s = now(), self._lease_ms / 1000
+        async with self._holding(lease):
+            await self._queue.checkpoint(lease.id, lease.token, data, self._lease_ms)
+        lease.renew(sent_at + lease_s, sent_at + lease_s / 3)
+
+    async def restore(self, lease: Lease) -> bytes | None:
+        """The last of these."""
+        return await self._queue.restore(lease.id)
+
+    async def children(self, lease: Lease) -> Children:
+        """What its children came to."""
+        return await self._queue.flows.children(lease.id)
+
+    @contextlib.asynccontextmanager
+    async def _holding(self, lease: Lease) -> AsyncIterator[None]:
+        lease.check()
+        try:
+            yield
+        except (Gone, Stale, NotActive) as error:
+            await note_cancelled(self._queue, [lease])
+            lease.lose()
+            reason = f"{lease.id} was cancelled" if lease.cancelled else str(error)
+            raise LeaseLost(f"{reason}; stop, and write nothing for it") from error
+
+
+async def note_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
+    """Have leases that are about to be lost say whether their jobs were cancelled, if that can be learned now."""
+    with contextlib.suppress(EmqError, OSError):
+        states = await queue.admin.states([lease.id for lease in leases])
+        for lease, state in zip(leases, states, strict=True):
+            lease.cancelled = state == "cancelled"
+
+
+class _NoRecords(JobRecords):
+    """The records of a `HeldJob` that was constructed without any."""
+
+    def __init__(self) -> None:
+        pass
+
+    def __getattr__(self, name: str) -> Any:
+        raise AttributeError("this HeldJob belongs to no queue; create it with emq.testing.held_job()")
+
+
+class HeldJob(NamedTuple):
+    """A claimed job in the hands of a handler.
+
+    Attributes:
+        id: the JOB id.
+        payload: the bytes it was enqueued with.
+        token: the fencing token of this claim.
+        attempt: which attempt this is, from 1; lapsed leases count, delays do not.
+        group: the lane it belongs to, if any.
+        max_attempts: the job is dead when it fails in this attempt.
+        lease: asks whether the job is still ours: ``job.lease.held``, ``job.lease.check()``.
+        records: where the verbs below keep things.
+    """
+
+    id: str
+    payload: bytes
+    token: int
+    attempt: int
+    group: str | None
+    lease: Lease
+    max_attempts: int
+    records: JobRecords = _NoRecords()
+
+    @property
+    def queue(self) -> str:
+        """The name of the queue that it came from."""
+        return self.records.queue
+
+    async def progress(self, value: object) -> None:
+        """Store the job's progress as text, truncated at 1 MiB, and publish it as an event.
+
+        Raises:
+            LeaseLost: the job is not ours any more: stop, and write nothing for it.
+            ServerRefused, NotSent, Uncertain: as their names say; repeating is safe.
+        """
+        await self.records.progress(self.lease, str(value))
+
+    async def log(self, line: str) -> None:
+        """Append a line to the job's log, truncated at 1 MiB. The last 1,000 are kept until the job is done.
+
+        Raises:
+            LeaseLost, ServerRefused, NotSent, Uncertain: as for :meth:`progress`.
+        """
+        await self.records.log(self.lease, line)
+
+    async def checkpoint(self, data: str | bytes) -> None:
+        """Keep what the next attempt may go on from, in place of what was kept before, and the job for a lease more.
+
+        Both happen in one step, and only while the job is ours. It does not move ``timeout_ms``.
+
+        Raises:
+            LeaseLost, ServerRefused, NotSent, Uncertain: as for :meth:`progress`.
+        """
+        await self.records.checkpoint(self.lease, data)
+
+    async def restore(self) -> bytes | None:
+        """What the last checkpoint kept, in whichever attempt; ``None`` when there was none.
+
+        Raises:
+            ServerRefused, NotSent, Uncertain: as their names say.
+        """
+        return await self.records.restore(self.lease)
+
+    async def children(self) -> Children:
+        """What the children of the job came to; of one that is no parent of a flow, nothing.
+
+        Raises:
+            ServerRefused, NotSent, Uncertain: as their names say.
+        """
+        return await self.records.children(self.lease)
+
+    def __repr__(self) -> str:
+        return f"<HeldJob {self.id}, attempt {self.attempt} of {self.max_attempts}: {brief(self.payload)}>"
