@@ -22,6 +22,7 @@ from .job import HeldJob, JobRecords
 from .lease import Lease, held_of
 from .lease_keeper import LeaseKeeper
 from .options import WorkerOptions
+from .policy import Policies
 
 CANCEL_WITHIN_S = 1.0
 
@@ -85,6 +86,7 @@ class Dispatcher:
         completer: Completer,
         options: WorkerOptions,
         records: JobRecords,
+        policies: Policies,
     ) -> None:
         self._work = work
         self._per_call = per_call
@@ -92,6 +94,7 @@ class Dispatcher:
         self._completer = completer
         self._options = options
         self._records = records
+        self._policies = policies
         self._calls_at_once = options.concurrency or 1
         self._waiting: deque[_Call] = deque()
         self._calls: set[_Call] = set()
@@ -123,7 +126,7 @@ class Dispatcher:
     def dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
         """Take what was claimed in hand; ``leased_at`` is ``time.monotonic()`` from before the claim."""
         self.claimed += len(claims)
-        fit, limits = self._within_attempts(claims)
+        fit, limits, timeouts = self._within_attempts(claims)
         calls = [_Call() for _ in range(0, len(fit), self._per_call)]
         losers = chain.from_iterable(repeat(partial(self._note_lost, call), self._per_call) for call in calls)
         ids, tokens = [claim.id for claim in fit], [claim.token for claim in fit]
@@ -131,10 +134,7 @@ class Dispatcher:
         jobs = list(map(_held_job, fit, limits, leases, repeat(self._records)))
         for at, call in enumerate(calls):
             call.jobs = jobs[at * self._per_call : (at + 1) * self._per_call]
-        if self._options.timeout_ms is not None:
-            for at, call in enumerate(calls):
-                part = fit[at * self._per_call : (at + 1) * self._per_call]
-                call.timeout_s = self._options.timeout_of(part)
+            call.timeout_s = max(timeouts[at * self._per_call : (at + 1) * self._per_call])
         self._waiting += calls
         self._start()
 
@@ -194,22 +194,20 @@ class Dispatcher:
             if call.timeout_s < math.inf:
                 self._arm(call, call.task, call.timeout_s, self._time_out)
 
-    def _within_attempts(self, claims: Sequence[Claim]) -> tuple[Sequence[Claim], Sequence[int]]:
-        """The claims that may be worked on, and how many attempts each has."""
-        limit = self._options.max_attempts
-        if not callable(limit) and max([claim.token for claim in claims], default=0) <= limit:
-            return claims, [limit] * len(claims)
-        fit = [(claim, most) for claim in claims if (most := self._attempts(claim)) is not None]
-        return [claim for claim, _ in fit], [most for _, most in fit]
-
-    def _attempts(self, claim: Claim) -> int | None:
-        """How many it has; None when they are spent: then it is buried."""
-        limit = self._options.attempts_of(claim)
-        if claim.attempt <= limit:
-            return limit
-        reason = f"attempt {claim.attempt} of {limit}: its lease lapsed too often, so it may be killing its workers"
-        self._completer.settle([Ending(claim.id, claim.token, Dead(reason))])
-        return None
+    def _within_attempts(self, claims: Sequence[Claim]) -> tuple[Sequence[Claim], list[int], list[float]]:
+        """Dead-letter the claims that have no attempt left. Return the others, with their limits and timeouts."""
+        limits, timeouts = self._policies.limits(claims)
+        fit = [claim.token - claim.uncounted <= limit for claim, limit in zip(claims, limits, strict=True)]
+        if all(fit):
+            return claims, limits, timeouts
+        for claim, limit in zip(claims, limits, strict=True):
+            if claim.attempt > limit:
+                reason = (
+                    f"attempt {claim.attempt} of {limit}: "
+                    "its lease lapsed too often, so it may be killing its workers"
+                )
+                self._completer.settle([Ending(claim.id, claim.token, Dead(reason))])
+        return list(compress(claims, fit)), list(compress(limits, fit)), list(compress(timeouts, fit))
 
     async def _run(self, place: _Place) -> Outcomes:
         """Make a call, and the next ones while they are quick and leave nothing behind: a task for each costs more."""
@@ -316,7 +314,7 @@ class Dispatcher:
     def _ending(self, job: HeldJob, outcome: Outcome) -> Ending:
         delay_ms = 0
         if isinstance(outcome, Again):
-            delay_ms = self._options.delay_of(job.attempt) if outcome.delay_ms is None else outcome.delay_ms
+            delay_ms = self._policies.delay_of(job) if outcome.delay_ms is None else outcome.delay_ms
         # Its lease is kept until the server has said what became of it: settling may take longer than a lease.
         return Ending(job.id, job.token, outcome, delay_ms, job.max_attempts, job.lease)
 

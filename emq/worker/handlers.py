@@ -79,12 +79,12 @@ def _is_outcome(answer: object) -> bool:
 
 
 def each(
-    handler: EachHandler, middleware: Sequence[Middleware], delay_of: Callable[[int], int]
+    handler: EachHandler, middleware: Sequence[Middleware], delay_of: Callable[[HeldJob], int]
 ) -> Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]:
     """Run ``handler`` for one job: returning means done, raising means again or dead.
 
     Args:
-        delay_of: from the attempt that failed to milliseconds until the next.
+        delay_of: returns the milliseconds until the next attempt of a job that failed.
 
     Raises:
         MalformedArgument: it is a plain function, or some middleware is.
@@ -152,7 +152,7 @@ def require_async(handler: object, name: str) -> None:
 
 
 def _failure(
-    error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[int], int] | None = None
+    error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
 ) -> Outcome:
     """The outcome of a handler that raised; what is not the handler's own doing goes on up."""
     _begin_with_the_handler(error)
@@ -174,7 +174,7 @@ def _failure(
     if job.attempt >= job.max_attempts:
         then = ", the last: it is a dead letter"
     elif delay_of is not None:  # else each of many jobs has its own
-        delay_ms = delay_of(job.attempt)
+        delay_ms = delay_of(job)
         then = f", again in {delay_ms / 1000:.1f} s"
     log.warning(
         "the handler of %s failed in attempt %d of %d%s",

@@ -22,6 +22,9 @@ class JobRecords:
         lease_ms: the length of the worker's leases.
     """
 
+    state: Any = None
+    """The value that the worker's lifespan yielded."""
+
     def __init__(self, queue: Queue, lease_ms: int) -> None:
         self._queue = queue
         self._lease_ms = lease_ms
@@ -30,6 +33,11 @@ class JobRecords:
     def queue(self) -> str:
         """The queue's name."""
         return self._queue.name
+
+    @property
+    def source(self) -> Queue:
+        """The queue itself."""
+        return self._queue
 
     async def progress(self, lease: Lease, value: str) -> None:
         """How far the job has come."""
@@ -113,6 +121,16 @@ class HeldJob(NamedTuple):
     def queue(self) -> str:
         """The name of the queue that it came from."""
         return self.records.queue
+
+    @property
+    def source(self) -> Queue:
+        """The queue that it came from. Use it, or ``job.source.conn.queue(name)``, to enqueue follow-up jobs."""
+        return self.records.source
+
+    @property
+    def state(self) -> Any:
+        """The value that ``WorkerOptions.lifespan`` yielded, or ``None`` without a lifespan."""
+        return self.records.state
 
     async def progress(self, value: object) -> None:
         """Store the job's progress as text, truncated at 1 MiB, and publish it as an event.

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import inspect
 import logging
 import math
 from collections.abc import Callable, Sequence
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
+from typing import Any, TypeAlias
 
 from ..backoff import Backoff, exponential
 from ..errors import MalformedArgument
@@ -18,6 +21,42 @@ LONGEST_MS = 10**14
 """A delay as far as the wire carries one, some three thousand years."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
+
+
+Lifespan: TypeAlias = Callable[[], AbstractAsyncContextManager[object]]
+
+
+def require_count(name: str, value: object, least: int = 1) -> None:
+    """Raise ``MalformedArgument`` unless ``value`` is an integer of at least ``least``."""
+    if type(value) is not int or value < least:
+        raise MalformedArgument(f"{name} must be an integer of at least {least}, not {value!r:.40}")
+
+
+def require_backoff(backoff: object) -> None:
+    """Raise ``MalformedArgument`` unless ``backoff`` is callable."""
+    if not callable(backoff):
+        raise MalformedArgument(
+            f"backoff must be a function from attempts to ms, such as emq.backoff.fixed(ms), not {backoff!r:.40}"
+        )
+
+
+def _require_lifespan(lifespan: Any) -> None:
+    if (
+        not callable(lifespan)
+        or inspect.isasyncgenfunction(lifespan)
+        or inspect.iscoroutinefunction(lifespan)
+        or (isinstance(lifespan, AbstractAsyncContextManager) and not isinstance(lifespan, type))
+    ):
+        raise MalformedArgument(
+            f"lifespan must be a function that returns an async context manager, not {lifespan!r:.80}: "
+            "decorate it with @contextlib.asynccontextmanager and pass it without calling it"
+        )
+    try:
+        inspect.signature(lifespan).bind()
+    except TypeError as error:
+        raise MalformedArgument(f"lifespan must be callable without arguments: {error}") from None
+    except ValueError:  # a built-in without a signature
+        pass
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +83,8 @@ class WorkerOptions:
         backoff: attempts so far -> milliseconds until the next.
         events: publish what jobs came to on the queue's events channel, when somebody listens.
         grace_ms: after ``stop()``, how long handlers may still run and jobs be settled.
+        lifespan: a function without arguments that returns an async context manager. The worker enters it before the
+            first claim and exits it after the last job. Handlers read the value that it yields as ``job.state``.
 
     Raises:
         MalformedArgument: one of them cannot be; the sentence says which.
@@ -59,18 +100,18 @@ class WorkerOptions:
     events: bool = True
     timeout_ms: int | Callable[[Claim], int | None] | None = None
     middleware: Sequence[Middleware] = ()
+    lifespan: Lifespan | None = None
 
     def __post_init__(self) -> None:
         for name in ("lease_ms", "batch", "concurrency", "beat_ms", "max_attempts", "grace_ms", "timeout_ms"):
             value = getattr(self, name)
             if name in ("max_attempts", "timeout_ms") and callable(value):
                 continue
-            if value is not None and (type(value) is not int or value <= 0):
-                raise MalformedArgument(f"{name} is {value!r:.40}: give a whole number above 0")
-        if not callable(self.backoff):
-            raise MalformedArgument(
-                f"backoff is {self.backoff!r:.40}: give a function from attempts to ms, such as emq.backoff.fixed(ms)"
-            )
+            if value is not None:
+                require_count(name, value)
+        require_backoff(self.backoff)
+        if self.lifespan is not None:
+            _require_lifespan(self.lifespan)
 
     def delay_of(self, attempt: int) -> int:
         """Milliseconds until the attempt after ``attempt``; a backoff that fails is told to the log and means 1 s."""

@@ -28,6 +28,7 @@ from .lease_keeper import LeaseKeeper
 from .loop_guard import LoopGuard
 from .maintenance import Maintenance
 from .options import WorkerOptions, WorkerStats
+from .policy import Policies
 from .relay import Relay
 
 HURRY_S = 0.1
@@ -112,16 +113,19 @@ class Worker:
         self._completer = Completer(
             self._jobs, self._outage, self._pause, self._note_settled, self._publisher
         )
+        policies = Policies(self._options, batch if handler is None else handler)
         if handler is not None and batch is None:
-            work, per_call = handlers.each(handler, options.middleware, options.delay_of), 1
+            work, per_call = handlers.each(handler, options.middleware, policies.delay_of), 1
         elif batch is not None and handler is None:
             work, per_call = handlers.batch(batch, options.middleware), self._options.batch
         else:
             raise MalformedArgument(
                 "a worker has one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
             )
-        records = JobRecords(queue, self._options.lease_ms)
-        self._dispatcher = Dispatcher(work, per_call, self._keeper, self._completer, self._options, records)
+        self._records = JobRecords(queue, self._options.lease_ms)
+        self._dispatcher = Dispatcher(
+            work, per_call, self._keeper, self._completer, self._options, self._records, policies
+        )
         self._begun = False
         self._uncertain = False
         self._claimed_at: float | None = None
@@ -167,6 +171,13 @@ class Worker:
         if self._begun:
             raise EmqError("a worker runs once: make another")
         self._begun = True
+        try:
+            async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:
+                await self._serve(until_empty)
+        finally:
+            self._ended.set()
+
+    async def _serve(self, until_empty: bool) -> None:
         self._keeper.start(LoopGuard(self._jobs.name, self._options.lease_ms, self._dispatcher.overdue))
         helpers = [
             asyncio.create_task(helper.run())
@@ -308,11 +319,8 @@ class Worker:
         for helper in helpers:
             helper.cancel()
         self._keeper.signal()
-        try:
-            await asyncio.gather(*helpers, return_exceptions=True)
-            await self._keeper.stopped(KEEPER_WITHIN_S)
-        finally:
-            self._ended.set()
+        await asyncio.gather(*helpers, return_exceptions=True)
+        await self._keeper.stopped(KEEPER_WITHIN_S)
 
     async def _pause(self, seconds: float) -> None:
         """Wait, but not for long once the worker is to stop."""

@@ -494,7 +494,7 @@ async def test_a_worker_can_be_made_wrong_in_a_few_ways_and_says_so(conn: emq.Co
         {"beat_ms": 1.5},
         {"max_attempts": True},
     ):
-        with pytest.raises(ValueError, match="above 0"):
+        with pytest.raises(ValueError, match="at least 1"):
             WorkerOptions(**wrong)
 
 

@@ -204,7 +204,7 @@ async def test_a_handler_may_be_an_object_a_method_or_a_part_of_a_function(
     "wrong", [{"lease_ms": 0}, {"batch": "7"}, {"grace_ms": 1.5}, {"max_attempts": -1}, {"backoff": 5}]
 )
 def test_an_option_that_cannot_be_is_refused_and_named(wrong: dict[str, Any]) -> None:
-    with pytest.raises(MalformedArgument, match=f"^{next(iter(wrong))} is ") as refused:
+    with pytest.raises(MalformedArgument, match=f"^{next(iter(wrong))} must be ") as refused:
         WorkerOptions(**wrong)
 
     assert isinstance(refused.value, ValueError)
