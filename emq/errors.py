@@ -174,6 +174,14 @@ class Died(EmqError):
         self.reason = reason
 
 
+class ResultError(EmqError):
+    """A task's job completed, but its return value could not be stored or does not match the return annotation."""
+
+
+class ProcessDied(EmqError):
+    """The child process of a task crashed or did not start. This fails one attempt of one job."""
+
+
 class Stale(EmqError):
     """The fencing token is no longer the job's: someone else claimed it, or it was settled. Drop it."""
 

@@ -186,7 +186,7 @@ def _failure(
 def _begin_with_the_handler(error: BaseException) -> None:
     """Leave out of its traceback how a worker calls a handler, which is the same each time."""
     trace = error.__traceback__
-    while trace is not None and trace.tb_frame.f_globals.get("__package__") == __package__:
+    while trace is not None and trace.tb_frame.f_globals.get("__name__", "").startswith("emq.worker."):
         trace = trace.tb_next
     if trace is not None:  # else it is a fault of a worker's own
         error.__traceback__ = trace

@@ -126,6 +126,8 @@ class Worker:
         self._dispatcher = Dispatcher(
             work, per_call, self._keeper, self._completer, self._options, self._records, policies
         )
+        # A handler with resources of its own, such as the child processes of tasks, frees them in this attribute.
+        self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
         self._begun = False
         self._uncertain = False
         self._claimed_at: float | None = None
@@ -173,7 +175,11 @@ class Worker:
         self._begun = True
         try:
             async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:
-                await self._serve(until_empty)
+                try:
+                    await self._serve(until_empty)
+                finally:
+                    if self._handler_cleanup is not None:
+                        await self._handler_cleanup()
         finally:
             self._ended.set()
 
