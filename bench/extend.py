@@ -27,7 +27,8 @@ from pathlib import Path
 import emq
 from emq.cli import native
 from emq.connection.wire import Word
-from emq.keys import Keyspace, script
+from emq.keys import Keyspace
+from emq.scripts import script
 from tests.emq.core.constellations import free_ports, wait_for
 from tests.emq.native.raw import Raw
 from tests.servers import Kind, ServerProcess, binary_of

@@ -8,7 +8,8 @@ from urllib.parse import urlsplit
 
 import emq
 from emq.connection.wire import pack, pack_script
-from emq.keys import Keyspace, Script, script
+from emq.keys import Keyspace
+from emq.scripts import Script, script
 
 
 def enqueue_rate(url: str, queue: str, jobs: int, payload: bytes, flush: int) -> float:

@@ -58,7 +58,7 @@ from .errors import (
     WrongState,
 )
 from .ids import BrandedId, Minter, encode, group, group_number, is_valid, mint, mint_many, parse, set_node
-from .keys import Keyspace, Script, slot
+from .keys import Keyspace, slot
 from .nodes import NodeLease, lease_node
 from .queue.events import Event, Events
 from .queue.jobs import Jobs, Queue, send_until_landed
@@ -81,6 +81,7 @@ from .results import (
     Settlement,
     Verdict,
 )
+from .scripts import Script
 from .worker.handlers import HeldJob
 from .worker.lease import Lease
 from .worker.lease_keeper import LeaseKeeper

@@ -1,28 +1,20 @@
-"""Every key name of a queue, and the checks of what goes into one.
+"""The key names of a queue, and their cluster slot. docs/keys.md describes each key.
 
-A queue's keys share the hash tag ``{<queue>}``, so all of them live in one cluster slot. docs/keys.md says what
-each holds.
+A queue's keys share the hash tag ``{<queue>}``, so all of them are in one slot.
 
 Every script call declares the queue's base, ``emq:{<queue>}:``, and at least one other key. The base never exists, so
 neither node runs the call while the slot is migrating. See "Slot migration" in docs/keys.md.
-
-The transitions: one Lua file each, read once, known to servers by its SHA-1.
-
-A line ``-- include: name`` in a script, or in what it includes, stands for ``lua/shared/name.lua``.
 """
 
 from __future__ import annotations
 
 import binascii
-import functools
-import hashlib
 import re
-from dataclasses import dataclass, field
-from pathlib import Path
 
 from .errors import MalformedQueue
 from .ids import gate, gate_group
 from .limits import QUEUE_CHARS
+from .scripts import Script as Script  # an import path of earlier releases
 
 SHARED_BASE = "{emq}:"
 """What the keys begin with that belong to no queue; all are in one slot."""
@@ -151,47 +143,3 @@ def slot(key: str | bytes) -> int:
         if end > start + 1:
             raw = raw[start + 1 : end]
     return binascii.crc_hqx(raw, 0) % 16384
-
-
-TWINS = {"extend_lock": "EMQ.EXTEND", "extend_locks": "EMQ.EXTENDS"}
-"""Scripts that native/emq.c also offers as commands: the same keys, the same arguments, the same replies."""
-
-_include = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
-
-
-@dataclass(frozen=True, slots=True)
-class Script:
-    """One transition: its name, its full text, and the SHA-1 that EVALSHA takes."""
-
-    name: str
-    text: str = field(repr=False)
-    sha: str
-
-    @classmethod
-    def of(cls, name: str, text: str) -> Script:
-        """A script; one of a program's own goes to `Connector.run` like those of the queue."""
-        return cls(name, text, hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest())
-
-    @property
-    def twin(self) -> str | None:
-        """The native command with the same keys, arguments and replies, if there is one."""
-        return TWINS.get(self.name)
-
-
-@functools.cache
-def folder() -> Path:
-    """Where the Lua files are: inside an installed package, at the top of the tree in a checkout."""
-    here = Path(__file__).resolve().parent
-    inside = here / "lua"
-    return inside if inside.is_dir() else here.parent / "lua"
-
-
-@functools.cache
-def script(name: str) -> Script:
-    """The transition called ``name``, with its shared blocks put in."""
-    return Script.of(name, _whole(folder() / f"{name}.lua") + "\n")
-
-
-def _whole(path: Path) -> str:
-    text = path.read_text(encoding="utf-8").rstrip("\n")
-    return _include.sub(lambda line: _whole(folder() / "shared" / f"{line[1]}.lua"), text)

@@ -21,8 +21,9 @@ from .compat.nodes import NodeLease, lease_node
 from .connection.wire import Reply, Word
 from .errors import EmqError, NoNode, ServerRefused, reason_of
 from .ids import NODES, process_minter, unix_ms
-from .keys import NODE_KEYS, Script, script
+from .keys import NODE_KEYS
 from .results import Refused
+from .scripts import Script, script
 
 __all__ = ["NoNode", "NodeKeeper", "NodeLease", "lease_node"]
 

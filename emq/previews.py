@@ -11,13 +11,14 @@ from dataclasses import dataclass
 from typing import Literal, Self
 
 from .connection.wire import Reply, ServerError, Word, checked
-from .keys import Keyspace, script
+from .keys import Keyspace
 from .limits import KIB, MIB, original_size, truncated
 from .queue.flows import CHILD_OUTCOMES, read_children
 from .queue.jobs import Queue
 from .queue.repeats import REPEAT_FIELDS, Repeat, read_repeat
 from .queue.views import DEAD_FIELDS, FIELDS, DeadLetter, JobRow, dead_letter, job_row
 from .results import Children
+from .scripts import script
 
 PREVIEW_BYTES = 64 * KIB
 """The part of a stored value that is read."""

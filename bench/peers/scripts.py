@@ -9,7 +9,8 @@ from dataclasses import dataclass
 import emq
 from bench.floor import dial
 from emq.connection.wire import MORE, Word, pack, reader
-from emq.keys import Keyspace, script
+from emq.keys import Keyspace
+from emq.scripts import script
 
 SIZES = (10, 100, 1_000)
 ROUNDS = 60

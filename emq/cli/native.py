@@ -24,7 +24,7 @@ from ..connection.connector import Connector, open_connector
 from ..connection.native import has_twins
 from ..connection.wire import ServerError
 from ..errors import NoNative
-from ..keys import TWINS
+from ..scripts import TWINS
 from .shell import Json, echo, say_json
 
 FLAGS = (

@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING
 from ..clock import now
 from ..errors import Closed, EmqError, MalformedArgument, NoNode
 from ..ids import NODES, Minter, process_minter
-from ..keys import NODE_KEYS, script
+from ..keys import NODE_KEYS
+from ..scripts import script
 
 if TYPE_CHECKING:
     from ..connection.connector import Connector

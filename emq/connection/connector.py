@@ -18,8 +18,9 @@ from typing import TYPE_CHECKING, Any, ParamSpec
 from ..backoff import until_reached
 from ..errors import Closed, EmptyPipeline, EmqError
 from ..ids import set_node
-from ..keys import OF_QUEUES, Script, queue_of, slot
+from ..keys import OF_QUEUES, queue_of, slot
 from ..nodes import NodeKeeper
+from ..scripts import Script
 from .delivery import Delivery, Frames, OnDemand
 from .eviction import warn_of_eviction
 from .migration import longest_wait_s

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from ..errors import EmqError, NoNative, NotSent, Uncertain
-from ..keys import TWINS
+from ..scripts import TWINS
 from .wire import Broken, Reply, ServerError, checked, pack
 
 if TYPE_CHECKING:

@@ -10,9 +10,10 @@ from ..connection.connector import Connector
 from ..connection.wire import Reply, checked, pairs
 from ..errors import Gone, MalformedArgument
 from ..ids import gate, is_valid, parse
-from ..keys import Keyspace, script
+from ..keys import Keyspace
 from ..limits import note
 from ..results import Counts
+from ..scripts import script
 from .batches import Progress, encoded, positive
 from .events import Events
 from .lanes import LANES_SLICE, Lanes, drain, set_rate

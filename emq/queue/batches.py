@@ -23,7 +23,7 @@ from ..errors import (
     Uncertain,
 )
 from ..ids import is_valid, surely_valid
-from ..keys import Keyspace, Script, script
+from ..keys import Keyspace
 from ..limits import MIB, VALUE_BYTES, oversized
 from ..results import (
     DUPLICATE,
@@ -35,6 +35,7 @@ from ..results import (
     Settlement,
     Verdict,
 )
+from ..scripts import Script, script
 
 T = TypeVar("T")
 

@@ -8,8 +8,9 @@ from datetime import datetime
 from ..connection.connector import Connector
 from ..connection.wire import Reply, ServerError, checked, pack_script, pairs
 from ..ids import EPOCH_MS, encode, gate, is_valid
-from ..keys import Keyspace, script
+from ..keys import Keyspace
 from ..results import Refused, Requeued
+from ..scripts import script
 from .admin import Admin, require_row
 from .batches import Progress, flush_each, moment_ms, positive
 from .verbs import about

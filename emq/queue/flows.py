@@ -31,9 +31,10 @@ from ..errors import (
     reason_of,
 )
 from ..ids import is_valid
-from ..keys import Keyspace, script
+from ..keys import Keyspace
 from ..limits import FLOW_DEPTH, FLOW_JOBS
 from ..results import Admission, Children, Refused, Verdict
+from ..scripts import script
 from .batches import (
     CHUNK_BYTES,
     NOT_A_GROUP,

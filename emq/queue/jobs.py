@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overloa
 from ..backoff import Outage
 from ..errors import Closed, EmptyPipeline, Gone, NotSent, ServerRefused, Uncertain, reason_of
 from ..ids import is_valid, mint
-from ..keys import script
 from ..results import Admission, Claim, Counts, KeyVerdict, Refused, Verdict
+from ..scripts import script
 from .batches import (
     admitted,
     encoded_all,

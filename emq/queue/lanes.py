@@ -13,8 +13,9 @@ from ..connection.connector import Connector
 from ..connection.wire import checked
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
-from ..keys import Keyspace, script
+from ..keys import Keyspace
 from ..results import Admission, Claim, KeyVerdict, Verdict
+from ..scripts import script
 from .batches import (
     NOT_A_GROUP,
     Progress,

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 
 from ..connection.connector import Connector
 from ..errors import WrongState
-from ..keys import Keyspace, script
+from ..keys import Keyspace
+from ..scripts import script
 from .batches import Progress
 from .lanes import Lanes
 from .views import State

@@ -14,9 +14,10 @@ from ..connection.wire import Reply, ServerError, Word, checked
 from ..errors import EmqError, MalformedArgument, ServerRefused
 from ..escaping import sanitize_record
 from ..ids import gate_group, mint
-from ..keys import Keyspace, script
+from ..keys import Keyspace
 from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
+from ..scripts import script
 from .admin import with_scores
 from .batches import encoded, positive
 

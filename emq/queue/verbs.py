@@ -19,9 +19,10 @@ from ..errors import (
     WrongState,
 )
 from ..ids import gate, is_valid, surely_valid
-from ..keys import Keyspace, Script, script
+from ..keys import Keyspace
 from ..limits import KEY_CHARS, require_length
 from ..results import Admission, Claim, Held, KeyVerdict, Refused, Settlement, Verdict
+from ..scripts import Script, script
 from .batches import (
     CHUNK,
     MOST_ITEMS,

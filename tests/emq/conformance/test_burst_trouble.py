@@ -5,7 +5,8 @@ from __future__ import annotations
 import emq
 from emq.connection.delivery import Delivery
 from emq.connection.wire import pack, pack_script
-from emq.keys import Keyspace, script, slot
+from emq.keys import Keyspace, slot
+from emq.scripts import script
 from tests.emq.core.makers import Maker, ids, said
 from tests.servers import ServerProcess
 

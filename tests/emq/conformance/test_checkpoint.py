@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import emq
-from emq.keys import script
+from emq.scripts import script
 from tests.emq.conformance.test_extend import TABLE
 from tests.emq.core.makers import Maker
 

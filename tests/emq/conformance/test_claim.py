@@ -8,8 +8,8 @@ import pytest
 
 import emq
 from emq.errors import MalformedArgument
-from emq.keys import script
 from emq.results import Counts
+from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
 

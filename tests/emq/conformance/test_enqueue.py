@@ -9,7 +9,8 @@ import pytest
 
 import emq
 from emq.errors import MalformedArgument, WrongKind
-from emq.keys import Keyspace, script
+from emq.keys import Keyspace
+from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids, pairs, said
 

@@ -9,7 +9,7 @@ import pytest
 
 import emq
 from emq.errors import MalformedArgument
-from emq.keys import script
+from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.books import A, B, C, fill, wrong

@@ -7,7 +7,7 @@ import pytest
 import emq
 from emq.errors import MalformedArgument, MalformedId, WrongKind
 from emq.ids import group_number, is_valid
-from emq.keys import script
+from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, said
 from tests.emq.lanes.books import A, B, fill, ids, wrong

@@ -6,8 +6,8 @@ import pytest
 
 import emq
 from emq.errors import MalformedArgument, MalformedId
-from emq.keys import script
 from emq.results import Counts
+from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.books import keys_of

@@ -9,10 +9,10 @@ import pytest
 import emq
 from emq.errors import MalformedArgument, MalformedId, WrongState
 from emq.ids import encode
-from emq.keys import script
 from emq.queue.admin import Admin
 from emq.queue.views import State
 from emq.results import Counts
+from emq.scripts import script
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.books import A, B, C, fill, keys_of, wrong
 

@@ -6,10 +6,11 @@ import asyncio
 from collections.abc import Sequence
 
 import emq
-from emq.keys import Keyspace, folder, script
+from emq.keys import Keyspace
 from emq.queue.events import Event
 from emq.queue.views import State
 from emq.results import Counts
+from emq.scripts import folder, script
 
 
 def ids(count: int) -> list[str]:

@@ -15,8 +15,9 @@ import emq
 from emq.connection.delivery import OnDemand, in_parts
 from emq.connection.wire import Wire, pack
 from emq.ids import encode, is_valid, surely_valid
-from emq.keys import Keyspace, script
+from emq.keys import Keyspace
 from emq.queue.batches import EXTEND_SLICE
+from emq.scripts import script
 
 KEYS = Keyspace("a.queue-with_a.long-name")
 GROUP = emq.group("PLR", 5_000_000_101)

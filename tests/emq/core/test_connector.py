@@ -13,7 +13,8 @@ import uvloop
 import emq
 from emq.connection.wire import Wire
 from emq.errors import Closed, ServerRefused, Unreachable
-from emq.keys import Keyspace, script
+from emq.keys import Keyspace
+from emq.scripts import script
 from tests.emq.core.makers import live_through, pairs
 
 

@@ -6,7 +6,8 @@ import re
 
 import pytest
 
-from emq.keys import Keyspace, folder
+from emq.keys import Keyspace
+from emq.scripts import folder
 from tests.emq.core.test_scripts import COROUTINES, VERBS, header
 
 DOCS = folder().parent / "docs"

@@ -11,8 +11,9 @@ from emq.backoff import doubling, full_jitter
 from emq.embedded.server import EmbeddedServer
 from emq.errors import WrongState
 from emq.ids import Minter, process_minter
-from emq.keys import Keyspace, script
+from emq.keys import Keyspace
 from emq.queue.views import dead_letter
+from emq.scripts import script
 from emq.worker.lease_keeper import LeaseKeeper
 
 ID = "JOB0KHTOWnGLuA"

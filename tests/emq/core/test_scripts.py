@@ -14,7 +14,7 @@ import hiredis
 import pytest
 
 import emq
-from emq.keys import NODE_KEYS, Keyspace, folder, script
+from emq.keys import NODE_KEYS, Keyspace
 from emq.keys import slot as slot_of
 from emq.nodes import FEW, NodeKeeper
 from emq.previews import Previews
@@ -22,6 +22,7 @@ from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
 from emq.queue.repeats import Repeats
+from emq.scripts import folder, script
 
 VERBS = sorted(path.stem for path in folder().glob("*.lua"))
 ID = "JOB0KHTOWnGLuA"
@@ -170,11 +171,11 @@ class Recorder:
         self.there: dict[tuple[Any, ...], Any] = {}
         self.sent: list[tuple[str, Sequence[str], Sequence[Any]]] = []
 
-    async def run(self, script: emq.keys.Script, keys: Sequence[str], args: Sequence[Any], **_: Any) -> Any:
+    async def run(self, script: emq.Script, keys: Sequence[str], args: Sequence[Any], **_: Any) -> Any:
         self.sent.append((script.name, keys, args))
         return self.reply
 
-    async def scan_with(self, script: emq.keys.Script, keys: Sequence[str], args: Sequence[Any]) -> Any:
+    async def scan_with(self, script: emq.Script, keys: Sequence[str], args: Sequence[Any]) -> Any:
         yield await self.run(script, keys, ("0", *args))
 
     async def command(self, *words: Any) -> list[bytes]:
@@ -184,13 +185,13 @@ class Recorder:
         return [self.there.get(command[:2], 0) for command in commands]
 
     async def flush(
-        self, script: emq.keys.Script, calls: Sequence[Any], unanswered: int | None = None
+        self, script: emq.Script, calls: Sequence[Any], unanswered: int | None = None
     ) -> list[Any]:
         for keys, args, *columns in calls:
             self.sent.append((script.name, keys, [*args, *itertools.chain(*itertools.chain(*columns))]))
         return [self.reply] * len(calls)
 
-    async def flush_frames(self, script: emq.keys.Script, key: str, frames: Sequence[bytes]) -> list[Any]:
+    async def flush_frames(self, script: emq.Script, key: str, frames: Sequence[bytes]) -> list[Any]:
         for frame in frames:
             reader = hiredis.Reader(encoding="utf-8")  # a command travels as a reply of many words does
             reader.feed(frame)

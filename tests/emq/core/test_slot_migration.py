@@ -18,8 +18,9 @@ from codemojex.outbound.wakeups import SharedBudgets
 from emq.connection import delivery, subscription
 from emq.connection.connector import open_connector
 from emq.errors import VersionMismatch
-from emq.keys import VERSION, VERSION_KEY, Keyspace, Script
+from emq.keys import VERSION, VERSION_KEY, Keyspace
 from emq.queue import admin
+from emq.scripts import Script
 from tests.emq.core.constellations import TestCluster, clustered
 from tests.emq.core.makers import ids
 from tests.emq.core.migrations import Migration, Workload, migration_of, until, working

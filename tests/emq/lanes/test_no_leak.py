@@ -10,7 +10,8 @@ import os
 import pytest
 
 import emq
-from emq.keys import Keyspace, folder
+from emq.keys import Keyspace
+from emq.scripts import folder
 from tests.emq.lanes.books import METRICS, keys_of, wrong
 from tests.emq.lanes.echomq import ignored, misread
 from tests.emq.lanes.strolling import Stroll

@@ -9,7 +9,7 @@ from types import TracebackType
 from typing import Any
 
 from emq.connection.wire import MORE, Word, pack, reader
-from emq.keys import script
+from emq.scripts import script
 
 
 class Raw:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from emq.connection.wire import ServerError, Word
-from emq.keys import script
+from emq.scripts import script
 
 IDS: list[Word] = [f"JOB0KHTOWnGL{at:02}" for at in range(8)]
 ODD_IDS: list[Word] = ["", "x", "a:b", b"\x00\xff", "JOB0KHTOWnGLuA ", "emq:{", "é" * 40]

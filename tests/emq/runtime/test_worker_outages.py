@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 
 import emq
-from emq.keys import Keyspace, script
+from emq.keys import Keyspace
 from emq.results import Again, Counts
+from emq.scripts import script
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
