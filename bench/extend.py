@@ -26,7 +26,7 @@ from pathlib import Path
 
 import emq
 from emq.cli import native
-from emq.connection.wire import Word
+from emq.connection.resp import Word
 from emq.keys import Keyspace
 from emq.scripts import script
 from tests.emq.core.constellations import free_ports, wait_for

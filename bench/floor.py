@@ -7,7 +7,7 @@ import time
 from urllib.parse import urlsplit
 
 import emq
-from emq.connection.wire import pack, pack_script
+from emq.connection.resp import pack, pack_script
 from emq.keys import Keyspace
 from emq.scripts import Script, script
 

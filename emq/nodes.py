@@ -18,7 +18,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
 from .compat.nodes import NodeLease, lease_node
-from .connection.wire import Reply, Word
+from .connection.resp import Reply, Word
 from .errors import EmqError, NoNode, ServerRefused, reason_of
 from .ids import NODES, process_minter, unix_ms
 from .keys import NODE_KEYS

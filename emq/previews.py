@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, Self
 
-from .connection.wire import Reply, ServerError, Word, checked
+from .connection.resp import Reply, ServerError, Word, checked
 from .keys import Keyspace
 from .limits import KIB, MIB, original_size, truncated
 from .queue.flows import CHILD_OUTCOMES, read_children

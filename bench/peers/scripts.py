@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import emq
 from bench.floor import dial
-from emq.connection.wire import MORE, Word, pack, reader
+from emq.connection.resp import MORE, Word, pack, reader
 from emq.keys import Keyspace
 from emq.scripts import script
 

@@ -25,9 +25,9 @@ from .delivery import Delivery, Frames, OnDemand
 from .eviction import warn_of_eviction
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, fill, is_missing, on_each_primary, scan
+from .resp import Call, Reply, ServerError, Word, checked, pack, pack_items, pack_script
 from .subscription import Subscription, subscribe
 from .urls import parse_url
-from .wire import Call, Reply, ServerError, Word, checked, pack, pack_items, pack_script
 
 if TYPE_CHECKING:
     from ..queue.jobs import Queue
@@ -259,7 +259,7 @@ class Connector:
         return checked(reply)
 
     async def pipeline(self, commands: Sequence[Sequence[Word]]) -> list[Reply]:
-        """Plain commands of one queue in one flush; error replies are :class:`emq.connection.wire.ServerError` values.
+        """Plain commands of one queue in one flush; error replies are :class:`emq.connection.resp.ServerError` values.
 
         Raises:
             EmptyPipeline: there are none.
@@ -360,7 +360,7 @@ class Connector:
             unanswered: how many of them the server may have at a time; by default all.
 
         Returns:
-            The replies in the order of the calls; an error reply is a :class:`emq.connection.wire.ServerError` value.
+            The replies in the order of the calls; an error reply is a :class:`emq.connection.resp.ServerError` value.
 
         Raises:
             EmptyPipeline: there are none.

@@ -16,7 +16,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Generic, TypeAlias, TypeVar, overload
 
 from ..errors import NotSent, Uncertain, Unreachable
-from .wire import Broken, Reply, ServerError, Wire, pack
+from .resp import Reply, ServerError, pack
+from .wire import Broken, Wire
 
 if TYPE_CHECKING:
     from .server import Server

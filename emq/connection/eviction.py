@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from ..errors import EmqError
 from .native import exchange
-from .wire import pack, pairs
+from .resp import pack, pairs
 
 if TYPE_CHECKING:
     from .server import Server

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from ..errors import HandshakeRefused, VersionMismatch
 from ..keys import VERSION, VERSION_KEY
-from .wire import Reply, ServerError, pack
+from .resp import Reply, ServerError, pack
 
 _READ = pack(("GET", VERSION_KEY))
 _CLAIM = pack(("SET", VERSION_KEY, VERSION, "NX"))

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from ..errors import EmqError, NoNative, NotSent, Uncertain
 from ..scripts import TWINS
-from .wire import Broken, Reply, ServerError, checked, pack
+from .resp import Reply, ServerError, checked, pack
+from .wire import Broken
 
 if TYPE_CHECKING:
     from .server import Server

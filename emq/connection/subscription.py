@@ -15,7 +15,8 @@ import hiredis
 from ..errors import NotSent, Uncertain, Unreachable
 from ..keys import slot
 from .delivery import Delivery
-from .wire import MORE, ServerError, Wire, pack, reader, refusal
+from .resp import MORE, ServerError, pack, reader, refusal
+from .wire import Wire
 
 if TYPE_CHECKING:
     from .server import Server

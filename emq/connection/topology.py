@@ -12,9 +12,10 @@ from ..errors import NotSent, Uncertain, Unreachable
 from ..keys import VERSION_KEY, slot
 from .delivery import Delivery
 from .handshake import check_version
+from .resp import Reply, ServerError, pack
 from .server import SentinelServer, Server, at_address, one_server
 from .urls import Endpoint, Kind
-from .wire import Broken, Reply, ServerError, pack
+from .wire import Broken
 
 _ASK_SLOTS = pack(("CLUSTER", "SLOTS"))
 

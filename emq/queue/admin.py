@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Any, Literal
 
 from ..connection.connector import Connector
-from ..connection.wire import Reply, checked, pairs
+from ..connection.resp import Reply, checked, pairs
 from ..errors import Gone, MalformedArgument
 from ..ids import gate, is_valid, parse
 from ..keys import Keyspace

@@ -13,7 +13,7 @@ from typing import Literal, TypeAlias, TypeVar, cast
 
 from ..connection.connector import Connector
 from ..connection.delivery import Frames, OnDemand
-from ..connection.wire import Call, Reply, ServerError, checked, pack_items
+from ..connection.resp import Call, Reply, ServerError, checked, pack_items
 from ..errors import (
     EmqError,
     MalformedArgument,

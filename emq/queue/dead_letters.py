@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from datetime import datetime
 
 from ..connection.connector import Connector
-from ..connection.wire import Reply, ServerError, checked, pack_script, pairs
+from ..connection.resp import Reply, ServerError, checked, pack_script, pairs
 from ..ids import EPOCH_MS, encode, gate, is_valid
 from ..keys import Keyspace
 from ..results import Refused, Requeued

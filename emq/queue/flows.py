@@ -19,7 +19,7 @@ from typing import Any, Literal, NamedTuple, TypeAlias, cast
 from ..connection.connector import Connector
 from ..connection.delivery import OnDemand
 from ..connection.migration import migration_wait
-from ..connection.wire import Reply, ServerError, Word, checked, pack_script, pairs
+from ..connection.resp import Reply, ServerError, Word, checked, pack_script, pairs
 from ..errors import (
     EmptyPipeline,
     EmqError,

@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import Literal, overload
 
 from ..connection.connector import Connector
-from ..connection.wire import checked
+from ..connection.resp import checked
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
 from ..keys import Keyspace

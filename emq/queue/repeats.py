@@ -10,7 +10,7 @@ from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
 from ..connection.connector import Connector
-from ..connection.wire import Reply, ServerError, Word, checked
+from ..connection.resp import Reply, ServerError, Word, checked
 from ..errors import EmqError, MalformedArgument, ServerRefused
 from ..escaping import sanitize_record
 from ..ids import gate_group, mint

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Literal, TypeVar
 
 from ..connection.connector import Connector
-from ..connection.wire import Reply, checked, pack_script
+from ..connection.resp import Reply, checked, pack_script
 from ..errors import (
     EmptyPipeline,
     Gone,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import emq
 from emq.connection.delivery import Delivery
-from emq.connection.wire import pack, pack_script
+from emq.connection.resp import pack, pack_script
 from emq.keys import Keyspace, slot
 from emq.scripts import script
 from tests.emq.core.makers import Maker, ids, said

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 import emq
-from emq.connection.wire import ServerError
+from emq.connection.resp import ServerError
 from emq.errors import HandshakeRefused, Unreachable, VersionMismatch
 from emq.keys import VERSION_KEY
 from tests.emq.core.makers import pairs

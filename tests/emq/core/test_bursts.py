@@ -13,7 +13,8 @@ from hypothesis import strategies as st
 
 import emq
 from emq.connection.delivery import OnDemand, in_parts
-from emq.connection.wire import Wire, pack
+from emq.connection.resp import pack
+from emq.connection.wire import Wire
 from emq.ids import encode, is_valid, surely_valid
 from emq.keys import Keyspace
 from emq.queue.batches import EXTEND_SLICE

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator
 
-from emq.connection.wire import Word
+from emq.connection.resp import Word
 from tests.emq.native.states import FROM_THEN, IDS, LEASES, ODD_IDS, ODD_LEASES, ODD_TOKENS, TOKENS, Commands
 
 BASES = ["emq:{fuzz}:", "emq:{fuzz.2}:", "", "x", "emq:{:"]

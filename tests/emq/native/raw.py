@@ -8,12 +8,12 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-from emq.connection.wire import MORE, Word, pack, reader
+from emq.connection.resp import MORE, Word, pack, reader
 from emq.scripts import script
 
 
 class Raw:
-    """Sends commands as they are; error replies are :class:`emq.connection.wire.ServerError` values."""
+    """Sends commands as they are; error replies are :class:`emq.connection.resp.ServerError` values."""
 
     def __init__(self, path: Path | str, *, user: str = "") -> None:
         self._wire = socket.socket(socket.AF_UNIX)

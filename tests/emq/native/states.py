@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from emq.connection.wire import ServerError, Word
+from emq.connection.resp import ServerError, Word
 from emq.scripts import script
 
 IDS: list[Word] = [f"JOB0KHTOWnGL{at:02}" for at in range(8)]

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from emq.connection.wire import ServerError
+from emq.connection.resp import ServerError
 from emq.keys import Keyspace
 from tests.emq.native.raw import Raw
 from tests.emq.native.test_commands import ONE, TWO, make, many, one

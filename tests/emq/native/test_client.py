@@ -9,7 +9,7 @@ import pytest
 
 import emq
 from emq.connection.native import is_missing
-from emq.connection.wire import ServerError
+from emq.connection.resp import ServerError
 from emq.errors import NoNative
 from emq.keys import Keyspace
 from tests.emq.conformance.test_extend import TABLE

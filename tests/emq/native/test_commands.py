@@ -7,7 +7,7 @@ import re
 import pytest
 
 from emq.cli import native
-from emq.connection.wire import ServerError, Word
+from emq.connection.resp import ServerError, Word
 from emq.keys import Keyspace
 from tests.emq.native.raw import Raw
 from tests.emq.native.states import ODD_LEASES, told

@@ -18,7 +18,7 @@ from typing import Any
 import pytest
 
 from emq.cli import native
-from emq.connection.wire import ServerError
+from emq.connection.resp import ServerError
 from tests.emq.native import fuzz
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
