@@ -16,7 +16,7 @@ from opentelemetry import propagate, trace
 from opentelemetry.context import Context
 
 from .ids import parse
-from .queue.batches import encoded
+from .queue.validation import encoded
 from .results import Again, Dead, Later
 from .worker.handlers import HeldJob
 

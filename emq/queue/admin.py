@@ -14,10 +14,11 @@ from ..keys import Keyspace
 from ..limits import note
 from ..results import Counts
 from ..scripts import script
-from .batches import Progress, encoded, positive
+from .batches import Progress
 from .events import Events
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
+from .validation import encoded, positive
 from .verbs import about
 from .views import FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 

@@ -12,7 +12,8 @@ from ..keys import Keyspace
 from ..results import Refused, Requeued
 from ..scripts import script
 from .admin import Admin, require_row
-from .batches import Progress, flush_each, moment_ms, positive
+from .batches import Progress, flush_each
+from .validation import moment_ms, positive
 from .verbs import about
 from .views import DeadLetter, State, dead_letter
 

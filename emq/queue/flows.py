@@ -35,18 +35,8 @@ from ..keys import Keyspace
 from ..limits import FLOW_DEPTH, FLOW_JOBS
 from ..results import Admission, Children, Refused, Verdict
 from ..scripts import script
-from .batches import (
-    CHUNK_BYTES,
-    NOT_A_GROUP,
-    NOT_A_JOB,
-    UNANSWERED,
-    admitted,
-    encoded_all,
-    flush_chunks,
-    misshapen,
-    positive,
-    read_verdict,
-)
+from .batches import CHUNK_BYTES, UNANSWERED, flush_chunks, read_verdict
+from .validation import NOT_A_GROUP, NOT_A_JOB, admitted, encoded_all, misshapen, positive
 
 log: logging.Logger = logging.getLogger("emq.flows")
 

@@ -17,17 +17,10 @@ from ..errors import Closed, EmptyPipeline, Gone, NotSent, ServerRefused, Uncert
 from ..ids import is_valid, mint
 from ..results import Admission, Claim, Counts, KeyVerdict, Refused, Verdict
 from ..scripts import script
-from .batches import (
-    admitted,
-    encoded_all,
-    half_an_item,
-    misshapen,
-    moment_ms,
-    read_verdict,
-    refusals,
-)
+from .batches import read_verdict
 from .events import Events
 from .lanes import Lanes
+from .validation import admitted, encoded_all, half_an_item, misshapen, moment_ms, refusals
 from .verbs import QueueVerbs, about
 
 if TYPE_CHECKING:

@@ -16,20 +16,8 @@ from ..ids import gate_group, is_valid, surely_valid
 from ..keys import Keyspace
 from ..results import Admission, Claim, KeyVerdict, Verdict
 from ..scripts import script
-from .batches import (
-    NOT_A_GROUP,
-    Progress,
-    Source,
-    admitted,
-    claim_from,
-    encoded_all,
-    misshapen,
-    moment_ms,
-    positive,
-    read_verdict,
-    refusals,
-    whole,
-)
+from .batches import Progress, Source, claim_from, read_verdict
+from .validation import NOT_A_GROUP, admitted, encoded_all, misshapen, moment_ms, positive, refusals, whole
 from .verbs import MOVE_SLICE, QueueVerbs, about
 
 DRAIN_SLICE = 200

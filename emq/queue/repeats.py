@@ -19,7 +19,7 @@ from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
 from ..scripts import script
 from .admin import with_scores
-from .batches import encoded, positive
+from .validation import encoded, positive
 
 PAGE = 1_000
 """Repeats that are looked at together."""

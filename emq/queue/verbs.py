@@ -26,22 +26,16 @@ from ..scripts import Script, script
 from .batches import (
     CHUNK,
     MOST_ITEMS,
-    NOT_A_GROUP,
     Source,
-    admitted,
     claim_from,
-    encoded,
-    encoded_all,
     extend_all,
     flush_chunks,
     flush_each,
-    positive,
     read_key_verdict,
     read_settlement,
     read_verdict,
-    refusals,
-    whole,
 )
+from .validation import NOT_A_GROUP, admitted, encoded, encoded_all, positive, refusals, whole
 
 T = TypeVar("T")
 

@@ -1,0 +1,139 @@
+"""Check numbers, ids and payloads before anything is sent."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+from typing import cast
+
+from ..errors import (
+    MalformedArgument,
+    MalformedPayload,
+    ServerRefused,
+)
+from ..ids import is_valid, surely_valid
+from ..limits import MIB, VALUE_BYTES, oversized
+from ..results import (
+    Admission,
+    Refused,
+    Verdict,
+)
+
+
+def positive(number: int, what: str) -> int:
+    """``number``, which must be a whole number above 0."""
+    if type(number) is not int or not 0 < number < 10**15:
+        raise MalformedArgument(f"{what} is a whole number above 0, not {number!r:.40}")
+    return number
+
+
+def whole(number: int, what: str) -> int:
+    """``number``, which must be a whole number, 0 or more."""
+    return number if number == 0 and type(number) is int else positive(number, f"{what} (if not 0)")
+
+
+_SECONDS = range(10**9, 10**11)  # of 2001 and far beyond; as milliseconds, of the first months of 1970
+
+
+def moment_ms(moment: int | datetime) -> int:
+    """A moment in unix milliseconds.
+
+    Raises:
+        MalformedArgument: it is in seconds, or a datetime without a time zone.
+    """
+    if isinstance(moment, datetime):
+        if moment.tzinfo is None:
+            raise MalformedArgument("a moment without a time zone is no moment: use datetime.now(UTC)")
+        return int(moment.timestamp() * 1_000)
+    if isinstance(moment, float) or moment in _SECONDS:
+        raise MalformedArgument(
+            f"{moment!r:.40} looks like seconds: give whole milliseconds, int(seconds * 1000), or a datetime"
+        )
+    return moment
+
+
+NOT_A_JOB = Refused(
+    "kind", "a job id is JOB and eleven base62 digits, as emq.mint('JOB') makes it; nothing was sent"
+)
+NOT_A_GROUP = Refused("kind", "that is no group; emq.group('CUS', 7) makes one, of a number or of a text")
+
+
+def encoded(payload: object) -> bytes:
+    """Return a payload, result or checkpoint as bytes.
+
+    Raises:
+        MalformedPayload: it is neither bytes nor valid text, or it is too large.
+    """
+    if oversized(payload) or len(body := _as_bytes(payload)) > VALUE_BYTES:
+        raise MalformedPayload(TOO_LARGE)
+    return body
+
+
+def _as_bytes(payload: object) -> bytes:
+    if isinstance(payload, bytes):
+        return payload
+    if not isinstance(payload, str):
+        raise MalformedPayload(f"a payload is bytes or text, not {type(payload).__name__}; nothing was sent")
+    try:
+        return payload.encode()
+    except UnicodeEncodeError as error:
+        raise MalformedPayload(
+            f"a payload has characters that UTF-8 cannot carry ({error.reason})"
+        ) from error
+
+
+def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
+    """Payloads as they travel; one that cannot is refused at its place in ``verdicts``, and empty here."""
+    bodies = list(payloads)
+    for at, payload in enumerate(payloads if set(map(type, payloads)) != {bytes} else ()):
+        if type(payload) is not bytes and not oversized(payload):
+            try:
+                bodies[at] = _as_bytes(payload)
+            except MalformedPayload as error:
+                bodies[at], verdicts[at] = b"", verdicts[at] or Refused("payload", str(error))
+    sound = cast("list[bytes]", bodies)
+    if max(map(len, sound)) > VALUE_BYTES:
+        for at, body in enumerate(sound):
+            if len(body) > VALUE_BYTES:
+                sound[at], verdicts[at] = b"", verdicts[at] or Refused("size", TOO_LARGE)
+    return sound
+
+
+TOO_LARGE = (
+    f"a payload, result or checkpoint must be at most {VALUE_BYTES // MIB} MiB: store larger data elsewhere"
+)
+
+
+def admitted(id: str, verdict: Verdict) -> Admission:
+    """The verdict of a single job.
+
+    Raises:
+        ServerRefused: it was refused.
+    """
+    if isinstance(verdict, Refused):
+        raise ServerRefused(verdict.code, f"{id!s:.40}: {verdict.message}")
+    return verdict
+
+
+def misshapen(item: object, shape: str) -> MalformedArgument:
+    """The error for an item of a burst that does not have the parts it must have."""
+    return MalformedArgument(f"an item to enqueue is {shape}, not {item!r:.80}; nothing was sent")
+
+
+def half_an_item(given: object) -> MalformedArgument:
+    """The error for a job of which only one part was given, or both in one."""
+    if isinstance(given, tuple):
+        return MalformedArgument(
+            f"{given!r:.60} is id and payload in one: write enqueue(*task.job(...)), with a star"
+        )
+    return MalformedArgument(
+        f"a job is an id and a payload, and {given!r:.40} is one of them: write enqueue(emq.mint('JOB'), payload), and "
+        "keep the id until you know that the job has landed; with key=... the id may be left out"
+    )
+
+
+def refusals(ids: Sequence[str]) -> list[Verdict | None]:
+    """A refusal for each of ``ids`` that is no JOB id, ``None`` for the others, which may be sent."""
+    if surely_valid(ids, "JOB"):
+        return [None] * len(ids)
+    return [None if is_valid(id, "JOB") else NOT_A_JOB for id in ids]
