@@ -26,9 +26,9 @@ from .verbs import QueueVerbs, about
 if TYPE_CHECKING:
     from .admin import Admin
     from .dead_letters import DeadLetters
-    from .events import ResultWaiter
     from .flows import Flows
     from .repeats import Repeats
+    from .result_waiter import ResultWaiter
 
 log: logging.Logger = logging.getLogger("emq.sending")
 
@@ -93,7 +93,7 @@ class Queue(QueueVerbs):
 
     @cached_property
     def _results(self) -> ResultWaiter:
-        from .events import ResultWaiter
+        from .result_waiter import ResultWaiter
 
         return ResultWaiter(self._conn, self.name)
 

@@ -9,7 +9,7 @@ import pytest
 import emq
 from emq.errors import Died
 from emq.keys import Keyspace
-from emq.queue import events
+from emq.queue import result_waiter
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.books import A
 from tests.emq.runtime.working import running
@@ -66,7 +66,7 @@ async def test_a_result_whose_event_was_missed_is_found_in_the_row(
     jobs: emq.Queue, make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # given a worker that tells nobody
-    monkeypatch.setattr(events, "LOOK_S", 0.05)
+    monkeypatch.setattr(result_waiter, "LOOK_S", 0.05)
     claim = await make.active()
     waits = asyncio.create_task(jobs.result(claim.id, within_s=WITHIN_S))
     await asyncio.sleep(0)
