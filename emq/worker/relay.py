@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 from ..backoff import Outage
 from ..errors import ServerRefused
-from ..queue.flows import Outbox
+from ..queue.flow_outbox import Outbox
 from ..queue.jobs import Queue
 from ..results import Refused
 

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import pytest
 
 import emq
-from emq.queue.flows import Outbox
+from emq.queue.flow_outbox import Outbox
 from emq.testing import run_until_empty
 from tests.emq.runtime.conftest import enqueued
 from tests.proxy import FaultProxy
