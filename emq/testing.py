@@ -25,8 +25,8 @@ from .backoff import fixed
 from .connection.connector import Connector, connect
 from .embedded.server import EmbeddedServer
 from .ids import mint
+from .queue.batches import encoded
 from .queue.jobs import Queue
-from .queue.validation import encoded
 from .results import Children
 from .worker.handlers import BatchHandler, EachHandler, HeldJob, JobRecords
 from .worker.lease import Lease, now

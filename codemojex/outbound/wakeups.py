@@ -31,7 +31,7 @@ from codemojex.outbound.schedule import Budgets, Rate
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.guess_lanes import lane_or_none
 from codemojex.scoring.worker import RestartableWorker
-from emq.scripts import Script
+from emq.keys import Script
 
 log = structlog.get_logger(__name__)
 

@@ -22,9 +22,9 @@ import typer
 
 from ..connection.connector import Connector, open_connector
 from ..connection.native import has_twins
-from ..connection.resp import ServerError
+from ..connection.wire import ServerError
 from ..errors import NoNative
-from ..scripts import TWINS
+from ..keys import TWINS
 from .shell import Json, echo, say_json
 
 FLAGS = (

@@ -26,6 +26,7 @@ from ..results import (
     Verdict,
 )
 from ..scripts import Script, script
+from .validation import encoded as encoded
 from .validation import (
     positive,
 )
