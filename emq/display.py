@@ -1,4 +1,4 @@
-"""How a person reads what a queue says: in a terminal, and on the pages of the console."""
+"""Formatting of queue data for the command line and the console."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from .results import Counts
 
 
 def number_of(count: int, what: str) -> str:
-    """``1 job``, ``2 jobs``."""
+    """Format a count with its noun: ``1 job``, ``2 jobs``."""
     return f"{count:,} {what}{'' if count == 1 else 's'}"
 
 
 def lane_name(group: object) -> str:
-    """How a person reads it: ``CUS:7``; of a text, the id, since it tells no more."""
+    """Format a numeric group as ``CUS:7``. A group made from text is a hash, so its ID is shown instead."""
     if not isinstance(group, str) or not is_valid(group) or abs(group_number(group)) >= _SMALL:
         return str(group or "-")
     return f"{group[:3]}:{group_number(group)}"
 
 
 _SMALL = 2**53
-"""Numbers that people count with are smaller; digests of texts and ids that were minted are not."""
+"""Numeric keys are below this; hashed text and generated IDs are not."""
 
 
 def text(value: bytes | str | None, most: int = 200) -> str:
@@ -33,7 +33,7 @@ def text(value: bytes | str | None, most: int = 200) -> str:
 
 
 def age(ms: int | None) -> str:
-    """A duration a person reads at a glance."""
+    """Format a duration in the most readable unit."""
     if ms is None:
         return "-"
     seconds = ms / 1_000
@@ -46,15 +46,15 @@ def age(ms: int | None) -> str:
 
 
 def moment(ms: int) -> str:
-    """A moment, unix milliseconds, as a person reads it; UTC."""
+    """Format Unix milliseconds as a UTC date and time."""
     try:
         return datetime.fromtimestamp(ms / 1_000, UTC).strftime("%Y-%m-%d %H:%M:%S")
-    except (ValueError, OverflowError, OSError):  # years that no calendar has
+    except (ValueError, OverflowError, OSError):  # outside the supported years
         return str(ms)
 
 
 def rate_words(rate: Rate | None) -> str:
-    """A rate as a person reads it."""
+    """Format a rate limit, like ``100 jobs in 1 s``."""
     if rate is None:
         return "-"
     seconds = rate.per_ms / 1_000
@@ -62,24 +62,24 @@ def rate_words(rate: Rate | None) -> str:
 
 
 _IDLE_MS = 5_000
-"""What a running worker does within a second or two has waited for one longer than this."""
+"""A running worker reacts within two seconds, so a longer delay suggests that there is none."""
 
 
 def notes(queue: str, counts: Counts, ages: Ages, *, paused: bool, rated: bool) -> list[str]:
-    """What an operator asks first: does it move, and if not, why."""
+    """Return hints about why a queue is stalled or needs attention."""
     waited = max(ages.pending or 0, ages.in_lanes or 0)
     notes = []
     if paused:
-        notes.append(f"It is paused: `emq resume {queue}` lets it go on.")
+        notes.append(f"The queue is paused. Resume it with `emq resume {queue}`.")
     elif counts.waiting and not counts.active and waited > _IDLE_MS and not rated:
-        held = "" if counts.pending else f", or are its lanes held back (`emq lanes {queue}`)"
-        notes.append(f"Jobs wait, and nobody works on any: is a worker running{held}?")
+        held = "" if counts.pending else f" Are the lanes paused (`emq lanes {queue}`)?"
+        notes.append(f"Jobs are waiting, but none is active. Is a worker running?{held}")
     if (ages.overdue or 0) > _IDLE_MS:
-        notes.append(f"A scheduled job was due {age(ages.overdue)} ago: is a worker running?")
+        notes.append(f"A scheduled job was due {age(ages.overdue)} ago. Is a worker running?")
     if (ages.lapsed or 0) > _IDLE_MS:
         notes.append(
-            f"A lease lapsed {age(ages.lapsed)} ago, and nobody took the job back: is a worker running?"
+            f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. Is a worker running?"
         )
     if counts.dead:
-        notes.append(f"Some jobs are dead: `emq dead {queue}` says why.")
+        notes.append(f"The queue has dead letters. List them with `emq dead {queue}`.")
     return notes

@@ -1,7 +1,4 @@
-"""`emq stats|peek|job|dead|lanes|repeats|watch`: looking at a queue. Nothing here changes it.
-
-`emq queues|browse`: which queues there are, and the jobs of one, page by page.
-"""
+"""Read-only commands: `emq queues|stats|watch|peek|browse|job|dead|lanes|repeats`."""
 
 from __future__ import annotations
 
@@ -33,10 +30,10 @@ from ..results import Counts
 from .shell import HERE, Json, Queue, Url, echo, lane_of, on, read_from, say_json, show, table
 
 _LOOKED_AT = 20_000
-"""Ids that a look at many lanes asks for."""
+"""The maximum number of IDs that `emq peek` reads across all lanes."""
 
 FIELD_CHARS = 10_000
-"""A stored value in `emq job`, and a payload in JSON output."""
+"""The maximum length shown of a stored value in `emq job`, and of a payload in JSON output."""
 
 _REASON_CHARS = 120
 _TABLE_ROWS = 1_000  # a longer list is printed as several tables
@@ -68,7 +65,7 @@ async def _print_rows(
 
 
 def stats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
-    """How many jobs are in each state, how old the oldest of each is, and what needs somebody."""
+    """Show the number of jobs and the oldest job's age in each state."""
 
     async def look(conn: Connector) -> dict[str, object]:
         admin = Admin(conn, queue)
@@ -96,7 +93,7 @@ def stats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
     rows += [(name, found[name], "-") for name in ("completed", "failed", "dropped")]
     show(f"{queue}{' (paused)' if found['paused'] else ''}", ("state", "jobs", "oldest"), rows)
     if found["rate"]:
-        echo(f"No more than {rate_words(Rate(**found['rate']))} are handed out.")  # type: ignore[arg-type]
+        echo(f"Rate limit: {rate_words(Rate(**found['rate']))}.")  # type: ignore[arg-type]
     for note in list(found["notes"]):  # type: ignore[call-overload]
         echo(note)
 
@@ -107,10 +104,10 @@ def peek(
     as_json: Json = False,
     number: Number = 10,
     lane: Annotated[
-        str, typer.Option(parser=lane_of, metavar="LANE", help="Of this lane alone, as in CUS:7.")
+        str, typer.Option(parser=lane_of, metavar="LANE", help="Show only this lane, like CUS:7.")
     ] = "",
 ) -> None:
-    """The jobs that would be claimed next, in lanes and outside of them in turn, without claiming them."""
+    """Show the jobs that would be claimed next, without claiming them."""
 
     async def look(conn: Connector) -> list[dict[str, object]]:
         keys = Keyspace(queue)
@@ -134,13 +131,13 @@ def peek(
             (job["id"], lane_name(job["group"]), job["minted"], job["attempts"], job["payload"])
             for job in found
         ]
-        show(queue, ("id", "lane", "minted", "claims", "payload"), rows)
+        show(queue, ("id", "lane", "created", "claims", "payload"), rows)
     if len(found) == number:
         echo(f"emq: there may be more: raise --number, or page with `emq browse {queue}`", err=True)
 
 
 async def _heads(conn: Connector, waits_in: Sequence[str], number: int) -> list[bytes]:
-    """The first ids of some sets that jobs wait in, one of each, then the second ones: ``number`` at most."""
+    """Return up to ``number`` IDs from the front of these sorted sets, in round-robin order."""
     if not waits_in:
         return []
     most = min(number, max(1, _LOOKED_AT // len(waits_in)))
@@ -149,13 +146,13 @@ async def _heads(conn: Connector, waits_in: Sequence[str], number: int) -> list[
 
 
 def _in_turn(rows: Sequence[Sequence[bytes]]) -> list[bytes]:
-    """The first of each row, then the second of each that has one, and so on."""
+    """Interleave the rows: the first item of each, then the second of each, and so on."""
     return [one for turn in zip_longest(*rows) for one in turn if one is not None]
 
 
 def job(
     queue: Queue,
-    id: str,
+    id: Annotated[str, typer.Argument(help="Job ID.", show_default=False)],
     url: Url = HERE,
     as_json: Json = False,
     log_offset: Annotated[int, typer.Option(min=0, help="Skip this many of the newest log lines.")] = 0,
@@ -167,7 +164,7 @@ def job(
         state, row = await Admin(conn, queue).state(id), await previews.job(id)
         log = await previews.log(id, log_offset, LOG_KEEP, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES)
         told = {name: text(value, FIELD_CHARS) for name, value in row.items()}
-        # Where it is goes by the sets; what its row says is a field of the same name.
+        # The state comes from the sets, and overrides the row's own `state` field.
         found: dict[str, object] = {
             **told,
             "id": id,
@@ -186,12 +183,12 @@ def job(
         show(f"{queue} {id}", ("field", "value"), rows)
         if "remembered_ms" in found:
             echo(
-                f"It is {found['state']}: its payload and its log are removed, its id is still taken for a while."
+                f"The job is {found['state']}. Its payload and log are deleted; its ID is kept for deduplication."
             )
     if log_lines > log_offset + LOG_KEEP:
         echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_KEEP}", err=True)
     if found["state"] == State.ABSENT:
-        echo(f"emq: {queue} has no job {id}: it ended and is forgotten, was removed, or never was", err=True)
+        echo(f"emq: no job {id} in {queue}; it may have finished or been removed", err=True)
         raise typer.Exit(1)
 
 
@@ -200,7 +197,7 @@ def dead(
     url: Url = HERE,
     as_json: Json = False,
     number: Number = 20,
-    after: Annotated[str, typer.Option(help="Go on after this id, the last of the page before.")] = "",
+    after: Annotated[str, typer.Option(help="Continue after this ID, the last on the previous page.")] = "",
 ) -> None:
     """List dead letters, oldest first, with the reason for each."""
 
@@ -283,7 +280,7 @@ def _job(row: JobRow) -> dict[str, object]:
 
 
 def _plain(name: str, value: object) -> str:
-    """A field of a row as a person reads it."""
+    """Format a job field for display."""
     match name:
         case "group":
             return lane_name(value)
@@ -303,7 +300,7 @@ SHOWN_LANES = 10
 
 
 class QueueSnapshot:
-    """What one look at a queue saw, and how fast it moves since the one before."""
+    """Samples a queue, and computes its rates since the previous sample."""
 
     def __init__(self, conn: Connector, queue: str) -> None:
         self._admin = Admin(conn, queue)
@@ -312,7 +309,7 @@ class QueueSnapshot:
         self._before: tuple[float, Counts] | None = None
 
     async def take(self) -> dict[str, object]:
-        """The next look."""
+        """Take the next sample."""
         now = asyncio.get_running_loop().time()
         counts, ages = await self._admin.counts(), await self._admin.ages()
         rates = {"completed_per_s": 0.0, "failed_per_s": 0.0}
@@ -336,10 +333,10 @@ def watch(
     queue: Queue,
     url: Url = HERE,
     as_json: Json = False,
-    every: Annotated[float, typer.Option(min=0.05, max=3_600, help="Seconds between looks.")] = 1.0,
-    looks: Annotated[int, typer.Option(min=0, help="End after so many looks; 0 goes on until Ctrl-C.")] = 0,
+    every: Annotated[float, typer.Option(min=0.05, max=3_600, help="Seconds between updates.")] = 1.0,
+    looks: Annotated[int, typer.Option(min=0, help="Exit after this many updates; 0 runs until Ctrl-C.")] = 0,
 ) -> None:
-    """Depth, age, rates, leases and lanes of a queue, live."""
+    """Show a queue's depth, throughput and deepest lanes, live."""
 
     async def follow(conn: Connector) -> None:
         look, taken = QueueSnapshot(conn, queue), 0
@@ -377,12 +374,12 @@ def _frame(seen: dict[str, object]) -> Group:
     lanes = [(lane_name(group), depth) for group, depth in dict(seen["lanes"]).items()]  # type: ignore[call-overload]
     return Group(
         table(title, ("state", "jobs", "oldest"), states),
-        table("flow", ("completed/s", "failed/s", "overdue"), flow),
+        table("throughput", ("completed/s", "failed/s", "overdue"), flow),
         *([table("deepest lanes", ("lane", "waiting"), lanes)] if lanes else []),
     )
 
 
-_AT_ONCE = 100  # queues that are counted side by side
+_AT_ONCE = 100  # queues counted concurrently
 
 
 class Shown(StrEnum):
@@ -398,9 +395,9 @@ class Shown(StrEnum):
 def queues(
     url: Url = HERE,
     as_json: Json = False,
-    seconds: Annotated[float, typer.Option(min=0.01, help="Look no longer than this.")] = 10,
+    seconds: Annotated[float, typer.Option(min=0.01, help="Time limit for scanning keys, in seconds.")] = 10,
 ) -> None:
-    """The queues that there are on a server or a cluster, those with the most waiting jobs first."""
+    """List the queues on a server or cluster, largest backlog first."""
     whole = True
 
     async def look(conn: Connector) -> list[dict[str, object]]:
@@ -426,11 +423,14 @@ def queues(
         show("queues", columns, [[one.get(name, "-") for name in columns] for one in found])
         for one in found:
             if "trouble" in one:
-                echo(f"{one['queue']} cannot be counted: {one['trouble']}")
+                echo(f"Cannot count the jobs in {one['queue']}: {one['trouble']}")
     else:
-        echo("there are no queues")
+        echo("No queues found.")
     if not whole:
-        echo(f"emq: after {seconds:g} s not all keys were seen; --seconds lets it look longer", err=True)
+        echo(
+            f"emq: the scan stopped after {seconds:g} s, so the list may be incomplete; raise --seconds",
+            err=True,
+        )
 
 
 async def _counted(conn: Connector, name: str) -> dict[str, object]:
@@ -444,13 +444,16 @@ async def _counted(conn: Connector, name: str) -> dict[str, object]:
 
 def browse(
     queue: Queue,
-    state: Annotated[Shown, typer.Argument(help="Of which state.")] = Shown.PENDING,
+    state: Annotated[Shown, typer.Argument(help="The state to list.")] = Shown.PENDING,
     url: Url = HERE,
     as_json: Json = False,
-    number: Annotated[int, typer.Option("--number", "-n", min=1, max=1_000, help="Jobs on a page.")] = 20,
-    before: Annotated[str, typer.Option(help="Go on before this id, the last of the page before.")] = "",
+    number: Annotated[int, typer.Option("--number", "-n", min=1, max=1_000, help="Jobs per page.")] = 20,
+    before: Annotated[str, typer.Option(help="Continue before this ID, the last on the previous page.")] = "",
 ) -> None:
-    """The jobs in one state, the newest first; scheduled and active ones by their time, the last first."""
+    """List the jobs in one state, newest first.
+
+    Scheduled jobs are sorted by due time and active jobs by lease expiry, latest first.
+    """
     last = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
 
     def cells(job: JobRow) -> Sequence[object]:
@@ -460,7 +463,7 @@ def browse(
 
     async def look(conn: Connector) -> list[str]:
         found = await Admin(conn, queue).browse_ids(state.value, number, before=before)
-        columns = ("id", "lane", "minted", last, "payload")
+        columns = ("id", "lane", "created", last, "payload")
         await _print_rows(
             Previews(conn.queue(queue)).jobs(found), as_json, f"{queue}: {state}", columns, cells
         )

@@ -1,7 +1,11 @@
-"""The `emq` command. Each verb is thin; an error is one line on stderr: exit code 1, or 2 for what was typed wrong."""
+"""The `emq` command: its subcommands, help sections and error reporting.
+
+An error is one line on stderr. The exit code is 1, or 2 for a usage error.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import cache
 from typing import Annotated, NoReturn
 
@@ -12,23 +16,36 @@ from .. import __version__
 from ..errors import EmqError
 from ..keys import VERSION
 from . import inspect, native, operate
-from .inspect import watch
 from .repair import repair
 from .shell import echo
 from .work import console, server, work
 
-app: typer.Typer = typer.Typer(name="emq", no_args_is_help=True, pretty_exceptions_enable=False)
-for _verb in (
-    inspect.queues, inspect.stats, inspect.peek, inspect.browse, inspect.job, inspect.dead, inspect.lanes,
-    inspect.repeats, watch,
-    operate.requeue, operate.remove, operate.cancel, operate.purge, operate.pause, operate.resume,
-    operate.limit, operate.rate, operate.recount, repair, operate.drain, operate.obliterate, work, console, server,
-):  # fmt: skip
-    app.command()(_verb)
-app.add_typer(native.app, name="native")
+app: typer.Typer = typer.Typer(
+    name="emq",
+    no_args_is_help=True,
+    pretty_exceptions_enable=False,
+    context_settings={"help_option_names": ["-h", "--help"]},
+)
+
+_SECTIONS: dict[str, list[Callable[..., None]]] = {
+    "Run": [work, server, console],
+    "Inspect": [
+        inspect.queues, inspect.stats, inspect.watch, inspect.peek, inspect.browse, inspect.job, inspect.dead,
+        inspect.lanes, inspect.repeats,
+    ],
+    "Control": [operate.pause, operate.resume, operate.limit, operate.rate],
+    "Retry and delete jobs": [
+        operate.requeue, operate.cancel, operate.remove, operate.purge, operate.drain, operate.obliterate,
+    ],
+    "Maintain": [repair, operate.recount],
+}  # fmt: skip
+for _section, _functions in _SECTIONS.items():
+    for _function in _functions:
+        app.command(rich_help_panel=_section)(_function)
+app.add_typer(native.app, name="native", rich_help_panel="Maintain")
 
 
-def _say_version(asked: bool) -> None:
+def _show_version(asked: bool) -> None:
     if asked:
         echo(f"emq {__version__}, wire protocol {VERSION}")
         raise typer.Exit
@@ -38,13 +55,13 @@ def _say_version(asked: bool) -> None:
 def emq(
     version: Annotated[
         bool,
-        typer.Option("--version", callback=_say_version, is_eager=True, help="Say the version and exit."),
+        typer.Option("--version", callback=_show_version, is_eager=True, help="Show the version and exit."),
     ] = False,
 ) -> None:
-    """A job queue on Valkey or Redis, from the shell."""
+    """Run, inspect and manage job queues on Valkey or Redis."""
 
 
-_command = cache(get_command)  # it reads every signature: once, where one process runs many command lines
+_command = cache(get_command)  # building a command inspects every signature, so do it once per process
 
 
 def main() -> None:
@@ -56,10 +73,10 @@ def main() -> None:
     except typer.TyperException as error:
         context = getattr(error, "ctx", None)
         sentence = error.format_message().rstrip(".")
-        # Without a sentence it is the help of a group of verbs, which was shown.
+        # An empty message means that Typer has already printed the help.
         _leave(f"{sentence}; see {context.command_path if context else 'emq'} --help" if sentence else "", 2)
     except typer.Abort:
-        _leave("nothing was done", 1)
+        _leave("aborted; nothing was changed", 1)
     raise SystemExit(code or 0)
 
 

@@ -1,6 +1,6 @@
-"""`emq native`: build the server module of native/emq.c, load it into servers, look whether it is there.
+"""`emq native`: build, load and check the server module in native/emq.c.
 
-Nobody needs it to use emq: a server without the module runs the scripts, and most managed services load no modules.
+The module is optional. Servers without it, which includes most managed services, run the Lua scripts.
 """
 
 from __future__ import annotations
@@ -29,29 +29,29 @@ from .shell import Json, echo, say_json
 
 FLAGS = (
     "-std=c99", "-O2", "-shared", "-fPIC", "-fvisibility=hidden",
-    # It calls nothing but the server, so one file fits servers of any libc.
+    # The module calls only the server's API, so one file works with any libc.
     "-ffreestanding", "-nostdlib", "-fno-stack-protector",
 )  # fmt: skip
 COMPILERS = ("cc", "gcc", "clang")
 
 ALLOWING = """\
-The server loads it at its start with this line in its configuration:
+To load the module at startup, add this line to the server's configuration:
     loadmodule {path}
-or while it runs, with `emq native load URL`, if its configuration says
-    enable-module-command local     (or yes; read at the server's start only)
-The file must be on the server's machine, where the server's user may read it and it has its x bits (0755).\
+To load it into a running server with `emq native load URL`, the server must have started with:
+    enable-module-command local     (or yes)
+The file must be on the server's machine, readable by the server's user and executable (0755).\
 """
 
 
 def module_source() -> Path:
-    """The C file: inside an installed package, at the top of the tree in a checkout."""
+    """Return the path of the C source, in an installed package or a checkout."""
     here = Path(__file__).resolve().parents[1]
     inside = here / "emq.c"
     return inside if inside.is_file() else here.parent / "native" / "emq.c"
 
 
 def built_path() -> Path:
-    """Where this version of the module is kept once it is built: in ``$XDG_CACHE_HOME``, or ``~/.cache``."""
+    """Return the path of this version's built module, under ``$XDG_CACHE_HOME`` or ``~/.cache``."""
     home = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
     made_of = module_source().read_bytes() + " ".join(FLAGS).encode()
     version = hashlib.sha256(made_of).hexdigest()[:12]
@@ -59,10 +59,10 @@ def built_path() -> Path:
 
 
 def find_compiler() -> list[str]:
-    """The words that begin a call of the C compiler: ``$CC``, else the first of cc, gcc, clang on PATH.
+    """Return the C compiler command: ``$CC``, or the first of cc, gcc and clang on PATH.
 
     Raises:
-        NoNative: there is none.
+        NoNative: no compiler was found.
     """
     try:
         named = shlex.split(os.environ.get("CC", ""))
@@ -72,22 +72,22 @@ def find_compiler() -> list[str]:
         if shutil.which(named[0]):
             return named
         raise NoNative(
-            f"CC names {named[0]!r}, which is no program on PATH: set it to a C compiler, or unset it"
+            f"CC is set to {named[0]!r}, which is not on PATH: set it to a C compiler, or unset it"
         )
     for name in COMPILERS:
         if shutil.which(name):
             return [name]
     raise NoNative(
-        "this machine has no C compiler (cc, gcc, clang): install one, or build the module on a like machine. "
-        "emq works without it, with scripts."
+        "no C compiler found (cc, gcc, clang): install one, or build the module on a similar machine. "
+        "emq also works without the module."
     )
 
 
 def compile_module(target: Path, flags: Sequence[str] = FLAGS) -> None:
-    """Build the module as ``target``, in one step: whoever looks finds the old file, none, or the whole new one.
+    """Compile the module and replace ``target`` atomically.
 
     Raises:
-        NoNative: there is no compiler, it failed, or the folder cannot be written; the sentence says which.
+        NoNative: there is no compiler, compilation failed, or the folder is not writable.
     """
     compiler = find_compiler()
     try:
@@ -96,21 +96,21 @@ def compile_module(target: Path, flags: Sequence[str] = FLAGS) -> None:
         os.close(number)
     except OSError as error:
         raise NoNative(
-            f"{target.parent} cannot be written ({error}): set XDG_CACHE_HOME elsewhere"
+            f"cannot write to {target.parent} ({error}): set XDG_CACHE_HOME to a writable folder"
         ) from error
     try:
         call = [*compiler, *flags, "-o", name, str(module_source())]
         done = subprocess.run(call, capture_output=True, text=True, check=False)
         if done.returncode:
             raise NoNative(f"the compiler failed: {shlex.join(call)}\n{done.stderr.strip()}")
-        os.chmod(name, 0o755)  # noqa: S103 - a server refuses a module without its x bits
+        os.chmod(name, 0o755)  # noqa: S103 - the server loads only executable files
         os.replace(name, target)
     finally:
         Path(name).unlink(missing_ok=True)
 
 
 def build_module(*, anew: bool = False) -> Path:
-    """The built module; it is built now if this version of it is not there yet, or ``anew``.
+    """Return the path of the module. Build it first if it is missing or ``anew`` is set.
 
     Raises:
         NoNative: it cannot be built.
@@ -123,12 +123,12 @@ def build_module(*, anew: bool = False) -> Path:
 
 @dataclass(frozen=True, slots=True)
 class Primary:
-    """What one server said.
+    """The module's status on one primary.
 
     Attributes:
-        shown: its address.
-        loaded: it has the native commands now.
-        trouble: why not, and what to do about it.
+        shown: the server's address, without credentials.
+        loaded: whether it has the native commands.
+        trouble: why it does not, and the fix.
     """
 
     shown: str
@@ -137,24 +137,26 @@ class Primary:
 
 
 async def native_status(conn: Connector) -> list[Primary]:
-    """Whether each primary has the native commands.
+    """Return whether each primary has the native commands.
 
     Raises:
-        NotSent, Uncertain: one did not answer.
+        NotSent, Uncertain: a primary did not respond.
     """
     return [
         Primary(
-            shown, has_twins(reply), f"cannot say ({reply.code})" if isinstance(reply, ServerError) else ""
+            shown,
+            has_twins(reply),
+            f"status unknown ({reply.code})" if isinstance(reply, ServerError) else "",
         )
         for shown, reply in await conn.on_each_primary("COMMAND", "INFO", *TWINS.values())
     ]
 
 
 async def load_module(conn: Connector, path: Path) -> list[Primary]:
-    """Load the module into each primary that does not have it; ``path`` is on the servers' machines.
+    """Load the module into each primary that lacks it. ``path`` refers to the servers' file systems.
 
     Raises:
-        NotSent, Uncertain: one did not answer.
+        NotSent, Uncertain: a primary did not respond.
     """
     before = await native_status(conn)
     if all(primary.loaded for primary in before):
@@ -171,28 +173,28 @@ def _loaded(shown: str, reply: object, path: Path) -> Primary:
         return Primary(shown, loaded=True)
     words = reply.message.lower()
     if "not allowed" in words:
-        cure = "its configuration needs `enable-module-command local` (or yes), or `loadmodule` and a restart"
+        cure = (
+            "set `enable-module-command local` (or yes) or `loadmodule` in its configuration, and restart it"
+        )
     elif "unknown command" in words or reply.code == "NOPERM":
-        cure = "this server or this user cannot load modules; scripts do the same work"
+        cure = "this server or user cannot load modules; emq will use its Lua scripts"
     else:
-        cure = f"is {path} on its machine, may its user read it, is it Redis 7.0, Valkey 8 or later? Its log says"
+        cure = f"the server must be Redis 7.0, Valkey 8 or later and able to read {path}; see its log"
     return Primary(shown, loaded=False, trouble=f"{reply.code} {reply.message.rstrip('.')}: {cure}")
 
 
 app: typer.Typer = typer.Typer(
-    help="The native twin of lease extension: a server module. Optional; without it scripts do the same.",
+    help="Build and load the optional server module for lease extension.",
     no_args_is_help=True,
 )
 
-Url = Annotated[
-    str, typer.Argument(envvar="REDIS_URL", help="The queue server, as for emq.connect.", show_default=True)
-]
+Url = Annotated[str, typer.Argument(envvar="REDIS_URL", help="URL of the queue server.", show_default=True)]
 HERE = "redis://127.0.0.1:6379"
 
 
 @app.command()
 def build(as_json: Json = False) -> None:
-    """Build the module into this user's cache and say what a server needs to load it."""
+    """Build the module in the user's cache and show how to load it."""
     path = build_module(anew=True)
     if not as_json:
         echo(ALLOWING.format(path=path))
@@ -201,29 +203,29 @@ def build(as_json: Json = False) -> None:
 
 @app.command()
 def path(as_json: Json = False) -> None:
-    """Print the path of the module, the last line of the output; it is built first if it is not there."""
+    """Print the module's path, building the module if necessary."""
     _tell_path(build_module(), as_json)
 
 
 @app.command()
 def load(url: Url = HERE, as_json: Json = False) -> None:
-    """Load the module into every primary until that restarts."""
+    """Load the module into every primary until its next restart."""
     built = build_module()
     primaries = asyncio.run(_on(url, lambda conn: load_module(conn, built)))
     _tell(primaries, as_json)
     if not as_json:
-        echo(f"For good, put this into each server's configuration:\n    loadmodule {built}")
+        echo(f"To keep it after a restart, add this to each server's configuration:\n    loadmodule {built}")
     _leave(primaries)
 
 
 @app.command()
 def check(url: Url = HERE, as_json: Json = False) -> None:
-    """Say whether every primary has the native commands; exit code 1 when one does not."""
+    """Check that every primary has the module; exit with 1 if any does not."""
     primaries = asyncio.run(_on(url, native_status))
     _tell(primaries, as_json)
     whole = all(primary.loaded for primary in primaries)
     if not as_json:
-        echo(f"wire='auto' extends leases here with {'native commands' if whole else 'scripts'}")
+        echo(f"With wire='auto', leases are extended by {'native commands' if whole else 'scripts'}.")
     _leave(primaries)
 
 

@@ -23,7 +23,10 @@ def repair(
     ] = False,
     as_json: Json = False,
 ) -> None:
-    """Find and repair orphaned jobs and lanes that no worker would serve. Safe on a live queue."""
+    """Find and repair orphaned jobs and unserved lanes.
+
+    It is safe to run on a live queue.
+    """
     outcome = "repaired" if apply else "found"
 
     async def scan(conn: Connector) -> tuple[list[Orphan], int]:

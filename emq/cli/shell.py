@@ -1,6 +1,6 @@
-"""What the verbs of the `emq` command share: the server's address, asking it, printing the answer.
+"""Options, connection handling and output shared by the `emq` commands.
 
-Lines for a terminal, which must not obey what somebody else wrote.
+Output escapes control characters, because payloads and error messages are untrusted text.
 """
 
 from __future__ import annotations
@@ -30,20 +30,20 @@ T = TypeVar("T")
 
 HERE = "redis://127.0.0.1:6379"
 
-Queue = Annotated[str, typer.Argument(help="The queue's name.", show_default=False)]
-Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="The queue server, as for emq.connect.")]
-Json = Annotated[bool, typer.Option("--json", help="Print one JSON object a line, for programs.")]
+Queue = Annotated[str, typer.Argument(help="Queue name.", show_default=False)]
+Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the queue server.")]
+Json = Annotated[bool, typer.Option("--json", help="Print one JSON object per line.")]
 
 
 def lane_of(named: str) -> str:
-    """The group that a person names: ``CUS:7`` as for ``emq.group("CUS", 7)``, ``CUS:any text``, or its id."""
+    """Parse a lane: ``CUS:7`` means ``emq.group("CUS", 7)``. ``CUS:any text`` and group IDs also work."""
     namespace, colon, of = named.partition(":")
     with contextlib.suppress(EmqError):
         return group(namespace, of) if colon else named and gate(named)
-    raise typer.BadParameter(f"{named!r:.60} names no lane; CUS:7 does, CUS:any-text, or the id of a group")
+    raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {named!r:.60}")
 
 
-Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask.")]
+Yes = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")]
 
 
 def on(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
@@ -73,7 +73,9 @@ def host_and_port(address: str, option: str) -> tuple[str, int]:
     """
     host, _, port = address.rpartition(":")
     if not port.isdecimal() or len(port) > 10 or int(port) > 65_535:
-        raise typer.BadParameter(f"{address!r:.60} has no port: say 9100 or 0.0.0.0:9100", param_hint=option)
+        raise typer.BadParameter(
+            f"must include a port, like 9100 or 0.0.0.0:9100, not {address!r:.60}", param_hint=option
+        )
     try:
         host.encode("idna")
     except UnicodeError as error:
@@ -89,16 +91,16 @@ def start_logging(level: int, layout: str) -> None:
 
 
 def say_json(value: Mapping[str, object]) -> None:
-    """One line of JSON."""
+    """Print one line of JSON."""
     echo(json.dumps(value, ensure_ascii=False, default=str))
 
 
 def tell(as_json: bool, sentence: str, about: Mapping[str, object], outcome: str, **more: object) -> None:
-    """One line about what a verb has done: a sentence to a person, an object to a program.
+    """Print the result of a command as a sentence or a JSON object.
 
     Args:
-        about: what it was done to: an ``id``, or a ``queue`` and a ``lane``.
-        outcome: how it ended, in a word; the object has it under this name.
+        about: the target: an ``id``, or a ``queue`` and a ``lane``.
+        outcome: a one-word result, stored under this key in the JSON object.
     """
     if as_json:
         say_json({**about, "outcome": outcome, **more})
@@ -108,11 +110,11 @@ def tell(as_json: bool, sentence: str, about: Mapping[str, object], outcome: str
 
 @contextlib.contextmanager
 def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
-    """Let a person see how far something long has come; when it ends half way, say where.
+    """Show the progress of a long operation, and report how far it got if it is interrupted.
 
     Args:
-        what: follows the number, as in ``dead jobs removed``.
-        quiet: show nothing while it goes on; nor is anything shown where nobody looks.
+        what: follows the number, as in ``jobs deleted``.
+        quiet: hide the progress line. It is also hidden if stderr is not a terminal.
     """
     done, shown_at, width = 0, time.monotonic(), 0
 
@@ -131,21 +133,21 @@ def counting(what: str, *, quiet: bool = False) -> Iterator[Progress]:
             sys.stderr.write("\r" + " " * width + "\r")
             width = 0
 
-    half_way = "{}; {:,} {} before that. Call it again for the others"
+    half_way = "{}; {:,} {} so far. Run the command again to continue"
     try:
         yield note
     except EmqError as error:
         raise EmqError(half_way.format(error, done, what)) if done else error from None
     except asyncio.CancelledError:  # by Ctrl-C
         clear()
-        echo("emq: " + half_way.format("stopped", done, what), err=True)
+        echo("emq: " + half_way.format("interrupted", done, what), err=True)
         raise
     finally:
         clear()
 
 
 def table(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -> Table:
-    """A table whose numbers stand under each other."""
+    """Build a table with right-aligned numeric columns."""
     made = Table(title=printable(title), title_justify="left", header_style="bold")
     for at, column in enumerate(columns):
         numeric = bool(rows) and all(type(row[at]) in (int, float) or row[at] == "-" for row in rows)
@@ -167,11 +169,11 @@ def show(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -
 
 
 def sure(question: str, yes: bool, *, always: bool = False) -> None:
-    """Ask a person before something that cannot be undone; a program is asked only ``always``, and says --yes."""
+    """Confirm an irreversible action. Without a terminal, the prompt appears only if ``always`` is set."""
     if not yes and (always or sys.stdin.isatty()):
         typer.confirm(question, abort=True, err=True)
 
 
 def echo(line: object, *, err: bool = False) -> None:
-    """Print a line, to stderr where ``err``."""
+    """Print a line with control characters escaped, to stderr if ``err`` is set."""
     typer.echo(printable(str(line)), err=err)

@@ -1,4 +1,4 @@
-"""What to watch: a queue and its workers as figures with a name, a kind and a meaning, for any monitoring system."""
+"""Metrics of a queue and its workers, in a form that suits any monitoring system."""
 
 from __future__ import annotations
 
@@ -33,14 +33,14 @@ _OUTCOMES = (
 
 @dataclass(frozen=True, slots=True)
 class Metric:
-    """A figure to watch, with a value for each set of its labels' values.
+    """A metric, with one sample for each combination of label values.
 
     Attributes:
-        name: as Prometheus names it; of a counter without ``_total`` at its end.
-        kind: a ``counter`` only grows while its process, or its queue, lives; a ``gauge`` goes both ways.
-        help: what it counts, with its unit.
+        name: the Prometheus name, without a counter's ``_total`` suffix.
+        kind: a ``counter`` only increases during the life of its process or queue; a ``gauge`` can also decrease.
+        help: what it measures.
         labels: the names of its labels.
-        samples: (the values of the labels, in their order) -> the figure.
+        samples: maps label values, in the order of ``labels``, to the metric's value.
     """
 
     name: str
@@ -56,19 +56,19 @@ async def of_queue(queue: Queue) -> list[Metric]: ...
 async def of_queue(conn: Connector, queue: str) -> list[Metric]: ...
 @accepts_connector
 async def of_queue(queue: Queue) -> list[Metric]:
-    """What a queue holds, as its server sees it: a few round trips, whose cost does not grow with the jobs it has done.
+    """Return a queue's metrics. This takes a few round trips, however many jobs the queue has processed.
 
-    Every process that asks is told the same, so over processes take the maximum and not the sum.
+    Every process gets the same values, so aggregate them with max, not sum.
 
     Raises:
-        ServerRefused, NotSent, Uncertain: as their names say.
+        ServerRefused, NotSent, Uncertain: the server refused a command or could not be reached.
     """
     admin = queue.admin
     return _of_queue(queue.name, await admin.counts(), await admin.ages(), paused=await admin.paused())
 
 
 def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
-    """What a worker of ``queue`` did; over processes these add up. Nothing is sent."""
+    """Return a worker's metrics without contacting the server. Sum them across processes."""
     leases = stats.leases
     done = {outcome: getattr(stats, outcome) for outcome in _OUTCOMES}
     moved = {"reaped": stats.reaped, "promoted": stats.promoted}
@@ -76,19 +76,21 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     age = {} if stats.claimed_at is None else {"": time.monotonic() - stats.claimed_at}
     count, gauge = _Maker(queue, "counter"), _Maker(queue, "gauge")
     return [
-        count("emq_worker_jobs", "Jobs this worker claimed, and what became of them.", done, "outcome"),
-        count("emq_worker_moved", "Jobs reaped after a lapsed lease, or promoted when due.", moved, "how"),
-        gauge("emq_worker_held", "Jobs in this worker's hands.", {"": stats.held}),
-        gauge(
-            "emq_worker_claim_age_seconds", "Seconds since a claim was answered, with jobs or without.", age
-        ),
-        count("emq_lease_extensions", "Calls that extended leases, by what ran them.", ran, "executor"),
+        count("emq_worker_jobs", "Jobs handled by this worker, by outcome.", done, "outcome"),
         count(
-            "emq_lease_extensions_failed", "Calls to extend leases without an answer.", {"": leases.failed}
+            "emq_worker_moved", "Jobs reaped after their lease expired, or promoted when due.", moved, "how"
         ),
-        count("emq_leases_extended", "Leases moved forward, counted each time.", {"": leases.extended}),
-        count("emq_leases_lost", "Leases lost while their job was in hand.", {"": leases.lost}),
-        gauge("emq_leases_held", "Leases kept alive now.", {"": leases.tracked}),
+        gauge("emq_worker_held", "Jobs that this worker currently holds.", {"": stats.held}),
+        gauge(
+            "emq_worker_claim_age_seconds",
+            "Time since the server last answered a claim, even an empty one.",
+            age,
+        ),
+        count("emq_lease_extensions", "Lease extension calls, by executor.", ran, "executor"),
+        count("emq_lease_extensions_failed", "Lease extension calls that got no reply.", {"": leases.failed}),
+        count("emq_leases_extended", "Individual lease extensions.", {"": leases.extended}),
+        count("emq_leases_lost", "Leases lost while the worker held their job.", {"": leases.lost}),
+        gauge("emq_leases_held", "Leases currently being extended.", {"": leases.tracked}),
     ]
 
 
@@ -99,12 +101,20 @@ def _of_queue(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[M
     overdue_s = (ages.overdue or 0) / 1_000
     count, gauge = _Maker(queue, "counter"), _Maker(queue, "gauge")
     return [
-        gauge("emq_jobs", "Jobs in each state; those in lanes wait, too.", jobs, "state"),
-        gauge("emq_oldest_job_seconds", "Age of the oldest job in a state, by its id.", oldest, "state"),
-        gauge("emq_overdue_seconds", "How long ago the first scheduled job was due.", {"": overdue_s}),
-        gauge("emq_paused", "1 while nothing of the queue is claimed.", {"": float(paused)}),
+        gauge("emq_jobs", "Jobs in each state. Both pending and in_lanes jobs are waiting.", jobs, "state"),
+        gauge(
+            "emq_oldest_job_seconds",
+            "Age of the oldest job in each non-empty state, from its ID.",
+            oldest,
+            "state",
+        ),
+        gauge("emq_overdue_seconds", "How overdue the earliest scheduled job is.", {"": overdue_s}),
+        gauge("emq_paused", "1 while the queue is paused.", {"": float(paused)}),
         count(
-            "emq_jobs_finished", "Jobs completed, failed for good, dropped without a row.", finished, "how"
+            "emq_jobs_finished",
+            "Jobs completed, failed permanently, or dropped because their data was missing.",
+            finished,
+            "how",
         ),
     ]
 

@@ -249,7 +249,7 @@ def test_the_queue_is_steered_where_the_settings_say(migrated, valkey_url, queue
     at_home = codemojex_here("queue", "stats", queue, "--json", home=migrated)
 
     # then
-    assert (there.returncode, there.stdout) == (0, f"{queue} is paused\n")
+    assert (there.returncode, there.stdout) == (0, f"Paused {queue}.\n")
     assert valkey_url.partition("?")[0] in there.stderr
     assert json.loads(at_home.stdout)["paused"] is False
     assert str(migrated / "queue") in at_home.stderr

@@ -41,7 +41,7 @@ async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: s
         # when: from the queue to its dead jobs
         await page.goto(address)
         await page.get_by_role("link", name=queue).click()
-        await expect(page.get_by_text("Some jobs are dead")).to_be_visible()
+        await expect(page.get_by_text("has dead letters")).to_be_visible()
         await fits()
         await page.get_by_role("link", name="Dead 3").click()
         await fits()

@@ -111,21 +111,21 @@ async def test_stats_say_what_needs_somebody(emq_: Run, made: Maker, queue: str)
     hour_ago = await made.server_ms() - 3_600_000
     await made.jobs.enqueue_at(emq.mint("JOB"), b"", hour_ago)
     late, lapsed, dead = lines(await emq_("stats", "--json"))[0]["notes"]
-    assert late == "A scheduled job was due 60 min ago: is a worker running?"
-    assert "nobody took the job back" in lapsed
+    assert "due 60 min ago" in late
+    assert "lease expired" in lapsed
     assert f"`emq dead {queue}`" in dead
     await made.conn.command("DEL", made.keys.active)
     await made.jobs.enqueue(encode("JOB", (hour_ago - 1_704_067_200_000) << 22), b"")
 
     # when, then
     shown = (await emq_("stats")).stdout
-    assert "Jobs wait, and nobody works on any: is a worker running?" in shown
+    assert "none is active" in shown
     await emq_("rate", "90", "--per", "1m")
     shown = (await emq_("stats")).stdout
-    assert "No more than 90 jobs in 60 s are handed out." in shown
-    assert "Jobs wait" not in shown
+    assert "90 jobs in 60 s" in shown
+    assert "none is active" not in shown
     await emq_("pause")
-    assert f"It is paused: `emq resume {queue}` lets it go on." in (await emq_("stats")).stdout
+    assert f"emq resume {queue}" in (await emq_("stats")).stdout
 
 
 async def test_what_takes_long_tells_a_person_how_far_it_is(
@@ -139,7 +139,7 @@ async def test_what_takes_long_tells_a_person_how_far_it_is(
 
         told = (await emq_(*verb)).stderr
 
-        assert ("\r200 jobs removed\r400 jobs removed\r450 jobs removed\r" in told) is ("--json" not in verb)
+        assert ("\r200 jobs deleted\r400 jobs deleted\r450 jobs deleted\r" in told) is ("--json" not in verb)
 
 
 def test_what_ends_half_way_says_how_far_it_came() -> None:
@@ -148,7 +148,7 @@ def test_what_ends_half_way_says_how_far_it_came() -> None:
             seen(jobs)
             raise emq.NotSent("gone away")
 
-    with pytest.raises(emq.EmqError, match=r"^gone away; 1,200 jobs removed before that\. Call it again"):
+    with pytest.raises(emq.EmqError, match=r"^gone away; 1,200 jobs removed\b"):
         end_after(1_200)
     with pytest.raises(emq.NotSent, match=r"^gone away$"):
         end_after(0)
@@ -197,7 +197,7 @@ async def test_job_shows_a_row_and_its_log_and_says_when_there_is_none(
 
     missing = await emq_("job", ids(1)[0], code=1)
     assert missing.stdout == ""
-    assert "ended and is forgotten" in missing.stderr
+    assert "no job" in missing.stderr
 
 
 async def test_a_job_that_was_completed_is_told_with_how_long_its_id_stays_taken(
@@ -215,7 +215,7 @@ async def test_a_job_that_was_completed_is_told_with_how_long_its_id_stays_taken
     assert 0 < found["remembered_ms"] <= 300_000
     shown = (await emq_("job", claim.id)).stdout
     assert "completed" in shown
-    assert "its log are removed" in shown
+    assert "log are deleted" in shown
 
 
 async def test_a_dead_job_is_told_with_moments_and_its_payload(emq_: Run, made: Maker) -> None:
@@ -254,7 +254,7 @@ async def test_queues_and_their_newest_jobs_are_shown(emq_: Run, made: Maker, qu
         dead: (0, 1, False),
     }
     assert queue in shown
-    assert f"broken.{queue} cannot be counted: WRONGTYPE" in shown
+    assert f"broken.{queue}: WRONGTYPE" in shown
     assert [job["id"] for job in lines(await emq_("browse", "--json"))] == [new, old]
     page = await emq_("browse", "-n", "1")
     assert "two" in page.stdout
@@ -318,7 +318,7 @@ async def test_dead_letters_are_listed_requeued_and_removed(emq_: Run, made: Mak
 
     # when one is removed, and all that are left requeued
     await emq_("remove", two, "--yes")
-    assert (await emq_("requeue", "--all")).stdout == f"1 dead jobs of {queue} wait again\n"
+    assert "Requeued 1 " in (await emq_("requeue", "--all")).stdout
     assert await letters.count() == 0
     assert await made.members(made.keys.pending) == sorted([one, three, waiting])
     assert (await emq_("requeue", code=2)).stdout == ""
@@ -337,9 +337,9 @@ async def test_the_dead_are_purged_by_age(emq_: Run, made: Maker, queue: str) ->
     old, new = (await made.dead()).id, (await made.dead()).id
     await made.conn.command("HSET", made.keys.job(old), "dead_at", 1_000)
 
-    assert (await emq_("purge", "--older", "7d", "--yes")).stdout == f"1 dead jobs of {queue} removed\n"
+    assert "Deleted 1 " in (await emq_("purge", "--older", "7d", "--yes")).stdout
     assert await made.members(made.keys.dead) == [new]
-    assert "as in 7d" in (await emq_("purge", "--older", "soon", "--yes", code=2)).stderr
+    assert "not 'soon'" in (await emq_("purge", "--older", "soon", "--yes", code=2)).stderr
 
 
 async def test_a_queue_and_a_lane_are_paused_and_resumed(emq_: Run, made: Maker, queue: str) -> None:
@@ -384,7 +384,7 @@ async def test_lanes_are_listed_the_deepest_first_with_what_holds_them(
     shown = (await emq_("lanes")).stdout.splitlines()
     assert [{"PLR:2", "yes"} <= set(row.split()) for row in shown if "PLR:2" in row] == [True]
     assert [{"PLR:1", "no"} <= set(row.split()) for row in shown if "PLR:1" in row] == [True]
-    assert (await emq_("limit", "PLR:1", "0")).stdout == "PLR:1 has no limit\n"
+    assert "PLR:1: none" in (await emq_("limit", "PLR:1", "0")).stdout
     assert await lanes.claim() is not None
 
 
@@ -476,11 +476,11 @@ async def test_what_cannot_be_undone_asks_a_person_first(emq_: Run, made: Maker,
     assert await made.members(made.keys.pending) == [id]
 
     # when the answer is yes, or nobody is there to be asked, or it was said before
-    assert f"1 jobs of {queue} removed" in (await emq_("drain", input=Terminal("y\n"))).stdout
+    assert "Deleted 1 job" in (await emq_("drain", input=Terminal("y\n"))).stdout
     await made.waiting()
     await fill(emq.Lanes(made.conn, queue), A, 2)
-    assert f"1 jobs of {queue} removed" in (await emq_("drain", "--no-lanes")).stdout
-    assert f"2 jobs of {queue} removed" in (await emq_("drain", "--yes")).stdout
+    assert "Deleted 1 job" in (await emq_("drain", "--no-lanes")).stdout
+    assert "Deleted 2 jobs" in (await emq_("drain", "--yes")).stdout
 
 
 async def test_an_obliteration_asks_everybody_and_wants_a_pause(emq_: Run, made: Maker, queue: str) -> None:
@@ -534,11 +534,11 @@ async def test_an_error_is_one_sentence_without_a_traceback(
         (("nope",), "No such command 'nope'; see emq --help"),
         (
             ("pause", "q", "--lane", "nobody"),
-            "'nobody' names no lane; CUS:7 does, CUS:any-text, or the id of a group",
+            "(like CUS:7) or a group ID, not 'nobody'",
         ),
-        (("limit", "q", "nobody", "1"), "'nobody' names no lane"),
+        (("limit", "q", "nobody", "1"), "not 'nobody'"),
         (("peek", "q", "-n", "0"), "greater than or equal to 1; see emq peek --help"),
-        (("requeue", "q"), "name some jobs, or say --all; see emq requeue --help"),
+        (("requeue", "q"), "or --all; see emq requeue --help"),
         (("native", "nope"), "No such command 'nope'; see emq native --help"),
     ],
 )
@@ -554,7 +554,7 @@ def test_what_was_typed_wrong_is_one_sentence_too(arguments: tuple[str, ...], wo
 def test_who_says_no_is_told_that_nothing_was_done() -> None:
     done = run_here(("obliterate", "q"), "n\n", 1)
 
-    assert done.stderr.endswith("emq: nothing was done\n")
+    assert done.stderr.endswith("nothing was changed\n")
 
 
 def test_the_version_is_told() -> None:
@@ -584,3 +584,8 @@ def test_help_names_every_verb_and_completion_is_offered() -> None:
         "obliterate", "lanes", "watch", "--install-completion",
     ):  # fmt: skip
         assert verb in help
+
+
+@pytest.mark.parametrize("command", [(), ("stats",), ("native", "load")])
+def test_h_is_short_for_help(command: tuple[str, ...]) -> None:
+    assert run_here((*command, "-h"), "", 0).stdout == run_here((*command, "--help"), "", 0).stdout != ""

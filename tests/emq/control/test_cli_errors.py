@@ -21,7 +21,7 @@ from tests.emq.control.test_cli import run_here
         ("work asyncio:sleep mail --metrics a..b:0", "host name"),
         ("console --listen a..b:0", "host name"),
         ("work ./app/letters.py:send mail", "not a file path"),
-        pytest.param(f"console --listen {'9' * 5_000}", "no port", id="5,000 digits"),
+        pytest.param(f"console --listen {'9' * 5_000}", "must include a port", id="5,000 digits"),
         ("work sys:send mail", "sys has no send"),
     ],
 )

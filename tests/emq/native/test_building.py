@@ -99,7 +99,7 @@ def test_a_running_server_takes_the_module_if_its_configuration_says_so(
     found = emq_native("check", server.url)
     assert found.returncode == 1
     assert "does not have the native commands" in found.stdout
-    assert "with scripts" in found.stdout
+    assert "by scripts" in found.stdout
 
     # when it is loaded, then it is there, and loading it again changes nothing
     for _ in range(2):
