@@ -1,7 +1,7 @@
-# Everything a person or CI runs here. A fresh machine needs Python 3.11 and make, nothing else.
+# Development and CI tasks. They need only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python faults soak lint types reference bench bench-peers bench-growth audit-deps clean picture freeze-release
+.PHONY: help install play test test-all test-lowest test-python faults soak lint types docs reference bench bench-peers bench-growth audit-deps clean picture freeze-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -9,17 +9,17 @@ PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; 
 VENV := .venv
 BIN := $(VENV)/bin
 PIP_INSTALL := -m pip install --disable-pip-version-check -q
-# The pip of Python 3.11 weighs every release of every package, for a minute. $(1) is the Python that gets a newer one.
-NEW_PIP = $(1) $(PIP_INSTALL) "pip>=25" >&2 || echo "Going on with the pip there is; it takes a minute longer." >&2
-# Here what is imported is compiled then.
+# Python 3.11's bundled pip takes a minute to resolve dependencies, so upgrade it. $(1) is the interpreter.
+NEW_PIP = $(1) $(PIP_INSTALL) "pip>=25" >&2 || echo "Could not upgrade pip; installation will take a minute longer." >&2
+# Modules are compiled on first import instead.
 PIP := $(BIN)/python $(PIP_INSTALL) --no-compile
-# Quick tests compute, with a wait here and there; the others wait for processes.
+# Quick tests are mostly CPU-bound; the others mostly wait for processes.
 CORES := $(shell getconf _NPROCESSORS_ONLN)
 
-help: ## Say what can be run here.
+help: ## List the targets.
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
 
-HAVE_PYTHON = test -n "$(PYTHON)" || { echo "No Python 3.11 or newer with venv was found. Install one (on Debian: python3.11 python3.11-venv), or name yours: make PYTHON=/path/to/python3.11" >&2; exit 1; }
+HAVE_PYTHON = test -n "$(PYTHON)" || { echo "Python 3.11 or later with venv was not found. Install one (on Debian: python3.11 python3.11-venv), or name yours: make PYTHON=/path/to/python3.11" >&2; exit 1; }
 
 # `uv run` may have created the environment already, with its own choice of Python and without pip.
 $(VENV)/made:
@@ -28,48 +28,48 @@ $(VENV)/made:
 	@$(call NEW_PIP,$(BIN)/python)
 	@touch $@
 
-# Installs are quiet and go to stderr: what a person pipes out of `make play` is the game alone.
+# Installation writes to stderr, so that stdout of `make play` contains only the game.
 $(VENV)/runs: requirements.txt pyproject.toml $(VENV)/made
-	@echo "Installing what the game needs (once) ..." >&2
+	@echo "Installing the game's dependencies (first run only) ..." >&2
 	@$(BIN)/python packaging/install.py --editable >&2
 	@touch $@
 
 $(VENV)/tests: requirements-dev.txt $(VENV)/runs
-	@echo "Installing what the tests need (once) ..." >&2
+	@echo "Installing the test dependencies (first run only) ..." >&2
 	@$(PIP) -r requirements-dev.txt >&2
 	@touch $@
 
 PREFIX ?= $(HOME)/.local
-# An environment of its own, which neither this checkout nor another program changes.
+# A separate environment, unaffected by this checkout and by other programs.
 INSTALLED = $(PREFIX)/lib/codemojex
 
-install: ## Install the command codemojex under PREFIX=~/.local, or bring it up to date.
+install: ## Install or upgrade the codemojex command under PREFIX=~/.local.
 	@$(HAVE_PYTHON)
 	@echo "Installing codemojex in $(INSTALLED); it takes a minute or two ..."
 	@$(PYTHON) -m venv $(INSTALLED)
 	@$(call NEW_PIP,$(INSTALLED)/bin/python)
 	@$(INSTALLED)/bin/python packaging/install.py
 	@mkdir -p $(PREFIX)/bin && ln -sf $(INSTALLED)/bin/codemojex $(PREFIX)/bin/codemojex
-	@test "$$(command -v codemojex)" = $(PREFIX)/bin/codemojex || echo "$(PREFIX)/bin is not on your PATH (or behind another codemojex): add it, or call $(PREFIX)/bin/codemojex"
-	@echo "Next, in a folder for the bot's settings: codemojex init"
+	@test "$$(command -v codemojex)" = $(PREFIX)/bin/codemojex || echo "$(PREFIX)/bin is not on your PATH, or another codemojex comes first. Add it, or run $(PREFIX)/bin/codemojex"
+	@echo "Next, run this in the folder that will hold the bot's settings: codemojex init"
 
-play: $(VENV)/runs ## Start a game in this terminal: no token, no servers. ARGS='--help' tells more.
+play: $(VENV)/runs ## Play in this terminal, without a token or servers. ARGS=--help lists the options.
 	@$(BIN)/codemojex play $(ARGS)
 
-# Tests are rewritten before they run; where that is not kept it takes each worker six seconds a run.
+# pytest rewrites test modules; without its bytecode cache, that costs each worker six seconds per run.
 unexport PYTHONDONTWRITEBYTECODE
 
-# What is dear, by what a test asks for; see tests/tiers.py. Whatever ARGS names by its path is run.
-DEAR := (matrix or process or browser or slow or again)
+# Expensive tests are marked by the fixtures they use; see tests/tiers.py. Tests named in ARGS always run.
+EXPENSIVE := (matrix or process or browser or slow or again)
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
-QUICK_TESTS = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "smoke or not $(DEAR)")
+QUICK_TESTS = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "smoke or not $(EXPENSIVE)")
 
-test: $(VENV)/tests lint ## Set everything up, check the code, run the tests that are quick.
+test: $(VENV)/tests lint ## Install dependencies, lint, and run the quick tests.
 	@$(BIN)/python $(QUICK_TESTS) --durations 5 --durations-min 1 $(ARGS)
 
-test-all: $(VENV)/tests $(if $(NAMED),,test) ## Run every test: these, then each server and database, real processes, the page in a browser.
-	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(DEAR)") --durations 40 --durations-min 5 $(ARGS)
+test-all: $(VENV)/tests $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
+	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
 
 # These two create their environment under build/ on every run, and leave $(VENV) as it is.
 UV := $(BIN)/uv --quiet
@@ -85,42 +85,45 @@ test-python: $(VENV)/tests ## Run the quick tests on another Python: WITH=3.14, 
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS) $(ARGS)
 
-faults: $(VENV)/tests ## Break real processes and lines at every step, in some minutes.
+faults: $(VENV)/tests ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)
 
-soak: $(VENV)/tests ## Let people play while everything breaks at random, for MINUTES=10.
+soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
 	@$(BIN)/python -m tests.faults --minutes $(or $(MINUTES),10)
 
-lint: $(VENV)/tests ## Style, types, import directions.
+lint: $(VENV)/tests ## Check style, types and import rules.
 	@$(BIN)/ruff check .
 	@$(BIN)/ruff format --check .
-	@$(BIN)/mypy --num-workers auto || { test $$? = 2 && $(BIN)/mypy; } # a busy machine is too slow for its workers
+	@$(BIN)/mypy --num-workers auto || { test $$? = 2 && $(BIN)/mypy; } # its workers time out on a busy machine
 	@$(BIN)/lint-imports
 
-types: $(VENV)/tests ## Have pyright check user code and emq's types as well; needs Node.js.
+types: $(VENV)/tests ## Check emq and sample user code with pyright. Needs Node.js.
 	@$(BIN)/python .ci/check_types.py
+
+docs: $(VENV)/tests ## Regenerate the pages in docs/reference from the code.
+	@$(BIN)/python -m tests.reference
 
 reference: $(VENV)/tests ## Write emq's API reference to build/reference/index.html.
 	@$(BIN)/python .ci/api_reference.py build/reference
 
-audit-deps: $(VENV)/tests ## Ask the package registry for known vulnerabilities of what is pinned.
+audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabilities.
 	@$(BIN)/python .ci/audit_deps.py requirements.txt requirements-dev.txt
 
 freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
 
-picture: $(VENV)/tests ## Take the pictures of README and docs anew, in three minutes; needs Chromium.
+picture: $(VENV)/tests ## Retake the screenshots in the README and docs. Needs Chromium.
 	@$(BIN)/python -m tests.web.picture $(ARGS)
 
-clean: ## Remove what this file installed and what tools left.
+clean: ## Remove the virtual environment, caches and build output.
 	rm -rf $(VENV) bench/.peers .mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis dist build
 
-bench: $(VENV)/tests ## Measure the queue on this machine; writes bench/README.md and bench/native.md.
+bench: $(VENV)/tests ## Benchmark the queue; writes bench/README.md and bench/native.md.
 	@$(BIN)/python -m bench
 	@$(BIN)/python -m bench.extend --write
 
-bench-growth: $(VENV)/tests ## Measure what grows with batches, queues and databases; writes bench/growth.md.
+bench-growth: $(VENV)/tests ## Measure scaling with batch, queue and database size; writes bench/growth.md.
 	@$(BIN)/python -m bench.growth $(ARGS)
 
-bench-peers: $(VENV)/tests ## Install other job queues, each apart, and measure them beside emq; writes bench/peers.md.
+bench-peers: $(VENV)/tests ## Install other job queues and benchmark them against emq; writes bench/peers.md.
 	@$(BIN)/python -m bench.peers $(ARGS)

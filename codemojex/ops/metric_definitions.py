@@ -1,0 +1,120 @@
+"""The name, type, label and help text of every metric. docs/reference/metrics.md is generated from this table."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Literal
+
+
+@dataclass(frozen=True, slots=True)
+class Definition:
+    """One metric. A counter's name omits the ``_total`` suffix, which Prometheus adds."""
+
+    kind: Literal["counter", "gauge", "histogram"]
+    help: str
+    label: str = ""
+
+
+def _counter(help: str, label: str = "") -> Definition:
+    return Definition("counter", help, label)
+
+
+def _gauge(help: str, label: str = "") -> Definition:
+    return Definition("gauge", help, label)
+
+
+def _histogram(help: str) -> Definition:
+    return Definition("histogram", help)
+
+
+DEPLOYMENT = {
+    "codemojex_role_down": _gauge(
+        "1 while the `bot`, `worker` or `notifier` role is down or stalled.", "role"
+    ),
+    "codemojex_role_processes": _gauge("Live `bot`, `worker` or `notifier` processes.", "role"),
+    "codemojex_heartbeat_age_seconds": _gauge(
+        "Age of the newest `bot`, `worker` or `notifier` heartbeat; absent if none.", "role"
+    ),
+    "codemojex_maintenance": _gauge("1 while maintenance mode is on."),
+    "codemojex_indexes_missing": _gauge("Missing database indexes."),
+    "codemojex_games_open": _gauge("Games in progress."),
+    "codemojex_guesses_unqueued": _gauge("Guesses not known to be in the queue."),
+    "codemojex_guesses_unscored": _gauge("Unscored guesses, including those of paused players."),
+    "codemojex_oldest_unscored_guess_seconds": _gauge("Age of the oldest unscored guess, or 0."),
+    "codemojex_notices_untold": _gauge("Pending notices. One message can deliver several."),
+    "codemojex_oldest_untold_notice_seconds": _gauge("Age of the oldest pending notice, or 0."),
+}
+
+PROCESS = {
+    "codemojex_build_info": _gauge("Always 1; the label is the running version.", "version"),
+    "codemojex_ready": _gauge("1 while `/ready` reports the part as ready.", "part"),
+    "codemojex_part_restarts": _counter("Restarts of a component after a crash.", "part"),
+    "codemojex_database_transactions": _counter("Transactions begun, including reads."),
+    "codemojex_database_wait_seconds": _counter(
+        "Time spent waiting for a connection or, on SQLite, for other writers."
+    ),
+    "codemojex_database_repeats": _counter("Transactions retried after a conflict."),
+    "codemojex_database_outages": _counter("Transactions abandoned because the database was unavailable."),
+    "codemojex_sweep_mended": _counter(
+        "Repairs by the sweep: `guess` enqueued again, `game` ended, `notice` written.", "what"
+    ),
+    "codemojex_sweep_age_seconds": _gauge("Time since the last completed sweep."),
+    "codemojex_disk_free_bytes": _gauge(
+        "Free disk space for SQLite (`database`) and embedded Valkey (`queue`).", "part"
+    ),
+}
+
+BOT = {
+    "codemojex_updates": _counter(
+        "Committed updates: `handled`, `refused`, `duplicate`, `ignored`, `unknown`, `poison`, "
+        "or `waiting` for a lock or the end of maintenance.",
+        "outcome",
+    ),
+    "codemojex_polls": _gauge("1 if polling, 0 on standby; absent with a webhook."),
+    "codemojex_intake_age_seconds": _gauge(
+        "Time since the last getUpdates reply or committed webhook request."
+    ),
+    "codemojex_updates_pending": _gauge("Updates pending at Telegram, checked every 20 s."),
+    "codemojex_webhook_failure_age_seconds": _gauge(
+        "Time since Telegram last failed to post an update; absent if it never has."
+    ),
+    "codemojex_guesses_admitted": _counter("Guesses admitted."),
+    "codemojex_bursts": _counter("Bursts sent to the queue."),
+    "codemojex_guesses_enqueued": _counter(
+        "Guesses sent to the queue: `enqueued`, `duplicate`, `refused`.", "verdict"
+    ),
+    "codemojex_guesses_resent": _counter("Guesses resent after a lost reply or a temporary error."),
+    "codemojex_burst_held": _gauge("Guesses in the burst buffer."),
+    "codemojex_burst_failing_seconds": _gauge("How long enqueueing has been failing, or 0."),
+    "codemojex_taps": _counter("Answers to button taps: `sent`, `dropped`, `failed`.", "outcome"),
+    "codemojex_reassured": _counter("Chats notified that their delayed guesses are safe."),
+    "codemojex_message_age_seconds": _histogram(
+        "Time from Telegram's timestamp, in whole seconds, to commit."
+    ),
+    "codemojex_admission_seconds": _histogram("Time from a guess's arrival to commit."),
+}
+
+WORKER = {
+    "codemojex_guesses_scored": _counter(
+        "Claimed guesses: `scored`, `already` scored, `missing` from the database.", "outcome"
+    ),
+    "codemojex_games_settled": _counter("Games ended by this worker."),
+    "codemojex_queue_wait_seconds": _histogram("Time from admission to the start of scoring."),
+    "codemojex_scoring_seconds": _histogram("Time from the start of scoring to commit."),
+}
+
+NOTIFIER = {
+    "codemojex_messages": _counter(
+        "Send attempts: `sent`, `edited`, `unknown`, `unsent`, `rejected`, `blocked`, `moved`, `vanished`.",
+        "outcome",
+    ),
+    "codemojex_messages_repeated": _counter("Resent messages that may have arrived already."),
+    "codemojex_flood_waits": _counter("Sends that Telegram rate limited."),
+    "codemojex_notices_told": _counter("Notices delivered, including results."),
+    "codemojex_chats_waiting": _gauge("Chats with pending messages known to this process."),
+    "codemojex_reactions": _counter("Reactions added to guesses."),
+    "codemojex_send_seconds": _histogram("Time from a send request to Telegram's response."),
+    "codemojex_answer_seconds": _histogram("Time from admission to delivery of the result to Telegram."),
+}
+
+DEFINITIONS = DEPLOYMENT | PROCESS | BOT | WORKER | NOTIFIER

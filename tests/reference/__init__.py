@@ -1,0 +1,1 @@
+"""Generates the pages of docs/reference from the code. Run `make docs` after changing what they describe."""

@@ -1,0 +1,30 @@
+"""The audit reference, from the checks and their fixes."""
+
+from __future__ import annotations
+
+from codemojex.cli.audit_fixes import FIXES
+from codemojex.play.upkeep.audit import checks
+from codemojex.play.upkeep.audit.rules import RULES
+from codemojex.upkeep.audit import PROMISES
+from tests.reference.markdown import code, page, table
+
+INTRO = """\
+`codemojex audit` checks data consistency and changes no game data. It reports each violated check with a count and
+up to five IDs.
+
+The sweep in every bot and worker makes the same repairs as `codemojex repair --apply`, at startup and every ten
+minutes. If a repairable violation persists, no such process is running or the cause is still present."""
+
+COLUMNS = ("Check", "Rule", "If it is violated")
+
+
+def database_rules() -> dict[str, str]:
+    return {check.name: check.promise for check in checks()} | RULES
+
+
+def render() -> str:
+    blocks = [INTRO]
+    for heading, rules in (("Database", database_rules()), ("Queue", PROMISES)):
+        rows = [(code(name), rule, FIXES[name]) for name, rule in rules.items()]
+        blocks += [f"## {heading}", table(COLUMNS, rows)]
+    return page("Audit checks", "the checks and codemojex/cli/audit_fixes.py", *blocks)

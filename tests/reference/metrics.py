@@ -1,0 +1,73 @@
+"""The metrics reference, from the game's metric definitions and the metrics that emq builds."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import fields
+
+from codemojex.ops import metric_definitions as definitions
+from emq.queue.metrics import Metric, _of_queue, of_worker
+from emq.queue.views import Ages
+from emq.results import Counts
+from emq.worker.options import WorkerStats
+from tests.reference.markdown import code, page, table
+
+COLUMNS = ("Metric", "Type", "Label", "Description")
+
+INTRO = """\
+With `OPS_LISTEN` set, each game process serves Prometheus metrics at `/metrics`. `emq work --metrics PORT` serves
+the `emq_` metrics. Sum counters across processes unless a section says otherwise; they reset when their process
+restarts.
+
+Latency histograms share buckets from 5 ms to one hour. A player's total wait is the message age plus the answer
+time. For p99 reply latency, use `histogram_quantile(0.99, sum by (le)
+(rate(codemojex_answer_seconds_bucket[5m])))`."""
+
+STANDARD = """\
+On Linux, each process also exports the standard metrics for CPU time, memory and file descriptors:
+`process_cpu_seconds_total`, `process_resident_memory_bytes`, `process_virtual_memory_bytes`, `process_open_fds`,
+`process_max_fds`, `process_start_time_seconds`."""
+
+
+def render() -> str:
+    counts, ages = (kind(**{each.name: 0 for each in fields(kind)}) for kind in (Counts, Ages))
+    return page(
+        "Metrics",
+        "codemojex/ops/metric_definitions.py and emq/queue/metrics.py",
+        INTRO,
+        "## Deployment",
+        "Every process reports the same values, so aggregate them with `max`.",
+        _game_table(definitions.DEPLOYMENT),
+        "## Every process",
+        _game_table(definitions.PROCESS),
+        STANDARD,
+        "## Bot",
+        _game_table(definitions.BOT),
+        "## Worker",
+        _game_table(definitions.WORKER),
+        "## Notifier",
+        _game_table(definitions.NOTIFIER),
+        "## emq queues",
+        "These also have a `queue` label. They are read from the server, so aggregate them with `max`.",
+        _emq_table(_of_queue("", counts, ages, paused=False)),
+        "## emq workers",
+        "These also have a `queue` label.",
+        _emq_table(of_worker("", WorkerStats())),
+    )
+
+
+def _row(name: str, kind: str, label: str, description: str) -> tuple[str, ...]:
+    return code(f"{name}_total" if kind == "counter" else name), kind, code(label), description
+
+
+def _game_table(metrics: Mapping[str, definitions.Definition]) -> str:
+    return table(COLUMNS, (_row(name, each.kind, each.label, each.help) for name, each in metrics.items()))
+
+
+def _emq_table(metrics: Iterable[Metric]) -> str:
+    rows = []
+    for metric in metrics:
+        label = "".join(metric.labels[1:])
+        values = f" Values: {code(*(sample[1] for sample in metric.samples))}." if label else ""
+        rows.append(_row(metric.name, metric.kind, label, metric.help + values))
+    return table(COLUMNS, rows)

@@ -1,0 +1,22 @@
+"""The settings reference, from the comments and defaults in .env.example."""
+
+from __future__ import annotations
+
+from tests.reference.markdown import ROOT, code, page, table
+
+INTRO = """\
+Set these in the environment, in `.env`, or in a file given with `codemojex --env-file FILE`. The environment takes
+precedence. `codemojex settings --effective` shows the values in use and their sources. Restart a process to apply a
+change."""
+
+
+def render() -> str:
+    rows = []
+    for block in (ROOT / ".env.example").read_text("utf-8").split("\n\n"):
+        lines = block.splitlines()
+        defaults = dict(line.split("=", 1) for line in lines if not line.startswith("#"))
+        if defaults:
+            comment = " ".join(line.removeprefix("#") for line in lines if line.startswith("#"))
+            values = ", ".join(code(value) or "unset" for value in defaults.values())
+            rows.append((code(*defaults), values, comment.replace("$", "\\$")))
+    return page("Settings", ".env.example", INTRO, table(("Setting", "Default", "Description"), rows))

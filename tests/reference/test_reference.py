@@ -1,0 +1,20 @@
+"""The generated reference matches the code."""
+
+from __future__ import annotations
+
+import pytest
+
+from codemojex.cli.audit_fixes import FIXES
+from codemojex.upkeep.audit import PROMISES
+from tests.reference.audit import database_rules
+from tests.reference.pages import FOLDER, PAGES
+
+
+@pytest.mark.parametrize("name", PAGES)
+def test_generated_page_is_up_to_date(name):
+    written = (FOLDER / name).read_text("utf-8")
+    assert written == PAGES[name](), "run `make docs` (python -m tests.reference) and commit the result"
+
+
+def test_every_audit_check_has_a_fix():
+    assert set(FIXES) == {*database_rules(), *PROMISES}
