@@ -7,7 +7,7 @@ from pathlib import Path
 
 from bench import admission, endtoend, flow, footprint, lanes, path, privacy, profile, queue, waits
 from bench.rig import machine, server
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.swarm.options import SwarmOptions
 
 HEAD = """# Measurements
@@ -55,4 +55,4 @@ if __name__ == "__main__":
     argparse.ArgumentParser(
         "python -m bench", description="Measure everything; takes half an hour."
     ).parse_args()
-    background.run(main)
+    runtime.run(main)

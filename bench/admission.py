@@ -21,10 +21,11 @@ import emq
 from bench.rig import Round, Section, compare
 from codemojex.bot.intake import AfterCommit, Intake
 from codemojex.bot.turn import Rules
-from codemojex.game.keyboards import Level, Mode, keyboard
+from codemojex.game.keyboards import Level, keyboard
+from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
-from codemojex.play.rooms.preferences import Wishes
 from codemojex.store import revision
 from codemojex.store.engine import Store, open_store
 from codemojex.swarm.monitor import backends

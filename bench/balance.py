@@ -23,7 +23,8 @@ from codemojex.game.candidates import (
     matching,
     table_of,
 )
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.game.scoring import distances, points
 
 MOST = 16  # guesses: more than any level gives

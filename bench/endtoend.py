@@ -15,7 +15,7 @@ import psycopg
 from bench.admission import databases
 from bench.footprint import resident_mib
 from bench.rig import Line, Section
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.players import Players
 from codemojex.swarm.report import Latency, Report, Snapshot
@@ -162,7 +162,7 @@ def main() -> None:
     words.add_argument("--minutes", type=float, default=20.0)
     words.add_argument("--only", default="SQLite", help="SQLite or PostgreSQL")
     asked = words.parse_args()
-    print(background.run(lambda: steady(asked.only, asked.rate, asked.minutes)))
+    print(runtime.run(lambda: steady(asked.only, asked.rate, asked.minutes)))
 
 
 if __name__ == "__main__":

@@ -24,16 +24,17 @@ from bench.admission import databases
 from bench.rig import Line, Section
 from codemojex.bot.intake import AfterCommit, Intake
 from codemojex.bot.turn import Rules
-from codemojex.game.keyboards import Level, Mode, keyboard
+from codemojex.game.keyboards import Level, keyboard
+from codemojex.game.modes import Mode
 from codemojex.outbound.messages import Sent
 from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.schedule import Budgets, NotifierOptions
+from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.results import scores, settlement
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
-from codemojex.play.rooms.preferences import Wishes
-from codemojex.play.upkeep import sweep
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, open_store
 from codemojex.swarm.monitor import backends
@@ -114,7 +115,7 @@ class Walk:
     async def _score(self, ids: Sequence[str]) -> None:
         now = datetime.now(UTC)
         with self.costs.of("noted as queued"):
-            await self.store.transact(partial(sweep.mark_enqueued, ids=ids, now=now))
+            await self.store.transact(partial(enqueued.mark_enqueued, ids=ids, now=now))
         with self.costs.of("scored"):
             batch = await self.store.transact(partial(scores.score, ids=ids, now=now, mint=emq.mint))
         self._told(batch.notices)

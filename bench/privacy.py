@@ -19,7 +19,7 @@ from sqlalchemy import Connection, delete, insert, select
 from bench.admission import databases
 from bench.growth.filling import LAST_MESSAGE, fill, somebody
 from bench.rig import Line, Section
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.local.telegram import Person
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.store.engine import Store, open_store
@@ -194,4 +194,4 @@ async def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(background.run(main))
+    sys.exit(runtime.run(main))

@@ -21,7 +21,7 @@ from types import CodeType, FrameType
 from typing import NamedTuple
 from unittest.mock import patch
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.swarm import member, system
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.report import Report, Snapshot
@@ -33,7 +33,7 @@ _ROLES = ("bot", "worker", "notifier")
 _LEAST = 0.02  # of a process: what takes less is added up
 _TRANSACTIONS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
 # They run whatever there is to do.
-_FRAMES = (*_TRANSACTIONS, "codemojex/background.py", "codemojex/process/", "codemojex/swarm/")
+_FRAMES = (*_TRANSACTIONS, "codemojex/background", "codemojex/process/", "codemojex/swarm/")
 _DRIVER = ("do_execute", "do_executemany", "do_commit", "fetchone", "fetchall", "fetchmany")
 
 Stack = tuple[str, ...]
@@ -216,7 +216,7 @@ def main() -> None:
     words.add_argument("--database", help="DATABASE_URL on this machine; without it a SQLite file")
     asked = words.parse_args()
     options = SwarmOptions(rate=asked.rate, seconds=asked.seconds, database=asked.database)
-    print(background.run(lambda: profile(options)))
+    print(runtime.run(lambda: profile(options)))
 
 
 if __name__ == "__main__":

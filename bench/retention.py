@@ -20,9 +20,9 @@ from sqlalchemy import Connection, select
 
 import emq
 from bench.admission import databases
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.play.admission import updates
+from codemojex.play.admission import enqueued, updates
 from codemojex.play.admission.guesses import Guesses, Limits, Source, Submission
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import outbox
@@ -31,7 +31,6 @@ from codemojex.play.rooms import games, players, rooms
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.players import Person
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep import sweep
 from codemojex.play.upkeep.audit import audit
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import notices
@@ -119,7 +118,7 @@ async def _play(store: Store, now: datetime, numbers: Iterator[int]) -> AsyncIte
                     Submission(game_id, player_id, symbols, Source(player_id, number, now, 0, number))
                 )
             ids = [each.id for each in Guesses(tx, now, emq.mint, _LIMITS).admit(sent)]  # type: ignore[union-attr]
-            sweep.mark_enqueued(tx, ids, now)
+            enqueued.mark_enqueued(tx, ids, now)
             scored = scores.score(tx, ids, now, emq.mint)
             settlement.settle_all(tx, scored.to_settle, now, emq.mint)
 
@@ -161,4 +160,4 @@ def _vacuum(url: str) -> float:
 
 
 if __name__ == "__main__":
-    background.run(main)
+    runtime.run(main)

@@ -15,7 +15,7 @@ import statistics
 from functools import partial
 
 from bench.admission import databases
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import Players
 from codemojex.swarm.setup import OwnSetup
@@ -89,7 +89,7 @@ def main() -> None:
             words.exit(1, "it takes a PostgreSQL server; tests/databases.py says how one is named\n")
         url = found["PostgreSQL"]
         options = SwarmOptions(players=players, shares=Shares(1, 0, 0), notifiers=1, database=url)
-        costs = background.run(partial(measure, options, ROUNDS))
+        costs = runtime.run(partial(measure, options, ROUNDS))
     print(f"| | own µs | {' µs | '.join(_SERVERS)} µs | guesses/s |\n|---|---:|---:|---:|---:|")
     for role, rounds in costs.items():
         cost = {who: statistics.median(each[who] for each in rounds[1:]) for who in rounds[0]}

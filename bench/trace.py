@@ -23,7 +23,7 @@ from typing import Any
 
 from sqlalchemy import Engine, event
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.testing.servers import Databases
 from codemojex.testing.setup import Servers, Setup, running_game
 from emq.connection.wire import Wire
@@ -150,7 +150,7 @@ def main() -> None:
         databases = Databases("sqlite", Path(folder))
         with databases.fresh() as database:
             servers = Servers(url, f"trace.{uuid.uuid4().hex[:8]}", database, Path(folder))
-            trace = background.run(lambda: traced(servers))
+            trace = runtime.run(lambda: traced(servers))
         databases.close()
     print(f"files crossed: {len(trace.files)}")
     print(f"calls from file to file: {trace.calls.total()}")

@@ -23,7 +23,7 @@ from telegram._utils.types import ODVInput
 from telegram.error import InvalidToken, NetworkError, RetryAfter, TelegramError, TimedOut
 from telegram.request import BaseRequest, RequestData
 
-from codemojex.background import Retry
+from codemojex.background.retry import Retry
 
 # What proves that nothing of a request has left this machine.
 NO_CONNECTION = (

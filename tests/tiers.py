@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from codemojex.background import collecting_little
+from codemojex.background.runtime import collecting_little
 
 MARKS = {
     "matrix": "runs on another queue server than Valkey, or on another database than SQLite",

@@ -12,7 +12,7 @@ from typing import Any
 import sqlalchemy as sa
 
 from alembic import op
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.rating import PROVISIONAL, START, Attempt, Puzzle, change
 
 revision = "0017"

@@ -12,7 +12,7 @@ from bench.admission import databases
 from bench.growth import game, queue
 from bench.growth.tables import by_batch, by_depth
 from bench.rig import machine, server
-from codemojex import background
+from codemojex.background import runtime
 
 PAGE = Path(__file__).parents[1] / "growth.md"
 
@@ -96,4 +96,4 @@ def _asked() -> argparse.Namespace:
 
 
 if __name__ == "__main__":
-    sys.exit(background.run(main))
+    sys.exit(runtime.run(main))

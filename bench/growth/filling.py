@@ -26,14 +26,16 @@ from sqlalchemy import (
 )
 from sqlalchemy import Table as SqlTable
 
-from codemojex.game.keyboards import DEFAULT_THEME, Level, Mode, keyboard
+from codemojex.game.calendar import local_day
+from codemojex.game.keyboards import DEFAULT_THEME, Level, keyboard
+from codemojex.game.modes import Mode
 from codemojex.game.rating import START
-from codemojex.game.scoring import commitment, score
+from codemojex.game.scoring import score
+from codemojex.game.secret import commitment
 from codemojex.play.results.periods import EVER, EVERYBODY, month_of, periods_of
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema
-from codemojex.store.clock import local_day
 from codemojex.store.engine import Store
 from codemojex.store.schema import UtcDateTime
 

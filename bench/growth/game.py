@@ -20,17 +20,18 @@ from bench.growth.tables import Figures, Work, alternate
 from codemojex.outbound.messages import Sent
 from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.schedule import NotifierOptions
+from codemojex.play.admission import enqueued
 from codemojex.play.outbox import outbox
 from codemojex.play.privacy import export, forget
 from codemojex.play.results import scores, settlement
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.players import Player
 from codemojex.play.upkeep import audit, retention, sweep
-from codemojex.play.views import boards, stats
+from codemojex.play.views import boards, leaderboards, stats
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, open_store
+from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import finishes, games, guesses
-from codemojex.store.statements import IS_OPEN
 from codemojex.texts import texts_in
 
 STORED = (10_000, 100_000, 1_000_000)
@@ -66,7 +67,7 @@ class Town:
         took = {"admission": count / await self._players.guess(count, count)}
         ids = [job.id for job in await self.store.read(lambda tx: sweep.unqueued(tx, count))]
         took["noting what the queue has"] = await self._write(
-            lambda tx: sweep.mark_enqueued(tx, ids, datetime.now(UTC))
+            lambda tx: enqueued.mark_enqueued(tx, ids, datetime.now(UTC))
         )
         took["scoring"] = await self._write(lambda tx: scores.score(tx, ids, datetime.now(UTC), emq.mint))
         began = time.perf_counter()
@@ -202,9 +203,9 @@ def _looks(now: datetime) -> dict[str, Look]:
 
     return {
         "a board": board,
-        "/top": lambda tx: stats.board_of_everybody(tx, stats.Period.ALL, now, "UTC"),
-        "/top, for somebody in the middle": lambda tx: stats.board_of_everybody(
-            tx, stats.Period.ALL, now, "UTC", somebody(50)
+        "/top": lambda tx: leaderboards.board_of_everybody(tx, leaderboards.Period.ALL, now, "UTC"),
+        "/top, for somebody in the middle": lambda tx: leaderboards.board_of_everybody(
+            tx, leaderboards.Period.ALL, now, "UTC", somebody(50)
         ),
         "/stats": lambda tx: stats.stats(tx, somebody(0), day),
         "the sweep: not in the queue": lambda tx: sweep.unqueued(tx, 1_000),

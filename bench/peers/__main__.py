@@ -17,7 +17,7 @@ from bench.peers.driver import Broken
 from bench.peers.measuring import JOBS, LEASES, SLOW, Everybody, Result, gathered
 from bench.peers.roster import PEERS
 from bench.rig import machine
-from codemojex import background
+from codemojex.background import runtime
 from emq.cli.native import NoNative, compile_module
 from tests.emq.core.constellations import free_ports
 from tests.servers import Kind, ServerProcess
@@ -108,4 +108,4 @@ def _asked() -> argparse.Namespace:
 
 
 if __name__ == "__main__":
-    sys.exit(background.run(main))
+    sys.exit(runtime.run(main))

@@ -56,8 +56,8 @@ from codemojex.logs import named
 from codemojex.play.admission import updates
 from codemojex.play.admission.batches import Context, Left, PlainMessage, Reading, admit_plain
 from codemojex.play.admission.guesses import Receipt, Submission
-from codemojex.play.outbox.addressees import first_time
-from codemojex.play.rooms.players import Gate
+from codemojex.play.outbox.once import first_time
+from codemojex.play.people.access import Gate
 from codemojex.store.engine import TryAgain, is_outage
 
 log = structlog.get_logger(__name__)

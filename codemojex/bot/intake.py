@@ -25,7 +25,7 @@ from sqlalchemy.exc import DBAPIError
 from structlog.contextvars import bound_contextvars
 from telegram import Bot
 
-from codemojex.background import rest
+from codemojex.background.retry import rest
 from codemojex.bot.batch import Batch, Outcome, Reader, set_aside
 from codemojex.bot.filters import AdminIds, Admins
 from codemojex.bot.rate_limits import Act, RateLimiter, acts_of_words, rates
@@ -44,19 +44,23 @@ from codemojex.bot.raw_updates import (
 from codemojex.bot.turn import Rules, unanswered
 from codemojex.game.admission import Rate
 from codemojex.logs import named, traced
+from codemojex.metrics import Histogram
 from codemojex.play.admission import updates
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.addressees import first_time
+from codemojex.play.outbox.addressees import known
 from codemojex.play.outbox.buttons import Answer
+from codemojex.play.outbox.once import first_time
 from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.people.access import Gate, gate
+from codemojex.play.people.languages import language_for
 from codemojex.play.rooms import preferences
-from codemojex.play.rooms.players import Gate, gate, known, language_for
-from codemojex.store.clock import Histogram
 from codemojex.store.deployment import prove_writable
+from codemojex.store.driver_errors import explained
 from codemojex.store.engine import Store, is_cut_off, is_locked
-from codemojex.store.errors import StoreError, StoreLocked, explained
-from codemojex.store.statements import chunks, locked_players
+from codemojex.store.errors import StoreError, StoreLocked
+from codemojex.store.locks import locked_players
+from codemojex.store.statements import chunks
 from codemojex.texts import texts_in
 
 log = structlog.get_logger(__name__)

@@ -22,7 +22,7 @@ from urllib.parse import urlencode
 import structlog
 from telegram.error import Conflict, InvalidToken, TelegramError
 
-from codemojex.background import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, worth_telling
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate

@@ -10,12 +10,12 @@ import structlog
 from telegram import Bot, BotCommand, BotCommandScope, BotCommandScopeAllGroupChats, MenuButtonCommands
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.background import rest
+from codemojex.background.retry import rest
 from codemojex.bot.webhook import Webhook
-from codemojex.play.rooms.players import DEFAULT, LANGUAGES
+from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.telegram_http import trouble
 from codemojex.texts import commands, texts_in
-from codemojex.texts.greetings import IN_GROUPS
+from codemojex.texts.commands import IN_GROUPS
 
 log = structlog.get_logger(__name__)
 

@@ -17,19 +17,20 @@ from telegram import Chat, Message, Update, User
 
 from codemojex.bot.filters import AdminIds
 from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, part, text_of
-from codemojex.game.parsing import Slots, no_pins
+from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver, GameRefused, GuessRefused, NoGame
 from codemojex.play.admission import drafts
 from codemojex.play.admission.batches import Sender, senders
 from codemojex.play.admission.guesses import Guesses, GuessJob, Limits, Source
-from codemojex.play.outbox import outbox
+from codemojex.play.outbox import addressees, outbox
+from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer, Removal
 from codemojex.play.outbox.outbox import Draft, NoticeRef
 from codemojex.play.privacy import pseudonyms
 from codemojex.play.rooms import daily, games, players, preferences, rooms
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import Addressee, Player
-from codemojex.play.rooms.preferences import Wishes
+from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room
 from codemojex.play.views.boards import SharedBoard
 from codemojex.store.clock import machine_time
@@ -375,7 +376,7 @@ class ChatLanguage:
     def of(cls, tx: Connection, batch: Sequence[RawUpdate]) -> ChatLanguage:
         """What the database says about the chats of ``batch``."""
         ids = {id for raw in batch if is_id(id := _addressed(raw).get("id"))}
-        return cls(players.addressees(tx, ids))
+        return cls(addressees.addressees(tx, ids))
 
     def quiet(self, raw: RawUpdate) -> bool:
         """Whether an update comes from a group in quiet mode."""

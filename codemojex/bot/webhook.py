@@ -23,7 +23,8 @@ from aiohttp import web
 from telegram import Bot, WebhookInfo
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.background import Batcher, Retry, rest, worth_telling
+from codemojex.background.batcher import Batcher
+from codemojex.background.retry import Retry, rest, worth_telling
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate, Unreadable, is_json, read_update

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.settings import BadSettings, Settings
 
 if TYPE_CHECKING:
@@ -36,7 +36,7 @@ def ask_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) ->
             await bot.shutdown()
 
     try:
-        return background.run(ask)
+        return runtime.run(ask)
     except InvalidToken:
         raise BadSettings(
             "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."

@@ -93,7 +93,7 @@ def _reject_subcommand(text: str) -> None:
 
 def _render(text: str, ru: str) -> dict[str, str]:
     """Return the message in each language, as Telegram HTML."""
-    from codemojex.play.rooms.players import LANGUAGES
+    from codemojex.play.people.languages import LANGUAGES
     from codemojex.texts import texts_in
 
     messages = {

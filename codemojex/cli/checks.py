@@ -7,7 +7,7 @@ from typing import Annotated, Any
 
 import typer
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.common import Json, load_admin_settings, load_settings
 
@@ -29,10 +29,10 @@ def doctor(
     from codemojex.cli.role_checks import check_roles
     from emq.cli.shell import say_json
 
-    findings = background.run(lambda: examine(settings))
+    findings = runtime.run(lambda: examine(settings))
     roles: dict[str, Any] = {}
     if not preflight and any(each.what == "database" and each.level is Level.OK for each in findings):
-        role_findings, roles = background.run(lambda: check_roles(settings))
+        role_findings, roles = runtime.run(lambda: check_roles(settings))
         findings += role_findings
     if as_json:
         well = all(finding.level is not Level.FAILED for finding in findings)
@@ -67,7 +67,7 @@ def audit(
 
     from emq.cli.shell import say_json
 
-    report = background.run(examine)
+    report = runtime.run(examine)
     if as_json:
         say_json(report.as_dict())
     else:
@@ -110,7 +110,7 @@ def repair(
             now = (await SharedClock.of(opened.store))()
             return await repairs.repair(opened.store, opened.queue, settings, now, apply=apply)
 
-    found = background.run(find)
+    found = runtime.run(find)
     if as_json:
         say_json({"applied": apply, "repairs": [asdict(each) for each in found]})
         return

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.common import Json, load_admin_settings
 from codemojex.settings import Settings, settings_file
@@ -57,7 +57,7 @@ def db_downgrade(
         revision.downgrade(settings.store_url, force=force),
         "Release 2272a5b deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
     ]
-    _report(settings, as_json, lines, {"revision": background.run(current)})
+    _report(settings, as_json, lines, {"revision": runtime.run(current)})
 
 
 @db.command("check")
@@ -76,7 +76,7 @@ def db_check(as_json: Json = False) -> None:
             await revision.check_tables(store)
 
     try:
-        background.run(check)
+        runtime.run(check)
     except (revision.SchemaError, StoreDown) as error:
         if as_json:
             _report(settings, as_json, [str(error)], {"ok": False})
@@ -196,7 +196,7 @@ def restore(
 
 def _name(url: str) -> str:
     """Return a database URL for display: without a password, and with an absolute path for SQLite."""
-    from codemojex.store.errors import database_url, shown
+    from codemojex.store.urls import database_url, shown
 
     parsed = database_url(url)
     if parsed.get_backend_name() == "sqlite":

@@ -18,11 +18,12 @@ from codemojex.cli import echo
 from codemojex.cli.findings import Finding, Level
 from codemojex.cli.storage_checks import check_previous_database, storage_findings
 from codemojex.cli.support_checks import check_queue_version, check_support
+from codemojex.game.calendar import local_day
 from codemojex.process import connections
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import BadSettings, Settings, UnknownName, misspelt_names, settings_file, unread_names
-from codemojex.store import deployment, revision
-from codemojex.store.clock import SharedClock, local_day
+from codemojex.store import deployment, indexes, revision
+from codemojex.store.clock import SharedClock
 from codemojex.store.engine import CONNECTIONS
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
@@ -65,7 +66,7 @@ async def _database(settings: Settings) -> list[Finding]:
     try:
         async with connections.open_database(settings) as store:
             await check_integrity(store, quick=True)
-            missing = await store.read(revision.missing_indexes)
+            missing = await store.read(indexes.missing_indexes)
             owner = await store.read(deployment.known_owner)
             since = await store.read(deployment.maintenance_at)
             free = await store.read(deployment.free_connections)
@@ -76,7 +77,7 @@ async def _database(settings: Settings) -> list[Finding]:
     findings = [Finding("database", Level.OK, f"{store.name}, schema {revision.head()}"), *storage]
     if missing:
         findings.append(
-            Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", revision.INDEX_CURE)
+            Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", indexes.INDEX_CURE)
         )
     if since is not None:
         seen = f"on since {since:%Y-%m-%d %H:%M} UTC; incoming messages are held"

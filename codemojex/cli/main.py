@@ -16,7 +16,7 @@ from typer.core import TyperGroup
 from typer.exceptions import TyperException
 from typer.main import get_command
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.cli import (
     broadcast,
     checks,
@@ -207,7 +207,7 @@ def main() -> None:
     make_streams_usable()
     # Games that run and their secrets lie in the home folder; nobody else on this machine may read them.
     os.umask(0o077)
-    with background.collecting_little():  # most of what a command loads stays until its end
+    with runtime.collecting_little():  # most of what a command loads stays until its end
         run(app)
 
 
@@ -246,7 +246,7 @@ def _run(*, upgrade: bool = False, **roles: bool) -> None:
     from codemojex.process.run import Roles, run
 
     upgrade = upgrade and settings.database_url is None  # another one may serve other processes as well
-    background.run(lambda: run(settings, Roles(**roles), upgrade=upgrade))
+    runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade))
 
 
 @app.command()
@@ -311,7 +311,7 @@ def play(
     from codemojex.local.play_options import PlayOptions
 
     options = PlayOptions(secret, keyboard, mode, theme, ephemeral, web)
-    raise SystemExit(background.run(lambda: play_here(options)))
+    raise SystemExit(runtime.run(lambda: play_here(options)))
 
 
 # The words after `queue` reach the verbs as they were typed.
@@ -364,7 +364,7 @@ def console(
     settings = load_admin_settings()
     from codemojex.process.console import serve_console
 
-    background.run(lambda: serve_console(settings, listen, as_json))
+    runtime.run(lambda: serve_console(settings, listen, as_json))
 
 
 if __name__ == "__main__":

@@ -173,11 +173,12 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
 @app.command()
 def ban(player: PlayerId, as_json: Json = False) -> None:
     """Ban a player and hide them from leaderboards. They are notified once."""
+    from codemojex.play.people import access
     from codemojex.play.privacy.pseudonyms import mark_of
     from codemojex.play.rooms import players
 
     mark = mark_of(player, read_admin_settings().token().encode())
-    new, known = transact(lambda tx, now: (players.ban(tx, player, mark, now), players.is_known(tx, player)))
+    new, known = transact(lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player)))
     message = f"Banned player {player}." if new else f"Player {player} is already banned."
     show_result(as_json, message, player=player, banned=True, changed=new)
     if not known:
@@ -187,11 +188,11 @@ def ban(player: PlayerId, as_json: Json = False) -> None:
 @app.command()
 def unban(player: PlayerId, as_json: Json = False) -> None:
     """Lift a ban and restore the player to leaderboards."""
+    from codemojex.play.people import access
     from codemojex.play.privacy.pseudonyms import mark_of
-    from codemojex.play.rooms import players
 
     mark = mark_of(player, read_admin_settings().token().encode())
-    if not transact(lambda tx, _: players.unban(tx, player, mark)):
+    if not transact(lambda tx, _: access.unban(tx, player, mark)):
         raise BadSettings(f"Player {player} is not banned.")
     show_result(as_json, f"Unbanned player {player}.", player=player, banned=False, changed=True)
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 from pydantic import SecretStr
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.bot_api import ask_telegram
 from codemojex.cli.common import Json
@@ -64,7 +64,7 @@ def init(
     progress = partial(echo, err=as_json)
     progress(f"Saved the settings for @{username} in {file.path}")
     left_behind = _prepare_database(saved, progress)
-    findings = background.run(lambda: examine(read_settings()))
+    findings = runtime.run(lambda: examine(read_settings()))
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
         checks = [asdict(finding) for finding in findings]
@@ -155,7 +155,7 @@ def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None])
         settings.make_home()
     is_new = revision.is_new(settings.store_url)
     progress(revision.upgrade(settings.store_url, settings.daily_tz))
-    if previous := background.run(lambda: _previous_database(settings, saved)):
+    if previous := runtime.run(lambda: _previous_database(settings, saved)):
         return redact_url(previous)  # retention stays off: it would delete the copied history
     if is_new:
         _enable_retention(progress)

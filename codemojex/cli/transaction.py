@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import TYPE_CHECKING, TypeVar
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.cli.common import read_admin_settings
 
 if TYPE_CHECKING:
@@ -38,4 +38,4 @@ def _with_store(work: Callable[[Store, datetime], Awaitable[T]]) -> T:
         async with open_database(settings) as store:
             return await work(store, (await SharedClock.of(store))())
 
-    return background.run(run)
+    return runtime.run(run)

@@ -11,7 +11,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import (
     AlreadySolved,
     AlreadyTried,

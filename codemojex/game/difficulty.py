@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from typing import Final
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 
 OF: Final = 1000
 

@@ -60,14 +60,6 @@ LENGTHS = frozenset(level.places for level in Level)
 """How many symbols a code may have."""
 
 
-class Mode(StrEnum):
-    """What a player is told after a guess."""
-
-    PEGS = "pegs"  # how many are exactly right, how many are right but misplaced; the usual one
-    CLASSIC = "classic"  # total, percent, best, rank
-    BLIND = "blind"  # nothing until the end
-
-
 @dataclass(frozen=True, slots=True)
 class Symbol:
     """One emoji, a single code point, and its name for screen readers and for people who type."""

@@ -1,32 +1,27 @@
-"""Rating: how well somebody cracks codes, on whatever level.
+"""Player ratings, comparable across levels.
 
-The opponent is the puzzle. How strong it is was measured with a careful player, simulated on each kind of it: a result
-says how many such players need more guesses, and the puzzle's own rating is the one with which the careful player keeps
-`START`. Ratings move by Elo's formula (Arpad Elo, The Rating of Chessplayers, 1978); what is at stake falls with the
-number of games, as in the system of US Chess (Mark Glickman and Thomas Doan, The US Chess Rating System).
+The opponent is the puzzle. Its strength was measured by simulating a careful player on each kind of puzzle. A
+result is the share of those simulated games that needed more guesses, and the puzzle's rating is the one at
+which the careful player stays at `START`. Ratings follow Elo's formula (Arpad Elo, The Rating of Chessplayers,
+1978). The K-factor falls with the number of games, as in the US Chess system (Mark Glickman and Thomas Doan,
+The US Chess Rating System).
 
-On an easy level care is all there is to be had. So a level lifts nobody above what perfect play is worth there, and
-moves nobody who is above that: a thousand easy games carry nobody to the top, and one among friends costs nobody who is
-there their place.
-
-Streaks: how many days in a row somebody has finished, where one missed day in seven does not count.
-
-A freeze is nothing to buy or to switch on: it covers a day that was missed when its player comes back the day after.
-All of it follows from which days were finished, so whoever counts anew comes to the same.
+Each level has a cap: the rating that perfect play earns there. A level cannot raise a rating above its cap and
+does not change a rating that is already higher. Easy games therefore neither lead to the top of the leaderboard
+nor cost a top player their place.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import date, timedelta
 from functools import lru_cache
 from itertools import accumulate
 from typing import Final, NamedTuple
 
 from codemojex.game.difficulty import MEASURED, OF
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 
 START: Final = 1_500
 PROVISIONAL: Final = 10
@@ -126,50 +121,3 @@ def _ahead(result: float) -> int:
     """By how much somebody is ahead who gets ``result`` on average; nobody is without any chance."""
     result = min(max(result, 0.01), 0.99)
     return round(_SCALE * math.log10(result / (1 - result)))
-
-
-THAW = timedelta(days=7)
-"""From one day that a freeze covers to the next that one can."""
-
-_A_DAY = timedelta(days=1)
-
-
-@dataclass(frozen=True, slots=True)
-class Run:
-    """A streak as of a day that was finished.
-
-    Attributes:
-        length: finished days up to this one; those that a freeze has covered add nothing.
-        freeze: the last day that a freeze has covered; None: every day was finished.
-    """
-
-    day: date
-    length: int
-    freeze: date | None = None
-
-    def as_of(self, today: date) -> int:
-        """How long it is for who has not finished a later day; 0 when finishing ``today`` would begin a new one."""
-        return self.length if self.day >= today else follow(self, today).length - 1
-
-
-def follow(run: Run | None, day: date) -> Run:
-    """The streak once a later ``day`` is finished.
-
-    A second missed day within seven costs what came before the first: so no day that is finished, or whose score
-    comes late, ever makes a streak shorter.
-    """
-    missed = day - _A_DAY
-    if run is None or run.day < missed - _A_DAY:
-        return Run(day, 1)
-    if run.day == missed:
-        return Run(day, run.length + 1, run.freeze)
-    kept = run.length if run.freeze is None or missed - run.freeze >= THAW else (run.day - run.freeze).days
-    return Run(day, kept + 1, missed)
-
-
-def runs(days: Iterable[date]) -> Iterator[Run]:
-    """The streak as of each of these days, which are in order."""
-    run = None
-    for day in days:
-        run = follow(run, day)
-        yield run

@@ -1,58 +1,15 @@
-"""The secret of a game, the commitment that proves afterwards that it never changed, and what a guess is worth.
+"""Score a guess against the secret.
 
-That is 100 for each symbol in its place, 20 less for each place it is off, and 0 for a miss.
-Where only pegs are told, distances would tell more than they do: there a symbol in another place is worth `ELSEWHERE`,
-however far it is off. It is little enough that a whole guess of them is less than one in its place.
-
-The commitment is SHA-256, lowercase hex, of the UTF-8 bytes of the symbols joined by U+001E, then
-U+001E, then the nonce (32 hex digits). Shown when the game starts; secret and nonce are shown when it ends.
+A symbol earns 100 points in its own position, 20 fewer for each position it is off, and 0 if it is absent.
+In a mode that reveals only pegs, ranking by distance would leak information, so a misplaced symbol is worth
+`ELSEWHERE` at any distance. A whole guess of misplaced symbols is worth less than one exact symbol.
 """
 
 from __future__ import annotations
 
-import hashlib
-import hmac
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final, Protocol
-
-from codemojex.game.keyboards import Keyboard
-
-_SEPARATOR = "\x1e"
-_NONCE = re.compile(r"[0-9a-f]{32}")
-
-
-class Dice(Protocol):
-    """What draws a secret; `random.SystemRandom` in production."""
-
-    def sample(self, population: Sequence[str], k: int) -> list[str]:
-        """``k`` distinct members of ``population`` in random order."""
-        ...
-
-
-def draw(keyboard: Keyboard, dice: Dice) -> tuple[str, ...]:
-    """Distinct symbols of ``keyboard`` in order, as many as its codes have."""
-    return tuple(dice.sample(keyboard.chars, keyboard.places))
-
-
-def commitment(symbols: Sequence[str], nonce: str) -> str:
-    """What is shown at the start: 64 hex digits that fix ``symbols`` without telling them.
-
-    Raises:
-        ValueError: the nonce is not 32 lowercase hex digits.
-    """
-    if not _NONCE.fullmatch(nonce):
-        raise ValueError("a nonce is 32 lowercase hex digits")
-    return hashlib.sha256(_SEPARATOR.join([*symbols, nonce]).encode()).hexdigest()
-
-
-def verify(symbols: Sequence[str], nonce: str, committed: str) -> bool:
-    """True when ``committed`` was made of exactly these symbols and this nonce."""
-    return bool(_NONCE.fullmatch(nonce)) and hmac.compare_digest(
-        commitment(symbols, nonce).encode(), committed.encode()
-    )
-
+from typing import Final
 
 HINT_COST: Final = 60
 IN_PLACE: Final = 100

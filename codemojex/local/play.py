@@ -16,8 +16,9 @@ from typing import Any
 from pydantic import SecretStr
 from sqlalchemy import Connection
 
-from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, Level, Mode, keyboard
-from codemojex.game.parsing import Slots, no_pins
+from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, Level, keyboard
+from codemojex.game.modes import Mode
+from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver
 from codemojex.local import saved_games
 from codemojex.local.play_isolation import isolating_overrides
@@ -28,13 +29,16 @@ from codemojex.local.web import People, Site, Storage, Symbols
 from codemojex.logs import start_logs
 from codemojex.outbound.schedule import Budgets
 from codemojex.play.admission import drafts
-from codemojex.play.rooms import daily, games, players, preferences, rooms
+from codemojex.play.outbox import addressees
+from codemojex.play.people import languages
+from codemojex.play.rooms import daily, game_options, games, rooms
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.preferences import PERSONAL, Wishes
+from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep.sweep import unfinished
+from codemojex.play.upkeep.backlog import unfinished
 from codemojex.play.views import boards
-from codemojex.play.views.stats import Period
+from codemojex.play.views.leaderboards import Period
 from codemojex.process import run, wiring
 from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import App
@@ -58,12 +62,12 @@ class CurrentGame:
         self._board = board
         self._pins = no_pins(board.places)
         self._told = person.user.language_code
-        self._code = players.language_for(self._told)
+        self._code = languages.language_for(self._told)
 
     @classmethod
     async def of(cls, app: App, person: Person, usual: Wishes) -> CurrentGame:
         """As it was left; ``usual``: what the next game is like where nobody says."""
-        stands = await app.store.read(lambda tx: preferences.standing_level(tx, person.id))
+        stands = await app.store.read(lambda tx: game_options.standing_level(tx, person.id))
         current = cls(app, person, keyboard(usual.theme or DEFAULT_THEME, usual.level or stands))
         await current.look()
         return current
@@ -99,7 +103,7 @@ class CurrentGame:
         self._pins = no_pins(self._board.places)
         if game is not None:
             self._pins = drafts.pinned(tx, game, self._id)
-        self._code = players.known(tx, [self._id]).get(self._id, players.language_for(self._told))
+        self._code = addressees.known(tx, [self._id]).get(self._id, languages.language_for(self._told))
 
     def _greeting(self, tx: Connection) -> str:
         game = self._game(tx)
@@ -122,7 +126,7 @@ class CurrentGame:
 def locale_language(environ: Mapping[str, str]) -> str:
     """The language of the locale that ``environ`` names, where it is spoken here; else English."""
     named = next((environ[name] for name in _LOCALES if environ.get(name)), None)
-    return players.language_for(named and named.partition(".")[0])
+    return languages.language_for(named and named.partition(".")[0])
 
 
 _START_S = 30.0

@@ -6,7 +6,7 @@ from codemojex.local.saved_games import TERMINAL_PLAYER_ID
 from codemojex.local.web.storage import PERSON_IDS
 from codemojex.process.connections import usage_of
 from codemojex.settings import BadSettings, Settings
-from codemojex.store.errors import database_url, shown
+from codemojex.store.urls import database_url, shown
 from codemojex.store.usage import Usage
 
 

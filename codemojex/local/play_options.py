@@ -7,11 +7,12 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, Level, Mode, keyboard, level_of
+from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, Level, keyboard, level_of
+from codemojex.game.modes import Mode
 from codemojex.game.parsing import clusters, parse_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.local.terminal import Letters, lettered
-from codemojex.play.rooms.preferences import Wishes
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.settings import BadSettings
 from codemojex.texts import Texts
 from codemojex.texts.console import console

@@ -17,11 +17,11 @@ from prometheus_client.core import HistogramMetricFamily
 from prometheus_client.registry import Collector
 
 import emq
+from codemojex.metrics import BOUNDS_S, Histogram
 from codemojex.ops.health import Health
 from codemojex.ops.readiness import BotParts, Parts, PartState
 from codemojex.ops.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
-from codemojex.store.clock import BOUNDS_S, Histogram
 from emq.queue import metrics
 from emq.queue.metrics import Metric, MetricKind
 

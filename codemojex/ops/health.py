@@ -9,10 +9,10 @@ from datetime import datetime
 from sqlalchemy import Connection
 
 from codemojex.ops.roles import RoleStatus, read_roles
-from codemojex.play.upkeep.sweep import Backlog, backlog
+from codemojex.play.upkeep.backlog import Backlog, backlog
 from codemojex.store.clock import database_time
 from codemojex.store.deployment import maintenance_at
-from codemojex.store.revision import missing_indexes
+from codemojex.store.indexes import missing_indexes
 
 
 @dataclass(frozen=True, slots=True)

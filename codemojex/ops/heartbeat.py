@@ -15,7 +15,7 @@ import structlog
 from sqlalchemy import Connection
 
 import emq
-from codemojex.background import rest, worth_telling
+from codemojex.background.retry import rest, worth_telling
 from codemojex.logs import redacted
 from codemojex.ops.readiness import PartState
 from codemojex.store import heartbeats

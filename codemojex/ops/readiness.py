@@ -19,7 +19,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from codemojex.store.heartbeats import Role
-from codemojex.store.revision import INDEX_CURE
+from codemojex.store.indexes import INDEX_CURE
 from codemojex.upkeep.sweeper import Sweeper
 from emq.worker.options import WorkerStats
 

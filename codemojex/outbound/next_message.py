@@ -17,9 +17,9 @@ from sqlalchemy import Connection
 from codemojex.outbound import render_cards
 from codemojex.outbound.messages import Outgoing, compose
 from codemojex.play.outbox import cards, outbox
+from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind, Waiting
 from codemojex.play.outbox.outbox import ANSWER_LOST, Notice
-from codemojex.play.rooms.players import Addressee
 from codemojex.play.views.cards import CardView
 from codemojex.store.engine import TryAgain
 from codemojex.texts import Texts

@@ -15,7 +15,7 @@ from datetime import datetime, timedelta
 
 from sqlalchemy import Connection
 
-from codemojex.background import Batcher
+from codemojex.background.batcher import Batcher
 from codemojex.outbound.messages import (
     Blocked,
     Delayed,

@@ -8,16 +8,17 @@ from datetime import datetime
 import structlog
 from sqlalchemy import Connection
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.scoring import crack
 from codemojex.outbound.messages import Chores, Outgoing, Reaction, guesses_of
 from codemojex.play.outbox import cards as cards_
+from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.outbox.outbox import Notice
 from codemojex.play.rooms import preferences
-from codemojex.play.rooms.players import Addressee
 from codemojex.play.views.boards import feed
-from codemojex.play.views.cards import CardView, card_views, post_view
+from codemojex.play.views.cards import CardView, card_views
+from codemojex.play.views.posts import post_view
 from codemojex.texts import Texts
 from codemojex.texts.cards import MAX_FEED, PAGE
 

@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 
 import structlog
 
-from codemojex.background import Retry
+from codemojex.background.retry import Retry
 
 log = structlog.get_logger(__name__)
 

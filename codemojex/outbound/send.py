@@ -36,6 +36,7 @@ from telegram.error import (
 )
 from telegram.request import RequestData
 
+from codemojex.metrics import Histogram
 from codemojex.outbound.messages import (
     Blocked,
     Delayed,
@@ -55,7 +56,7 @@ from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.pictures import ResultCard, Uploads
 from codemojex.outbound.schedule import Outage
 from codemojex.outbound.wakeups import SharedBudgets
-from codemojex.store.clock import Clock, Histogram
+from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from codemojex.telegram_http import NO_CONNECTION, NotTelegram, trouble, wait_s
 from codemojex.texts.markup import Html, plain

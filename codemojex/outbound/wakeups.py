@@ -26,7 +26,8 @@ from typing import Any
 import structlog
 
 import emq
-from codemojex.background import Batcher, Retry
+from codemojex.background.batcher import Batcher
+from codemojex.background.retry import Retry
 from codemojex.outbound.schedule import Budgets, Rate
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.guess_lanes import lane_or_none

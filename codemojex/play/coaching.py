@@ -14,7 +14,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, func, or_, select, update
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, guess_job
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef

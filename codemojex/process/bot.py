@@ -13,7 +13,7 @@ import structlog
 from telegram import Bot
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.background import Retry, worth_telling
+from codemojex.background.retry import Retry, worth_telling
 from codemojex.bot.intake import AfterCommit, Intake
 from codemojex.bot.polling import Handover, Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce

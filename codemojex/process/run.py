@@ -13,7 +13,7 @@ from dataclasses import asdict, dataclass
 
 import structlog
 
-from codemojex.background import collecting_little
+from codemojex.background.runtime import collecting_little
 from codemojex.process.connections import open_connections
 from codemojex.process.supervisor import Part, Supervisor, watchdog_fed
 from codemojex.process.wiring import App, Overrides

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from codemojex.background import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, worth_telling
 from emq.errors import NoServer
 
 if TYPE_CHECKING:

@@ -21,8 +21,8 @@ from codemojex.ops.readiness import Parts, of_roles
 from codemojex.outbound.schedule import Budgets
 from codemojex.outbound.wakeups import Waker
 from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
-from codemojex.play.rooms.preferences import Wishes
 from codemojex.play.rooms.schedules import Opening
 from codemojex.process.connections import Connections
 from codemojex.process.supervisor import Part, ServerGuard

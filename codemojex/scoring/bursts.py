@@ -24,8 +24,9 @@ from typing import Protocol
 import structlog
 
 import emq
-from codemojex.background import Retry, rest
+from codemojex.background.retry import Retry, rest
 from codemojex.logs import named, traced
+from codemojex.play.admission import enqueued as enqueued_
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.upkeep import sweep
 from codemojex.scoring.guess_lanes import in_queue
@@ -277,7 +278,7 @@ class Bursts:
             while ids:
                 part = ids[: self._limits.flush]
                 try:
-                    marked = partial(sweep.mark_enqueued, ids=part, now=self._clock())
+                    marked = partial(enqueued_.mark_enqueued, ids=part, now=self._clock())
                     # A mark that is lost costs a second enqueue, which the queue knows to be one.
                     await self._store.transact(marked, durable=False)
                 except StoreDown:

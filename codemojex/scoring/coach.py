@@ -22,10 +22,10 @@ import structlog
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.background import rest, worth_telling
+from codemojex.background.retry import rest, worth_telling
 from codemojex.game.candidates import Answer, Pegs, Total, everything
 from codemojex.game.coaching import Fact, Placed, Turn, Verdict, consequence, review
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.scoring import IN_PLACE
 from codemojex.logs import named
 from codemojex.play import coaching

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 import structlog
 
 import emq
-from codemojex.background import rest, worth_telling
+from codemojex.background.retry import rest, worth_telling
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.settings import Settings
 from emq.errors import MalformedArgument

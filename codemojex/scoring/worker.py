@@ -20,12 +20,13 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.background import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, worth_telling
 from codemojex.logs import named, traced
+from codemojex.metrics import Histogram
 from codemojex.play.outbox import outbox
 from codemojex.play.results import scores, settlement
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.store.clock import Histogram, machine_time
+from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown, StoreLocked
 from codemojex.store.statements import chunks
 from emq import mint

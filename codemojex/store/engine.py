@@ -23,23 +23,13 @@ from sqlalchemy.exc import TimeoutError as PoolTimeout
 from sqlalchemy.pool import AsyncAdaptedQueuePool
 from sqlalchemy.util import greenlet_spawn
 
-from codemojex.background import Retry
+from codemojex.background.retry import Retry
 from codemojex.compat.transactions import run_async
 from codemojex.store import postgres
-from codemojex.store.errors import (
-    Fault,
-    MalformedDatabaseUrl,
-    StoreDown,
-    StoreError,
-    StoreLocked,
-    TryAgain,
-    database_url,
-    explained,
-    fault_of,
-    reason_of,
-    shown,
-)
+from codemojex.store.driver_errors import Fault, explained, fault_of, reason_of
+from codemojex.store.errors import MalformedDatabaseUrl, StoreDown, StoreError, StoreLocked, TryAgain
 from codemojex.store.sqlite import OpenFiles, begin, in_thread, prepare
+from codemojex.store.urls import database_url, shown
 from codemojex.store.wal import WriteAheadLog
 
 __all__ = [

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from sqlalchemy import text
 
+from codemojex.store.driver_errors import RESTORE_ADVICE
 from codemojex.store.engine import Store
-from codemojex.store.errors import RESTORE_ADVICE, StoreDown
+from codemojex.store.errors import StoreDown
 
 
 async def check_integrity(store: Store, *, quick: bool = False) -> None:

@@ -1,17 +1,13 @@
-"""Which revision the tables have, which one this program works on, and the way from one to the other.
+"""Check, upgrade and downgrade the schema revision.
 
-The migrations are in `alembic/` at the top of the tree; a wheel carries them inside this package.
-
-Indexes that are missing, and how they come back; and those that nobody needs any more.
-
-Without one that keeps rows from being there twice, statements that count on it fail; without another they take long.
+The migrations are in `alembic/` at the root of the repository. A wheel includes them in this package.
 """
 
 from __future__ import annotations
 
 import io
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -19,11 +15,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from sqlalchemy import (
     URL,
     Connection,
-    Constraint,
     Engine,
-    Index,
-    PrimaryKeyConstraint,
-    UniqueConstraint,
     create_engine,
     event,
     inspect,
@@ -31,113 +23,29 @@ from sqlalchemy import (
     table,
     text,
 )
-from sqlalchemy.exc import DBAPIError, IntegrityError
-from sqlalchemy.schema import AddConstraint, DropIndex
+from sqlalchemy.exc import DBAPIError
 from sqlalchemy.sql import column
 
 from codemojex.store.deployment import has_deleted_games
 from codemojex.store.engine import Store, outage
-from codemojex.store.errors import (
-    SchemaAhead,
-    SchemaBehind,
-    SchemaError,
-    SchemaMissing,
-    StoreDown,
-    TryAgain,
-    database_url,
-    shown,
-)
+from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
 from codemojex.store.schema import AnySelect, metadata
 from codemojex.store.sqlite import begin, copy, prepare
+from codemojex.store.urls import database_url, shown
 
 if TYPE_CHECKING:
     from alembic.config import Config
     from alembic.script import ScriptDirectory
+from codemojex.store.indexes import (
+    INDEX_CURE,
+    OUTLIVED_INDEXES,
+    drop_outlived_indexes,
+    has_outlived_indexes,
+    mend_indexes,
+    missing_indexes,
+)
 
 T = TypeVar("T")
-
-INDEX_CURE = "`codemojex db upgrade` makes them"
-
-OUTLIVED_INDEXES = {
-    "ix_guesses_unqueued": text("DROP INDEX IF EXISTS ix_guesses_unqueued"),
-    "ix_guesses_unscored": text("DROP INDEX IF EXISTS ix_guesses_unscored"),
-    "ix_guesses_untold": text("DROP INDEX IF EXISTS ix_guesses_untold"),
-    "ix_guesses_cracks": text("DROP INDEX IF EXISTS ix_guesses_cracks"),
-}
-"""What only the version before this one needs, and how it goes: that one may run on beside this one."""
-
-_THERE = {
-    "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),
-    # One that could not be made to its end is there, and of no use.
-    "postgresql": text(
-        "SELECT relname FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid"
-        " WHERE indisvalid AND pg_table_is_visible(indrelid)"
-    ),
-}
-
-
-def missing_indexes(tx: Connection) -> dict[str, bool]:
-    """Names of indexes that the tables ought to have and have not, each with whether it keeps rows unique."""
-    there = set(tx.execute(_THERE[tx.dialect.name]).scalars())
-    return {name: _is_unique(part) for name, part in _described(tx.dialect.name) if name not in there}
-
-
-def mend_indexes(connection: Connection) -> list[str]:
-    """Make the indexes that are missing; their names.
-
-    Raises:
-        SchemaError: rows are there twice that must not be.
-    """
-    dialect = connection.dialect.name
-    there = set(connection.execute(_THERE[dialect]).scalars())
-    made = []
-    for name, part in _described(dialect):
-        if name in there:
-            continue
-        try:
-            connection.execute(
-                DropIndex(Index(name), if_exists=True)
-            )  # what is left of one that is of no use
-            if isinstance(part, Index):
-                part.create(connection)
-            else:
-                connection.execute(AddConstraint(part, isolate_from_table=False))
-        except IntegrityError as error:
-            raise SchemaError(
-                f"The index {name} cannot be made again: since it was removed, rows were written twice. Remove one of "
-                "each, and run `codemojex db upgrade` again."
-            ) from error
-        made.append(name)
-    return made
-
-
-def drop_outlived_indexes(connection: Connection) -> None:
-    """Remove what no version needs that still runs."""
-    for drop in OUTLIVED_INDEXES.values():
-        connection.execute(drop)
-
-
-def has_outlived_indexes(connection: Connection) -> bool:
-    """Whether something is there that only an earlier version needs."""
-    return not set(OUTLIVED_INDEXES).isdisjoint(connection.execute(_THERE[connection.dialect.name]).scalars())
-
-
-def _described(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
-    for each in metadata.sorted_tables:
-        for index in each.indexes:
-            yield str(index.name), index
-        # On SQLite they are part of the table, and cannot be removed.
-        for constraint in each.constraints if dialect == "postgresql" else ():
-            if isinstance(constraint, UniqueConstraint | PrimaryKeyConstraint):
-                yield _name(constraint), constraint
-
-
-def _name(constraint: Constraint) -> str:
-    return str(constraint.name)
-
-
-def _is_unique(part: Index | Constraint) -> bool:
-    return not isinstance(part, Index) or part.unique
 
 
 __all__ = [

@@ -10,7 +10,7 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from codemojex import background
+from codemojex.background import runtime
 
 if TYPE_CHECKING:
     from codemojex.swarm.report import Snapshot  # brings the database, which other commands do not need
@@ -156,7 +156,7 @@ def swarm(
         seed=seed,
     )
     with LiveTable(Console(stderr=True), f"{options.count} players, {rate:g} guesses a second") as watch:
-        report = background.run(lambda: play_swarm(options, watch))
+        report = runtime.run(lambda: play_swarm(options, watch))
     if as_json:
         say_json(report.as_dict())
     else:

@@ -12,7 +12,7 @@ import signal
 import sys
 import threading
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.logs import start_logs
 from codemojex.outbound.schedule import Budgets
 from codemojex.process import run
@@ -41,7 +41,7 @@ def main() -> None:
         sys.stdout.write(f"{STARTED}\n")
         sys.stdout.flush()
 
-    background.run(lambda: run.run(settings, roles, overrides=overrides, started=started))
+    runtime.run(lambda: run.run(settings, roles, overrides=overrides, started=started))
 
 
 def _leave_with_parent() -> None:

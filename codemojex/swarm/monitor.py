@@ -13,7 +13,7 @@ from sqlalchemy import Connection, func, select, text
 
 import emq
 from codemojex.play.upkeep.audit import AuditReport
-from codemojex.play.upkeep.sweep import unfinished
+from codemojex.play.upkeep.backlog import unfinished
 from codemojex.process.connections import examine
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import Settings

@@ -14,9 +14,9 @@ from datetime import UTC, datetime
 from enum import StrEnum
 from random import Random
 
+from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.play.rooms.daily import level_of
-from codemojex.store.clock import local_day
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.setup import BotMessage, GameButtons, Setup
 

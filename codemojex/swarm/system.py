@@ -17,7 +17,7 @@ from typing import Any
 
 from pydantic import SecretStr
 
-from codemojex.background import collecting_little
+from codemojex.background.runtime import collecting_little
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
 from codemojex.process.connections import usage_of

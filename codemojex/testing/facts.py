@@ -8,8 +8,8 @@ from datetime import datetime
 from sqlalchemy import BigInteger, Connection, String, exists, func, or_, select
 
 from codemojex.compat.transactions import awaitable_in_async
+from codemojex.store.predicates import is_crack, is_waiting
 from codemojex.store.schema import cards, finishes, games, guesses, metadata, players, rooms
-from codemojex.store.statements import is_crack, is_waiting
 
 _FINISHED = ("player_id", "points", "rank", "guesses", "hints", "won")
 

@@ -14,7 +14,7 @@ from typing import TypeVar
 from sqlalchemy import Connection
 
 from codemojex.local.telegram import Event, LocalTelegram, Message
-from codemojex.play.upkeep import sweep
+from codemojex.play.upkeep import backlog, sweep
 from codemojex.play.upkeep.audit import AuditReport, audit
 from codemojex.process.wiring import App
 from codemojex.testing import facts, servers
@@ -313,7 +313,7 @@ class Game:
                 who.link = str(request.params.get("url", ""))
 
     def _look(self, tx: Connection) -> str | None:
-        if sweep.unfinished(tx):
+        if backlog.unfinished(tx):
             return "a guess or a message waits to be told"
         if sweep.unsettled(tx, self.clock(), self.app.settings.daily_tz):
             return "a game is due to be settled"

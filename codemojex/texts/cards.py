@@ -1,33 +1,30 @@
-"""The card of a game: one message that shows all of it, kept up to date by editing it, with the keys to guess.
+"""A game's card: one message with the whole game and its keyboard, edited as the game proceeds.
 
-Its head is one line, then come the guesses with their marks, one under the other. What is read once at most is folded
-away: the names of the emojis, what the marks mean, and the seal.
-
-The first game led by the hand: one line about what the last answer means, in words of the player's own guesses.
-
-The puzzle of the day in a group: who has finished it, and the day after its code; never a guess.
+A one-line header is followed by the guesses and their marks. The emoji names, the legend and the commitment are
+in a collapsed section.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from typing import Any
 
-from codemojex.game.coaching import Lesson, Told, advice
-from codemojex.game.keyboards import Level, Mode
-from codemojex.game.parsing import no_pins
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.game.pins import no_pins
 from codemojex.game.scoring import crack, percent
+from codemojex.game.tutorial import Told
 from codemojex.play.outbox.buttons import key_rows, page_row
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import BoardRow, FeedLine
-from codemojex.play.views.cards import CardView, Entrant, PostView
-from codemojex.texts import daily, results, symbols
-from codemojex.texts.greetings import menu
+from codemojex.play.views.cards import CardView
+from codemojex.texts import boards, daily, symbols
+from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html, fits, folded, looks_blank, plain, short
 from codemojex.texts.results import bar, pegs
+from codemojex.texts.tutorial import guide, skip
 
 PAGE = 12
 """Guesses on a group's card; more only to tell more."""
@@ -204,7 +201,7 @@ def _standings(language: Language, view: CardView) -> list[Html]:
 
 
 def _standing(language: Language, row: BoardRow, game: GameView) -> Html:
-    return results.row(language, row, game, name=small(language, row.name, row.player_id), short=True)
+    return boards.row(language, row, game, name=small(language, row.name, row.player_id), short=True)
 
 
 def small(language: Language, name: str | None, player_id: int) -> Html:
@@ -256,65 +253,3 @@ def _keys(language: Language, view: CardView) -> dict[str, Any] | None:
     if pages:
         keyboard.append(page_row(view.game.id, *pages))
     return {"inline_keyboard": keyboard} if keyboard else None
-
-
-def guide(language: Language, keyboard: Sequence[str], places: int, answers: Sequence[Told]) -> Html | None:
-    """What to do next and why; None where nothing is to be said any more.
-
-    Args:
-        keyboard: the emojis of the game, places: of its code.
-        answers: those that the player was told so far, in their order.
-    """
-    if not answers:
-        return language.say("guide-begin", places)
-    said = advice(keyboard, answers)
-    if said is None:
-        return None
-    last = answers[-1]
-    match said.lesson:
-        case Lesson.KEEP | Lesson.SWAP:
-            return language.say(f"guide-{said.lesson}", last.exact)
-        case Lesson.MOVE:
-            return language.say("guide-move", last.misplaced)
-        case Lesson.REST | Lesson.IN | Lesson.OUT:
-            return language.say(f"guide-{said.lesson}", symbols=said.symbols)
-        case Lesson.NONE | Lesson.ORDER:
-            return language.say(f"guide-{said.lesson}")
-
-
-def skip(language: Language) -> tuple[str, str]:
-    """The button that ends it, as `menu` takes it."""
-    return language.say("guide-skip"), "/skip"
-
-
-_MOST_NAMES = 40
-
-
-class PostTexts(Topic):
-    """What a group is shown at the hour that it has chosen."""
-
-    def post(self, view: PostView) -> CardMessage:
-        """One message within the limits, and the button that leads to the puzzle while it is on."""
-        say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
-        through = [each for each in view.entrants if each.guesses is not None]
-        told = [_row(self._language, each, game.guess_limit) for each in through[:_MOST_NAMES]]
-        if len(through) > _MOST_NAMES:
-            told.append(say("board-more", len(through) - _MOST_NAMES))
-        if game.secret is not None:
-            code = "".join(game.secret)
-            return CardMessage(
-                blocks(say("post-over", day=self._language.day(day), symbols=code), rows(*told)), None
-            )
-        if playing := len(view.entrants) - len(through):
-            told.append(say("post-playing", playing))
-        head = [daily.title(self._language, day, game.places)]
-        if view.yesterday is not None:
-            last = view.yesterday
-            head.append(say("post-yesterday", last.players, symbols=last.code, cracked=last.cracked))
-        text = blocks(rows(*head), rows(*told) if told else say("post-how"))
-        return CardMessage(text, menu([(say("button-daily"), "/daily")]))
-
-
-def _row(language: Language, entrant: Entrant, limit: int) -> Html:
-    name = small(language, entrant.name, entrant.player_id)
-    return Html(f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · ✗/{limit}")

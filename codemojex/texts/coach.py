@@ -7,7 +7,7 @@ from typing import Any
 
 from codemojex.game.keyboards import Level
 from codemojex.texts import options
-from codemojex.texts.greetings import menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html, fits
 

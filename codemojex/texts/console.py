@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
 from codemojex.game.scoring import crack, percent
-from codemojex.play.rooms.players import DEFAULT, language_for
+from codemojex.play.people.languages import DEFAULT, language_for
 from codemojex.play.views.boards import FeedLine
-from codemojex.texts.greetings import commands_in
+from codemojex.texts.commands import commands_in
 from codemojex.texts.language import Language, language
 from codemojex.texts.markup import plain
 from codemojex.texts.symbols import name as name_of

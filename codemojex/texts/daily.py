@@ -6,12 +6,12 @@ from collections.abc import Mapping, Sequence
 from datetime import date
 from typing import Any
 
+from codemojex.game.calendar import clock
 from codemojex.play.results.puzzles import SharedDaily
 from codemojex.play.results.streaks import WEEKS, Mark
 from codemojex.play.rooms.reminders import Reminder
-from codemojex.store.clock import clock
 from codemojex.texts import options
-from codemojex.texts.greetings import menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html
 

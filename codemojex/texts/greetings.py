@@ -1,7 +1,4 @@
-"""Greetings, help, rules, the command menu, and answers to what the bot cannot read.
-
-Buttons that are commands, or links: a press does what its person does by typing the words, and no more.
-"""
+"""Greetings, help, the rules, and replies to messages that the bot cannot interpret."""
 
 from __future__ import annotations
 
@@ -14,36 +11,10 @@ from codemojex.game.rating import PROVISIONAL, START
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, GameView
 from codemojex.texts import options, symbols
+from codemojex.texts.buttons import menu
+from codemojex.texts.commands import commands_in
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html, looks_blank, plain, typed
-
-COMMANDS = (
-    "new",
-    "daily",
-    "guess",
-    "board",
-    "pin",
-    "unpin",
-    "hint",
-    "coach",
-    "giveup",
-    "invite",
-    "join",
-    "leave",
-    "top",
-    "stats",
-    "share",
-    "verify",
-    "rules",
-    "settings",
-    "privacy",
-    "ping",
-    "help",
-)
-IN_GROUPS = frozenset(
-    {"new", "guess", "board", "pin", "unpin", "hint", "giveup", "daily", "top", "rules", "settings", "help"}
-)
-"""Those that a group's menu lists."""
 
 _EXAMPLE = "🐶🐱🐸🦊"
 _HINTED = "🐶🐸🐼🦊"  # two of them in place, one elsewhere
@@ -206,43 +177,3 @@ _TABS: Mapping[HelpTab, Callable[[Language], Html]] = {
     HelpTab.GROUPS: lambda language: language.say("help-groups"),
     HelpTab.COMMANDS: _commands,
 }
-
-
-def commands_in(language: Language) -> list[tuple[str, str]]:
-    """The commands of the bot's menu and what each does, in plain words."""
-    return [(name, plain(language.say(f"command-{name}"))) for name in COMMANDS]
-
-
-MOST_BYTES = 64  # Telegram's limit of callback data
-
-
-def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
-    """Telegram's ``reply_markup`` for rows of buttons; empty rows are left out.
-
-    Args:
-        rows: of each button its label, which may be `Html`, and its command, like ``/new easy``, or the link it opens.
-
-    Raises:
-        ValueError: a command is longer than Telegram carries.
-    """
-    buttons = [[_button(label, command) for label, command in row] for row in rows if row]
-    return {"inline_keyboard": buttons}
-
-
-def grid(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
-    """Rows of as many buttons as their labels let stand side by side on a phone."""
-    longest = max((len(plain(label)) for label, _ in buttons), default=0)
-    columns = next((columns for columns, widest in _WIDEST.items() if longest <= widest), 1)
-    return [buttons[start : start + columns] for start in range(0, len(buttons), columns)]
-
-
-# Buttons in a row -> the letters that each of them has room for.
-_WIDEST = {6: 5, 5: 7, 4: 9, 3: 13, 2: 19}
-
-
-def _button(label: str, command: str) -> dict[str, str]:
-    if command.startswith("https://"):
-        return {"text": plain(label), "url": command}
-    if not command.startswith("/") or len(command.encode()) > MOST_BYTES:
-        raise ValueError(f"a button carries a command of at most {MOST_BYTES} bytes, not {command!r}")
-    return {"text": plain(label), "callback_data": command}

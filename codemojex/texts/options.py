@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from functools import lru_cache
 from types import MappingProxyType
 
-from codemojex.game.keyboards import THEMES, Level, Mode
+from codemojex.game.keyboards import THEMES, Level
+from codemojex.game.modes import Mode
 from codemojex.texts.language import Language, language, languages, rows
 from codemojex.texts.markup import Html, plain
 

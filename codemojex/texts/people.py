@@ -9,19 +9,11 @@ from typing import Any
 from codemojex.game.keyboards import Level
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
+from codemojex.play.views.leaderboards import RANKED, Leader, LeaderBoard, Period
 from codemojex.play.views.points import PointsBoard, PointsRow
-from codemojex.play.views.stats import (
-    RANKED,
-    Leader,
-    LeaderBoard,
-    LevelStats,
-    Period,
-    PlayedGame,
-    StatsView,
-    Totals,
-)
+from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
 from codemojex.texts import cards, daily, options
-from codemojex.texts.greetings import menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html, fits
 

@@ -10,7 +10,7 @@ from typing import Any
 from codemojex.game.keyboards import LENGTHS, Keyboard
 from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, Repeated, TooLong, Unknown
 from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT
-from codemojex.texts.greetings import menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html, typed
 from codemojex.texts.options import named

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.texts import options
 from codemojex.texts.language import Language, Topic, blocks, rows

@@ -9,8 +9,8 @@ from urllib.parse import urlencode
 
 from codemojex.play.rooms.challenges import Challenge, FinishedGame
 from codemojex.play.rooms.daily import SharedDaily
+from codemojex.texts.buttons import menu
 from codemojex.texts.daily import DailyTexts, number, peg_row
-from codemojex.texts.greetings import menu
 from codemojex.texts.language import Language, blocks, rows
 from codemojex.texts.markup import Html, plain
 

@@ -1,10 +1,4 @@
-"""What the bot says, an object for each language: handlers and the notifier ask it and compose nothing.
-
-Messages for a screen reader: names for emojis, counts for rows of marks, no bars.
-
-A message is put into words when it is sent, whatever it says and whoever wrote its sentence, so no sentence has to
-think of it. Code in a message stays as it is: it may be copied.
-"""
+"""`Texts`, one instance per language, composes every message that the handlers and the notifier send."""
 
 from __future__ import annotations
 
@@ -12,23 +6,26 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-import regex
-
-from codemojex.game.keyboards import Keyboard, Mode
+from codemojex.game.keyboards import Keyboard
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
-from codemojex.play.rooms.players import IN_WORDS, language_for
-from codemojex.texts import coach, daily, refusals, results, sharing
-from codemojex.texts.cards import CardTexts, PostTexts
+from codemojex.play.people.languages import IN_WORDS, language_for
+from codemojex.texts import coach, daily, endings, refusals, results, sharing
+from codemojex.texts.boards import BoardTexts
+from codemojex.texts.cards import CardTexts
 from codemojex.texts.coach import CoachTexts
-from codemojex.texts.games import GameTexts, RoomTexts
-from codemojex.texts.greetings import GreetingTexts, commands_in
+from codemojex.texts.commands import commands_in
+from codemojex.texts.games import GameTexts
+from codemojex.texts.greetings import GreetingTexts
 from codemojex.texts.language import Language, language
-from codemojex.texts.markup import Html, fits, plain
+from codemojex.texts.markup import Html, plain
 from codemojex.texts.people import PeopleTexts
-from codemojex.texts.results import BoardTexts, ProofTexts
+from codemojex.texts.posts import PostTexts
+from codemojex.texts.proof import ProofTexts
+from codemojex.texts.rooms import RoomTexts
+from codemojex.texts.screen_reader import aloud
 from codemojex.texts.settings import SettingTexts
 from codemojex.texts.sharing import SharingTexts
-from codemojex.texts.symbols import KEYS, name
 
 DEFAULT = "en"
 
@@ -58,7 +55,7 @@ class Texts(
             "result": lambda data: results.result(said, data),
             "safe": lambda data: said.say("guess-safe", data["guesses"]),
             "late": lambda data: results.late(said, data),
-            "ended": lambda data: results.ended(said, data),
+            "ended": lambda data: endings.ended(said, data),
             "hint": lambda data: self.hint(
                 data["symbol"],
                 data["left"],
@@ -128,7 +125,7 @@ class Texts(
         """
         if kind == "ended":
             share = self.share_buttons(None if data.get("day") else game_id)
-            return results.steps(self._language, data, share)
+            return endings.steps(self._language, data, share)
         made = self._buttons.get(kind)
         return None if made is None else made(data)
 
@@ -176,82 +173,3 @@ def texts_in(code: str | None) -> Texts:
 @lru_cache
 def _texts(code: str, in_words: bool) -> Texts:
     return Texts(language(code), in_words=in_words)
-
-
-_SYMBOL = f"[{''.join(KEYS)}]\ufe0f?"
-_MARKS = "[●○·]{4,6}"
-_WEEK = "[✅⬜🧊🔲]{7}"
-_PARTS = regex.compile(
-    rf"""
-    (?P<copied> <(code|pre)> .*? </\2> )
-    | (?P<picture> \n[▰▱]+(?=\n|$) | [ ]?[▰▱]+ | ●[ ][^\n]+\n? )  # a bar; what the marks mean
-    | (?P<calendar> (?:\n{_WEEK}(?=\n|$))+ )  # the length of the streak stands above it
-    | (?P<guess> (?:{_SYMBOL})+ ) [ ] (?P<marks> {_MARKS} )
-    | (?P<alone> {_MARKS} )
-    | (?P<symbols> (?:{_SYMBOL})+ ) (?P<gap> [ ]? )
-    | (?P<free> ⬜+ )
-    """,
-    regex.DOTALL | regex.VERBOSE,
-)
-_KEYS = {"⌫": "key-delete", "🗑": "key-clear", "✅": "key-submit"}
-
-
-class Aloud:
-    """Puts what is sent into words of one language."""
-
-    def __init__(self, language: Language) -> None:
-        self._language = language
-        self._names = {char: plain(name(language, char)) for char in KEYS}
-
-    def text(self, text: str) -> Html:
-        """``text`` in words; as it is, where they would be too long for a message."""
-        said = Html(_PARTS.sub(self._part, text).strip())
-        return said if said and fits(said) else Html(text)
-
-    def buttons(self, markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
-        """A ``reply_markup`` with names on its buttons."""
-        if markup is None or "inline_keyboard" not in markup:
-            return None if markup is None else dict(markup)
-        rows = [
-            [button | {"text": self._button(button["text"])} for button in row]
-            for row in markup["inline_keyboard"]
-        ]
-        return {**markup, "inline_keyboard": rows}
-
-    def _button(self, label: str) -> str:
-        key = _KEYS.get(label)
-        return plain(self._language.say(key) if key else self.text(label))
-
-    def _part(self, found: regex.Match[str]) -> str:
-        if found["copied"]:
-            return found[0]
-        if found["guess"]:
-            return f"{self._counted(found['marks'])}: {self._named(found['guess'])}"
-        if found["alone"]:
-            return self._counted(found["alone"])
-        if found["free"]:
-            return self._after(found, self._language.say("aloud-free", len(found["free"])))
-        if found["symbols"]:
-            named = self._named(found["symbols"])
-            # "🍎 apple" says it already.
-            if found["gap"] and found.string.startswith(named, found.end()):
-                return ""
-            return f"{self._after(found, named)}{found['gap']}"
-        return ""
-
-    def _after(self, found: regex.Match[str], words: str) -> str:
-        """``words``, apart from those right before them."""
-        before = found.string[: found.start()][-1:]
-        return f", {words}" if before and not before.isspace() and before not in "(>“«" else words
-
-    def _named(self, symbols: str) -> str:
-        return ", ".join(self._names[char] for char in symbols if char in self._names)
-
-    def _counted(self, marks: str) -> str:
-        return self._language.say("board-pegs", exact=marks.count("●"), misplaced=marks.count("○"))
-
-
-@lru_cache
-def aloud(language: Language) -> Aloud:
-    """Puts messages into words of ``language``."""
-    return Aloud(language)

@@ -16,9 +16,9 @@ from datetime import datetime, timedelta
 import structlog
 
 import emq
-from codemojex.background import rest
+from codemojex.background.retry import rest
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.outbox import addressees
+from codemojex.play.outbox import outage_notices
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.upkeep import sweep
 from codemojex.play.upkeep.audit import PATIENCE
@@ -188,7 +188,7 @@ class Reassurer:
         """Tell the chats that have waited for longer than they would like, some at a time."""
         now = self._clock()
         late = now - timedelta(seconds=_PATIENCE_S)
-        refs = await self._store.transact(lambda tx: addressees.reassure(tx, mint, now, late, _CHATS))
+        refs = await self._store.transact(lambda tx: outage_notices.reassure(tx, mint, now, late, _CHATS))
         if refs:
             log.warning("players are told that their guesses wait safely", chats=len(refs))
             self.told += len(refs)

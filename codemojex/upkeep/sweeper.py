@@ -17,7 +17,8 @@ from typing import TypeVar
 import structlog
 
 import emq
-from codemojex.background import rest, worth_telling
+from codemojex.background.retry import rest, worth_telling
+from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.results import points, settlement
@@ -239,7 +240,7 @@ class Sweeper:
             log.warning("guesses the queue had lost were sent again", guesses=found)
         self.counts.requeued += found
         # The stamp keeps a long backlog from being sent again on every beat.
-        await self._store.transact(lambda tx: sweep.mark_enqueued(tx, landed, now))
+        await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, landed, now))
 
     async def _settle(self, now: datetime) -> None:
         async def settle(game_id: int) -> None:

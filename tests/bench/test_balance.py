@@ -8,7 +8,8 @@ import pytest
 
 from bench.balance import CAREFUL, CARELESS, Crowd, Puzzle, cracked
 from codemojex.game.difficulty import MEASURED, OF
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 
 
 def won(player, level, games: int) -> float:

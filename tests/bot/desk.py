@@ -16,12 +16,13 @@ from telegram.request import HTTPXRequest
 import emq
 from codemojex.bot.intake import AfterCommit, Intake
 from codemojex.bot.turn import Rules
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, Limits
 from codemojex.play.outbox.buttons import CallbackAnswer
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.results import scores, settlement
-from codemojex.play.rooms.preferences import Wishes
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.texts import texts_in

@@ -16,7 +16,7 @@ from codemojex.play.admission import batches, updates
 from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, TryAgain
-from codemojex.store.statements import lock_player
+from codemojex.store.locks import lock_player
 from tests.bot.desk import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
 from tests.play.makers import WRONG, rows
 from tests.statements import sent_by

@@ -8,9 +8,9 @@ from datetime import timedelta
 import pytest
 
 import emq
+from codemojex.game.calendar import day_before, day_end
 from codemojex.play.results import settlement
 from codemojex.store import schema
-from codemojex.store.clock import day_before, day_end
 from tests.bot.desk import ADA, BO, FRUIT, NEAR, SECRET, T0, Desk
 from tests.play.makers import rows
 

@@ -13,7 +13,7 @@ from codemojex.bot.handlers import handlers
 from codemojex.bot.record import introduce
 from codemojex.local.telegram import LocalTelegram
 from codemojex.texts import commands, texts_in
-from codemojex.texts.greetings import IN_GROUPS
+from codemojex.texts.commands import IN_GROUPS
 
 
 @pytest.fixture

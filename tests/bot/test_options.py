@@ -5,9 +5,10 @@ from __future__ import annotations
 import pytest
 
 from codemojex.bot.handlers.games import read_wishes
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import BadMinutes, BadOption, OneOfAKind
-from codemojex.play.rooms.preferences import Wishes
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.texts.language import language, languages
 from codemojex.texts.options import OPTIONS, named, option
 

@@ -14,7 +14,7 @@ from structlog.testing import capture_logs
 from telegram import Bot
 from telegram.error import InvalidToken
 
-from codemojex.background import Batcher
+from codemojex.background.batcher import Batcher
 from codemojex.bot import webhook as webhooks
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate

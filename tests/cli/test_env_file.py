@@ -8,7 +8,7 @@ from dotenv import dotenv_values
 
 from codemojex.env_file import EnvFile
 from codemojex.settings import BadSettings, read_settings, unread_names
-from codemojex.store.errors import database_url
+from codemojex.store.urls import database_url
 
 URL = "postgresql://me:hush@127.0.0.1/game"
 CLEAN = f"DATABASE_URL={URL}\n# Café\nLOG_LEVEL=ERROR\nLOG_FORMAT=json\nWEBHOOK_LISTEN=0.0.0.0:81\n"

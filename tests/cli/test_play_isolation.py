@@ -6,7 +6,7 @@ from contextlib import closing
 
 import pytest
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.local.play_isolation import isolating_overrides
 from codemojex.process.connections import usage_of
 from codemojex.settings import read_settings
@@ -47,7 +47,7 @@ def test_play_uses_and_reopens_a_database_of_its_own(short_folder, database_url)
         done = codemojex_here("play", home=short_folder, stdin="/new\n", DATABASE_URL=database_url)
         assert done.returncode == 0, done.stderr
 
-    assert background.run(lambda: usage_of(database_url)) == Usage(players=1)
+    assert runtime.run(lambda: usage_of(database_url)) == Usage(players=1)
 
 
 async def test_play_uses_separate_queues_beside_a_bot_with_the_default_database(short_folder, old_database):

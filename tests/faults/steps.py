@@ -74,7 +74,7 @@ SEAMS = (
     Seam(
         "landed",
         "bot",
-        "codemojex.play.upkeep.sweep:mark_enqueued",
+        "codemojex.play.admission.enqueued:mark_enqueued",
         "before",
         "verdicts are read, `enqueued_at` is not written",
     ),

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 import emq
-from codemojex import background
+from codemojex.background import runtime
 from emq.errors import WrongState
 from tests.faults import places
 from tests.servers import Kind
@@ -440,4 +440,4 @@ def walk_alone(server: Kind, seed: int, steps: int) -> tuple[int, str]:
                 return walked.steps, traceback.format_exc()
             return walked.steps, ""
 
-    return background.run(wander)
+    return runtime.run(wander)

@@ -7,7 +7,8 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from codemojex.game.keyboards import Level, Mode, keyboard
+from codemojex.game.keyboards import Level, keyboard
+from codemojex.game.modes import Mode
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 pytestmark = pytest.mark.game(at=NOON)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from codemojex.play.people import access
 from codemojex.play.privacy.pseudonyms import mark_of
-from codemojex.play.rooms import players
 from codemojex.store.deployment import set_maintenance
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
@@ -27,7 +27,7 @@ async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
     mark = mark_of(ada.id, game.app.settings.token().encode())
 
     # when
-    await _change(game, lambda tx, now: players.ban(tx, ada.id, mark, now))
+    await _change(game, lambda tx, now: access.ban(tx, ada.id, mark, now))
     await ada.guesses(NEAR)
     await ada.alone.says("/new", "/new", "/help")
     await bo.guesses(FAR)
@@ -42,7 +42,7 @@ async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
     assert "forget" in ada.alone.last.lower() or "forgot" in ada.alone.last.lower()
     await ada.guesses(NEAR)
     assert len(await game.guesses_of(played)) == 1
-    await _change(game, lambda tx, _: players.unban(tx, ada.id, mark))
+    await _change(game, lambda tx, _: access.unban(tx, ada.id, mark))
     await ada.guesses(NEAR)
     assert len(await game.guesses_of(played)) == 2
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.local.play import CurrentGame
-from codemojex.play.rooms.preferences import Wishes
+from codemojex.play.rooms.game_options import Wishes
 
 pytestmark = pytest.mark.game(usual="", secret=None, dice=3)
 

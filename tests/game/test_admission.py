@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from codemojex.game.admission import Facts, GameFacts, Guess, Pace, Rate, Tried, judge
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import AlreadyTried, TooFast
 
 T0 = datetime(2026, 12, 1, 12, tzinfo=UTC)

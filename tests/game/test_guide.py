@@ -6,7 +6,7 @@ from itertools import permutations
 
 import pytest
 
-from codemojex.game.coaching import Advice, Lesson, Told, advice
+from codemojex.game.tutorial import Advice, Lesson, Told, advice
 
 KEYS = "🍎🍌🍇🍓🍒🍍"
 

@@ -7,7 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.game.parsing import check_guess, merge, no_pins, placed, read_guess
+from codemojex.game.parsing import check_guess
+from codemojex.game.pins import merge, no_pins, placed, read_guess
 from codemojex.game.refusals import (
     BadPosition,
     Empty,

@@ -8,7 +8,8 @@ from dataclasses import replace
 import pytest
 
 from codemojex.game.difficulty import MEASURED, OF
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.game.rating import PROVISIONAL, START, Attempt, Puzzle, change
 
 CAREFUL, PERFECT = 0, 1

@@ -8,7 +8,7 @@ import random
 import pytest
 
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.game.scoring import commitment, draw, verify
+from codemojex.game.secret import commitment, draw, verify
 
 SIX = tuple("🍎🍌🍇🍓🍒🍍")
 NONCE = "00112233445566778899aabbccddeeff"

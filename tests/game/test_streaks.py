@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.game.rating import runs
+from codemojex.game.streaks import runs
 
 FIRST = date(2026, 12, 1)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.local.telegram.model import EventKind
 from codemojex.outbound.next_message import HEAD
 from codemojex.outbound.schedule import Budgets, NotifierOptions

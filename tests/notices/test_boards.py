@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.outbound.next_message import HEAD
 from codemojex.play.outbox import cards
 from codemojex.store import schema

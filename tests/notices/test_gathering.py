@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
-from codemojex.background import Batcher
+from codemojex.background.batcher import Batcher
 
 
 async def test_a_lone_call_is_served_at_once_and_those_during_it_together() -> None:

@@ -12,8 +12,8 @@ import pytest
 
 import emq
 from codemojex.ops.console import GamePages, charts, game
-from codemojex.play.admission import updates
-from codemojex.play.upkeep import reports, sweep
+from codemojex.play.admission import enqueued, updates
+from codemojex.play.upkeep import reports
 from codemojex.settings import Settings
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
@@ -30,7 +30,7 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
     store = open_store(sqlite_url)
     table = await seat(store)
     scored, waiting = await table.guess(update_id=77), await table.guess("🍍🍒🍓🍇🍌🍎")
-    await store.transact(lambda tx: sweep.mark_enqueued(tx, [scored.id], table.at(2)))
+    await store.transact(lambda tx: enqueued.mark_enqueued(tx, [scored.id], table.at(2)))
     await table.score(scored)
     await store.transact(lambda tx: updates.poisoned(tx, 78, "ValueError", '{"update_id": 78}', T0, ADA.id))
     await store.transact(lambda tx: set_maintenance(tx, T0))

@@ -8,7 +8,9 @@ from datetime import datetime, timedelta
 
 from sqlalchemy import Connection, select, update
 
-from codemojex.game.keyboards import DEFAULT_THEME, Level, Mode, keyboard
+from codemojex.game.calendar import local_day
+from codemojex.game.keyboards import DEFAULT_THEME, Level, keyboard
+from codemojex.game.modes import Mode
 from codemojex.play.admission import hints
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.outbox import outbox
@@ -17,7 +19,6 @@ from codemojex.play.rooms import daily, games, members, players, rooms
 from codemojex.play.rooms.games import EndReason, GameOptions
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from codemojex.store.clock import local_day
 from tests.play.makers import ADA, BO, CY, EASY_GOING, GROUP, NONCE, T0, mint
 
 PEOPLE = (ADA, BO, CY)

@@ -12,8 +12,9 @@ from typing import Any
 from sqlalchemy import Connection, select
 from sqlalchemy import Table as SqlTable
 
-from codemojex.game.keyboards import Level, Mode
-from codemojex.game.rating import Run
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.game.streaks import Run
 from codemojex.play.admission.guesses import Guesses, Limits, Receipt, Source
 from codemojex.play.results import scores, settlement, streaks
 from codemojex.play.results.streaks import Finish

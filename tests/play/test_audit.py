@@ -11,7 +11,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import delete, insert, text, update
 
-from codemojex.game.scoring import commitment
+from codemojex.game.secret import commitment
 from codemojex.play.admission import updates
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import outbox

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from codemojex.play.admission import enqueued
 from codemojex.play.upkeep import sweep
-from codemojex.play.upkeep.sweep import Backlog, backlog
+from codemojex.play.upkeep.backlog import Backlog, backlog
 from codemojex.store.engine import open_store
 from codemojex.store.schema import notices
 from tests.play.makers import ADA, NEAR, WRONG, rows, seat
@@ -18,7 +19,7 @@ async def test_what_waits_is_counted_and_the_oldest_of_it_dated(store):
     # given: three guesses, the first of them queued, the second scored as well and to be told
     table = await seat(store)
     first, second, third = await table.admit(*((wrong, ADA) for wrong in WRONG[:3]))
-    await store.transact(lambda tx: sweep.mark_enqueued(tx, [first.id, second.id], table.at(5)))
+    await store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id, second.id], table.at(5)))
     await table.score(second)
 
     # when

@@ -6,8 +6,9 @@ import asyncio
 
 import pytest
 
-from codemojex.play.outbox import addressees
-from codemojex.play.rooms import players, preferences, rooms
+from codemojex.play.outbox import addressees, once
+from codemojex.play.people import languages
+from codemojex.play.rooms import preferences, rooms
 from codemojex.play.rooms.players import Person, seen
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
@@ -101,11 +102,11 @@ async def test_what_somebody_chose_survives_their_next_message(store):
     ],
 )  # fmt: skip
 def test_what_telegram_calls_a_language_is_spoken_where_it_can_be(code, language):
-    assert players.language_for(code) == language
+    assert languages.language_for(code) == language
 
 
 async def _languages(store, *ids):
-    return await store.read(lambda tx: players.languages_of(tx, ids))
+    return await store.read(lambda tx: addressees.languages_of(tx, ids))
 
 
 async def test_a_chosen_language_goes_before_the_one_telegram_tells(store):
@@ -122,8 +123,8 @@ async def test_a_group_speaks_the_language_of_whoever_was_first_until_it_chooses
     assert await _languages(store, GROUP) == {GROUP: "en"}
 
     # when
-    await store.transact(lambda tx: players.adopt_language(tx, GROUP, IVAN.language))
-    await store.transact(lambda tx: players.adopt_language(tx, GROUP, ADA.language))
+    await store.transact(lambda tx: languages.adopt_language(tx, GROUP, IVAN.language))
+    await store.transact(lambda tx: languages.adopt_language(tx, GROUP, ADA.language))
 
     # then
     assert await _languages(store, GROUP) == {GROUP: "ru"}
@@ -162,7 +163,7 @@ async def test_a_private_chat_is_no_group(store):
 
 
 async def _first(store, chat_id, subject):
-    return await store.transact(lambda tx: addressees.first_time(tx, chat_id, subject, T0))
+    return await store.transact(lambda tx: once.first_time(tx, chat_id, subject, T0))
 
 
 async def test_a_subject_is_told_once_in_each_chat(store):
@@ -178,13 +179,13 @@ async def test_of_many_who_are_about_to_tell_one_does(store):
 
 
 async def test_each_of_a_group_is_told_once(store):
-    subjects = [addressees.subject_for("edited", id) for id in (ADA.id, IVAN.id, ADA.id)]
+    subjects = [once.subject_for("edited", id) for id in (ADA.id, IVAN.id, ADA.id)]
     assert [await _first(store, GROUP, subject) for subject in subjects] == [True, True, False]
 
 
 async def test_what_was_not_committed_was_not_told(store):
     def tell(tx):
-        assert addressees.first_time(tx, GROUP, "edited", T0)
+        assert once.first_time(tx, GROUP, "edited", T0)
         raise RuntimeError("before the commit")
 
     with pytest.raises(RuntimeError, match="before the commit"):

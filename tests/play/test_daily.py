@@ -9,7 +9,8 @@ from datetime import UTC, date, datetime, timedelta
 
 import pytest
 
-from codemojex.game.keyboards import THEMES, Level, Mode
+from codemojex.game.keyboards import THEMES, Level
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.results import scores, settlement

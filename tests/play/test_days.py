@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.store.clock import day_before, day_end, local_day
+from codemojex.game.calendar import day_before, day_end, local_day
 
 BERLIN = "Europe/Berlin"
 ZONES = (

@@ -8,9 +8,10 @@ from datetime import timedelta
 
 import pytest
 
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import BadOption, GameRunning
-from codemojex.game.scoring import verify
+from codemojex.game.secret import verify
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason, GameOptions, GameState

@@ -8,7 +8,7 @@ from datetime import timedelta
 
 import pytest
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import AlreadyTried, GameOver, NotSix, OutOfGuesses, Repeated, TooFast, Unknown
 from codemojex.play.admission.guesses import Guesses, Limits, Receipt, Source, Submission
 from codemojex.play.rooms.games import EndReason

@@ -7,7 +7,7 @@ import random
 
 import pytest
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import AlreadySolved, DayOver, GameOver, NoHintsLeft, OutOfGuesses
 from codemojex.play.admission import hints
 from codemojex.play.admission.guesses import Limits

@@ -9,9 +9,9 @@ import pytest
 
 from bench.growth.filling import fill
 from bench.growth.game import OF_WHAT_WAITS
-from codemojex.play.admission import drafts, hints, updates
+from codemojex.play.admission import drafts, enqueued, hints, updates
 from codemojex.play.admission.updates import UpdateKey
-from codemojex.play.outbox import addressees, outbox
+from codemojex.play.outbox import addressees, once, outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
@@ -20,8 +20,8 @@ from codemojex.play.rooms import daily, games, members, players, preferences, re
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep import audit, retention, sweep
-from codemojex.play.views import boards, stats
+from codemojex.play.upkeep import audit, backlog, retention, sweep
+from codemojex.play.views import boards, leaderboards, stats
 from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
 from tests.play import plans
@@ -62,7 +62,7 @@ async def _bot(table):
 
 async def _worker(table):
     receipts = await table.admit((NEAR, ADA), (SECRET, ADA))
-    await table.store.transact(lambda tx: sweep.mark_enqueued(tx, [r.id for r in receipts], T0))
+    await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [r.id for r in receipts], T0))
     await table.score(*receipts)
     await table.score(*receipts)
     await table.settle()
@@ -80,7 +80,7 @@ async def _notifier(table):
 
 async def _sweeper(table):
     await table.admit((NEAR, ADA))
-    await table.store.read(sweep.backlog)
+    await table.store.read(backlog.backlog)
     await table.store.read(lambda tx: sweep.unqueued(tx, 10))
     await table.store.read(lambda tx: sweep.stuck(tx, T0, 10))
     await table.store.read(lambda tx: sweep.unsettled(tx, T0))
@@ -110,9 +110,9 @@ async def _stranger(table):
 
 
 async def _operator(table):
-    await table.store.read(sweep.unfinished)
+    await table.store.read(backlog.unfinished)
     await table.score(*await table.admit((NEAR, ADA)))
-    await table.store.read(sweep.unfinished)
+    await table.store.read(backlog.unfinished)
     for check in audit.checks():
         if check.name in OF_WHAT_WAITS:
             await table.store.read(lambda tx, check=check: tx.execute(check.query, audit.parameters(T0)))
@@ -162,21 +162,21 @@ async def _people(table):
         reminders.any_due(tx, T0)
         reminders.remind(tx, mint, T0, "UTC", 9)
         stats.stats(tx, ADA.id, day)
-        points_board(tx, GROUP, stats.Period.WEEK, day, ADA.id)
+        points_board(tx, GROUP, leaderboards.Period.WEEK, day, ADA.id)
         points.is_behind(tx)
         points.catch_up(tx, "UTC", 9)
         stats.history(tx, ADA.id, 1)
-        stats.board_of_everybody(tx, stats.Period.ALL, T0, "UTC", ADA.id)
-        stats.board_of_group(tx, GROUP, stats.Period.MONTH, T0, "UTC", ADA.id)
+        leaderboards.board_of_everybody(tx, leaderboards.Period.ALL, T0, "UTC", ADA.id)
+        leaderboards.board_of_group(tx, GROUP, leaderboards.Period.MONTH, T0, "UTC", ADA.id)
         room = members.open_link(tx, table.ada, T0, random.Random(1))
         members.chats_of(tx, room.id)
         members.join(tx, table.ada, room.code, T0)
         members.leave(tx, table.ada, T0)
-        players.languages_of(tx, [ADA.id, -1])
+        addressees.languages_of(tx, [ADA.id, -1])
         preferences.choose(tx, ADA.id, PERSONAL["language"], "ru")
         preferences.choose(tx, GROUP, SHARED["level"], "hard", 7)
         preferences.chosen(tx, GROUP)
-        addressees.first_time(tx, ADA.id, "edited", T0)
+        once.first_time(tx, ADA.id, "edited", T0)
 
     await table.store.transact(ask)
 

@@ -7,11 +7,11 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from sqlalchemy import insert
 
+from codemojex.play.people import access
 from codemojex.play.results.periods import EVER, EVERYBODY
-from codemojex.play.rooms import players
 from codemojex.play.rooms.players import Person, seen
-from codemojex.play.views import stats
-from codemojex.play.views.stats import Leader, Period, period_key
+from codemojex.play.views import leaderboards
+from codemojex.play.views.leaderboards import Leader, Period, period_key
 from codemojex.store import schema
 from tests.play.makers import GROUP, T0
 
@@ -49,11 +49,11 @@ def numbered(*ratings):
 
 
 async def everybody(store, period=Period.ALL, at=T0, tz="UTC", viewer=None):
-    return await store.read(lambda tx: stats.board_of_everybody(tx, period, at, tz, viewer))
+    return await store.read(lambda tx: leaderboards.board_of_everybody(tx, period, at, tz, viewer))
 
 
 async def here(store, period=Period.ALL, viewer=None):
-    return await store.read(lambda tx: stats.board_of_group(tx, GROUP, period, T0, "UTC", viewer))
+    return await store.read(lambda tx: leaderboards.board_of_group(tx, GROUP, period, T0, "UTC", viewer))
 
 
 async def test_the_first_ten_and_the_own_place_behind_them_are_shown(store):
@@ -71,7 +71,7 @@ async def test_the_first_ten_and_the_own_place_behind_them_are_shown(store):
     assert (await everybody(store, viewer=99)).mine is None
 
     # and: nobody stands behind somebody who is banned
-    await store.transact(lambda tx: players.ban(tx, 5, "mark", T0))
+    await store.transact(lambda tx: access.ban(tx, 5, "mark", T0))
     assert (await everybody(store, viewer=3)).mine == Leader(12, 3, "P3", 1_420)
 
 
@@ -82,7 +82,7 @@ async def test_equal_ratings_share_a_place_also_below_the_ten(store):
 
 
 async def test_nobody_counts_further_than_ranks_are_told(store, monkeypatch):
-    monkeypatch.setattr(stats, "RANKED", 12)
+    monkeypatch.setattr(leaderboards, "RANKED", 12)
     await write(store, numbered(*range(1_700, 1_500, -10), *[1_500] * 5))
     ranks = [(await everybody(store, viewer=id)).mine.rank for id in (11, 12, 13, 14, 20, 21, 25)]
     assert ranks == [11, 12, 13, 13, 13, 13, 13]

@@ -9,7 +9,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import update
 
-from codemojex.play.outbox import addressees, cards, outbox
+from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.rooms import games, migration, preferences, rooms
 from codemojex.play.rooms.games import GameOptions
@@ -186,11 +186,11 @@ async def test_seasons_of_both_ids_are_added_up(store):
 async def test_what_was_told_once_is_not_told_again(store):
     await _group(store)
     for chat_id in (OLD, NEW):
-        await store.transact(lambda tx, c=chat_id: addressees.first_time(tx, c, "edited", T0))
-    await store.transact(lambda tx: addressees.first_time(tx, OLD, "anonymous", T0))
+        await store.transact(lambda tx, c=chat_id: once.first_time(tx, c, "edited", T0))
+    await store.transact(lambda tx: once.first_time(tx, OLD, "anonymous", T0))
     await _move(store)
     for subject in ("edited", "anonymous"):
-        assert not await store.transact(lambda tx, s=subject: addressees.first_time(tx, NEW, s, T0))
+        assert not await store.transact(lambda tx, s=subject: once.first_time(tx, NEW, s, T0))
     assert {row.chat_id for row in await rows(store, schema.told_once)} == {NEW}
 
 

@@ -7,7 +7,7 @@ import random
 
 import pytest
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.players import Person
 from codemojex.play.upkeep.audit import audit

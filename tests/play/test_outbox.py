@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.upkeep import sweep
+from codemojex.play.upkeep import backlog
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, NEAR, T0, mint, rows
 
@@ -56,7 +56,7 @@ async def test_a_chat_is_told_in_the_order_of_writing_and_by_itself(store):
     assert len(await store.read(lambda tx: outbox.waiting(tx, ONE, 2))) == 2
     assert await store.read(lambda tx: outbox.chats_waiting(tx, 10)) == [TWO, ONE]
     assert await store.read(lambda tx: outbox.chats_waiting(tx, 10, after=TWO)) == [ONE]
-    assert (await store.read(sweep.backlog)).untold == 4
+    assert (await store.read(backlog.backlog)).untold == 4
 
 
 async def test_nothing_to_write_is_fine(store):

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from codemojex.game.parsing import merge, no_pins
+from codemojex.game.pins import merge, no_pins
 from codemojex.game.refusals import BadPosition, GameOver, NotOnKeyboard, PinTaken
 from codemojex.play.admission import drafts
 from codemojex.play.rooms import games

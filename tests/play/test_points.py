@@ -11,8 +11,8 @@ from codemojex.play.results.periods import EVERYBODY
 from codemojex.play.rooms import migration, players
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.players import Person
+from codemojex.play.views.leaderboards import Period
 from codemojex.play.views.points import points_board
-from codemojex.play.views.stats import Period
 from codemojex.store import schema
 from tests.play.histories import TZ, play_history
 from tests.play.makers import ADA, BO, GROUP, NEAR, SECRET, T0, group, mint, rows, seat

@@ -12,7 +12,7 @@ from sqlalchemy import insert, select, update
 from codemojex.play.admission import drafts, updates
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.admission.updates import UpdateKey
-from codemojex.play.outbox import addressees, outbox
+from codemojex.play.outbox import once, outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.privacy import forget as forget_
 from codemojex.play.privacy import requests
@@ -103,8 +103,8 @@ async def live(store):
         daily.begin(tx, zed, "2026-12-01")
         finish_days(tx, ZED.id, "2026-12-01")
         reminders.choose(tx, ZED.id, 1200, T0, "UTC")
-        addressees.first_time(tx, ZED.id, "edited", T0)
-        addressees.first_time(tx, GROUP, addressees.subject_for("edited", ZED.id), T0)
+        once.first_time(tx, ZED.id, "edited", T0)
+        once.first_time(tx, GROUP, once.subject_for("edited", ZED.id), T0)
         updates.record(tx, UpdateKey(1, "message", ZED.id, 1), "handled", T0)
         updates.poisoned(tx, 2, "ValueError", f'{{"from": {{"id": {ZED.id}}}}}', T0, ZED.id)
 

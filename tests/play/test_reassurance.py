@@ -6,8 +6,8 @@ import json
 
 import pytest
 
-from codemojex.play.outbox import addressees
-from codemojex.play.upkeep import sweep
+from codemojex.play.admission import enqueued
+from codemojex.play.outbox import outage_notices
 from codemojex.store import schema
 from codemojex.texts import texts_in
 from tests.play.makers import ADA, BO, GROUP, NEAR, mint, rows, seat
@@ -22,7 +22,7 @@ async def table(store):
 async def reassure(table, seconds: float, limit: int = 10) -> list[int]:
     """The chats told at this moment; a guess may take three seconds."""
     now, late = table.at(seconds), table.at(seconds - 3)
-    refs = await table.store.transact(lambda tx: addressees.reassure(tx, mint, now, late, limit))
+    refs = await table.store.transact(lambda tx: outage_notices.reassure(tx, mint, now, late, limit))
     return [ref.chat_id for ref in refs]
 
 
@@ -53,7 +53,7 @@ async def test_the_next_outage_is_told_of_again(table):
     # given: the first is over
     first = await table.guess(seconds=1)
     await reassure(table, 5)
-    await table.store.transact(lambda tx: sweep.mark_enqueued(tx, [first.id], table.at(7)))
+    await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id], table.at(7)))
     assert await reassure(table, 20) == []
 
     # when

@@ -10,22 +10,23 @@ import pytest
 from sqlalchemy import select, update
 from structlog.testing import capture_logs
 
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.calendar import local_day
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.play.admission import updates
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.privacy import forget
 from codemojex.play.results import trend
 from codemojex.play.results.periods import EVERYBODY
-from codemojex.play.rooms import challenges, preferences
+from codemojex.play.rooms import challenges, game_options
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.upkeep import retention
 from codemojex.play.upkeep.audit import audit
-from codemojex.play.views import stats
+from codemojex.play.views import leaderboards, stats
 from codemojex.play.views.points import points_board
 from codemojex.settings import read_settings
 from codemojex.store import schema
-from codemojex.store.clock import local_day
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from tests.play.histories import PEOPLE, TZ, play_history
 from tests.play.makers import (
@@ -74,12 +75,12 @@ async def _seen(store, now=LATER):
 
     def look(tx):
         seen = [stats.stats(tx, who.id, today) for who in PEOPLE]
-        for period in stats.Period:
-            seen.append(stats.board_of_everybody(tx, period, now, TZ, ADA.id))
-            seen.append(stats.board_of_group(tx, GROUP, period, now, TZ, ADA.id))
+        for period in leaderboards.Period:
+            seen.append(leaderboards.board_of_everybody(tx, period, now, TZ, ADA.id))
+            seen.append(leaderboards.board_of_group(tx, GROUP, period, now, TZ, ADA.id))
             seen += [points_board(tx, scope, period, today, ADA.id) for scope in (EVERYBODY, GROUP)]
         room_id = tx.scalar(select(schema.rooms.c.id).filter_by(chat_id=GROUP))
-        return seen, preferences.played_in(tx, room_id)
+        return seen, game_options.played_in(tx, room_id)
 
     return await store.read(look)
 
@@ -203,7 +204,7 @@ async def test_a_player_keeps_their_level_when_their_last_game_was_never_played(
 
     await Retention(store, KEPT).let_go(LATER)
 
-    assert await store.read(lambda tx: preferences.standing_level(tx, ADA.id)) is Level.HARD
+    assert await store.read(lambda tx: game_options.standing_level(tx, ADA.id)) is Level.HARD
 
 
 async def test_a_game_is_not_deleted_before_its_points_are_counted(store):

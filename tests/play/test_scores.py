@@ -8,7 +8,7 @@ import json
 import pytest
 from sqlalchemy import update
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import Limits
 from codemojex.store import schema
 from tests.play.makers import (

@@ -6,9 +6,9 @@ import json
 
 import pytest
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import NothingToGiveUp
-from codemojex.game.scoring import commitment
+from codemojex.game.secret import commitment
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.outbox import outbox
 from codemojex.play.results import settlement

@@ -7,10 +7,10 @@ from datetime import timedelta
 
 from sqlalchemy import delete, update
 
-from codemojex.play.admission import updates
+from codemojex.play.admission import enqueued, updates
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.admission.updates import UpdateKey
-from codemojex.play.outbox import addressees, cards, outbox
+from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.rooms import players
 from codemojex.play.upkeep import retention, sweep
@@ -41,7 +41,7 @@ async def _read(table, fn, *args):
 
 async def _mark(table, receipts, seconds):
     ids = [receipt.id for receipt in receipts]
-    await table.store.transact(lambda tx: sweep.mark_enqueued(tx, ids, table.at(seconds)))
+    await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, ids, table.at(seconds)))
 
 
 async def test_guesses_without_a_queue_mark_are_found_in_order_with_their_payloads(table):
@@ -61,7 +61,7 @@ async def test_guesses_without_a_queue_mark_are_found_in_order_with_their_payloa
 async def test_marking_thousands_at_once_works(table):
     [receipt] = await table.admit((NEAR, ADA))
     ids = [mint("JOB") for _ in range(2_500)] + [receipt.id]
-    await table.store.transact(lambda tx: sweep.mark_enqueued(tx, ids, table.at(2)))
+    await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, ids, table.at(2)))
     assert (await table.guesses())[0].enqueued_at == table.at(2)
 
 
@@ -255,7 +255,7 @@ async def test_what_was_told_to_a_stranger_is_forgotten_once_nothing_waits_for_t
         players.seen(tx, ADA, T0)
         for n, chat_id in enumerate((STRANGER, ADA.id, GROUP)):
             updates.record(tx, UpdateKey(n, "message", chat_id, 1), "handled", T0)
-        addressees.first_time(tx, STRANGER, "edited", T0)
+        once.first_time(tx, STRANGER, "edited", T0)
         return outbox.write_many(tx, mint, T0, drafts)
 
     refs = await store.transact(answer)

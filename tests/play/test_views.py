@@ -8,7 +8,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import update
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.play.outbox import outbox
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason

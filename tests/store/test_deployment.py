@@ -10,7 +10,7 @@ from sqlalchemy import text
 
 from codemojex.process.bot import check_owner
 from codemojex.settings import BadSettings
-from codemojex.store import deployment, revision, schema
+from codemojex.store import deployment, indexes, revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError, StoreDown
 from tests.play.makers import T0, rows
@@ -60,7 +60,7 @@ async def test_indexes_that_are_gone_are_named_and_an_upgrade_makes_them(own_dat
     # then: what counts on them waits, and no update is set aside for it
     with pytest.raises(StoreDown, match=r"lacks .*index.*codemojex db upgrade"):
         await store.transact(lambda tx: tx.execute(text(COUNTS_ON_IT)))
-    assert await store.read(revision.missing_indexes) == lost
+    assert await store.read(indexes.missing_indexes) == lost
     with pytest.raises(SchemaError, match=r"lacks indexes: .*uq_games_open_room.*codemojex db upgrade"):
         await revision.check_indexes(store)
 

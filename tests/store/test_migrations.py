@@ -11,7 +11,7 @@ from sqlalchemy import inspect, text
 from alembic import command
 from codemojex.game.keyboards import THEMES
 from codemojex.game.rating import START
-from codemojex.game.scoring import commitment
+from codemojex.game.secret import commitment
 from codemojex.play.admission.guesses import Guesses, Limits, Source
 from codemojex.play.results import scores, settlement
 from codemojex.play.rooms import games, players

@@ -12,7 +12,7 @@ import pytest
 from sqlalchemy import UniqueConstraint, inspect, make_url, text, update
 
 from codemojex.play.rooms import players
-from codemojex.store import revision, schema
+from codemojex.store import indexes, revision, schema
 from codemojex.store.engine import StoreDown, open_store
 from codemojex.store.errors import SchemaError
 from codemojex.store.revision import SchemaAhead, SchemaBehind, SchemaMissing
@@ -53,7 +53,7 @@ async def _stamp(store, number):
 
 async def test_the_migrations_make_what_the_program_describes(migrated):
     assert await migrated.read(revision.differences) == []
-    assert await migrated.read(revision.missing_indexes) == {}
+    assert await migrated.read(indexes.missing_indexes) == {}
 
 
 async def test_what_was_changed_by_hand_is_named(own_database_url):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.store.engine import MalformedDatabaseUrl, open_store
-from codemojex.store.errors import database_url, shown
+from codemojex.store.urls import database_url, shown
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from codemojex.background import collecting_little
+from codemojex.background.runtime import collecting_little
 
 
 class _Ring:

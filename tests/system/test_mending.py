@@ -12,10 +12,10 @@ from sqlalchemy import delete, select, update
 
 import emq
 from codemojex.outbound.wakeups import NoticeIntake
+from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import guess_job
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import ANSWER_LOST, NoticeRef
-from codemojex.play.upkeep import sweep
 from codemojex.process.connections import examine
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import Settings
@@ -99,7 +99,7 @@ class Bench:
         return [job.id for job in items]
 
     async def mark(self, ids: list[str]) -> None:
-        await self.store.transact(lambda tx: sweep.mark_enqueued(tx, ids, self.table.at(1)))
+        await self.store.transact(lambda tx: enqueued.mark_enqueued(tx, ids, self.table.at(1)))
 
     async def tell(self) -> None:
         """Everything that waits is sent, as by a notifier."""

@@ -12,8 +12,8 @@ import pytest
 
 import emq
 from codemojex.cli.doctor import examine as examine_all
+from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.upkeep import sweep
 from codemojex.process.connections import examine
 from codemojex.scoring.guess_lanes import GuessLanes, lane_of
 from codemojex.scoring.worker import ScoreWorker
@@ -34,7 +34,7 @@ async def put(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
     fresh = WRONG[len(await table.guesses()) :]
     items = [(await table.guess(six, person)).item for person, six in zip(people, fresh, strict=False)]  # type: ignore[arg-type]
     verdicts = await lanes.enqueue_many(items)
-    await table.store.transact(lambda tx: sweep.mark_enqueued(tx, [job.id for job in items], table.at(1)))
+    await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [job.id for job in items], table.at(1)))
     return [str(verdict) for verdict in verdicts]
 
 

@@ -12,7 +12,7 @@ from structlog.testing import capture_logs
 from telegram.error import InvalidToken, RetryAfter, TelegramError
 
 import emq
-from codemojex.background import Retry
+from codemojex.background.retry import Retry
 from codemojex.bot import polling
 from codemojex.bot.polling import Handover, Poller, UpdateSource
 from codemojex.bot.raw_updates import RawUpdate

@@ -5,8 +5,9 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from codemojex.game.keyboards import Level, Mode, keyboard
-from codemojex.game.scoring import commitment
+from codemojex.game.keyboards import Level, keyboard
+from codemojex.game.modes import Mode
+from codemojex.game.secret import commitment
 from codemojex.play.rooms.games import EndReason, GameState, GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, BoardView, FeedLine, Standing

@@ -5,7 +5,8 @@ from __future__ import annotations
 from datetime import timedelta
 from itertools import product
 
-from codemojex.game.keyboards import THEMES, Level, Mode
+from codemojex.game.keyboards import THEMES, Level
+from codemojex.game.modes import Mode
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.results.streaks import Streak
 from codemojex.play.rooms.challenges import Challenge, FinishedGame
@@ -17,9 +18,11 @@ from codemojex.play.rooms.reminders import Reminder
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.rooms.votes import Vote
 from codemojex.play.views.boards import Standing
-from codemojex.play.views.cards import CardView, DayResult, Entrant, PostView
+from codemojex.play.views.cards import CardView
+from codemojex.play.views.leaderboards import Leader, LeaderBoard, Period
 from codemojex.play.views.points import PointsBoard, PointsRow
-from codemojex.play.views.stats import Leader, LeaderBoard, LevelStats, Period, PlayedGame, StatsView, Totals
+from codemojex.play.views.posts import DayResult, Entrant, PostView
+from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
 from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import Html

@@ -7,8 +7,8 @@ import re
 import pytest
 
 from codemojex.local.telegram.entities import with_commands
+from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.members import Member
-from codemojex.play.rooms.players import LANGUAGES
 from codemojex.texts import texts_in
 from tests.texts import makers
 from tests.texts.said import ROOM, everything

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from codemojex.play.rooms.players import LANGUAGES
+from codemojex.play.people.languages import LANGUAGES
 from codemojex.texts import texts_in
 from codemojex.texts.language import language
-from codemojex.texts.texts import aloud
+from codemojex.texts.screen_reader import aloud
 from tests.texts.said import everything
 from tests.texts.test_sentences import seen
 

@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.local.telegram.entities import parse_html
-from codemojex.play.rooms.players import LANGUAGES
+from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.votes import Vote
 from codemojex.play.views.cards import CardView
 from codemojex.texts import Texts, texts_in

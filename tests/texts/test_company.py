@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.play.rooms.daily import SharedDaily
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.preferences import PERSONAL, SHARED

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from codemojex.play.rooms.players import LANGUAGES
+from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.preferences import SHARED
 from codemojex.texts import Texts, commands, texts_in
 from codemojex.texts.greetings import HelpTab

@@ -11,18 +11,19 @@ from fluent.syntax import ast as ftl
 from fluent.syntax.visitor import Visitor
 
 import codemojex.texts
-from codemojex.game.coaching import Lesson
-from codemojex.game.keyboards import THEMES, Mode
+from codemojex.game.keyboards import THEMES
+from codemojex.game.modes import Mode
+from codemojex.game.tutorial import Lesson
+from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import LANGUAGES
 from codemojex.play.rooms.preferences import PERSONAL, SHARED, Setting
-from codemojex.play.views.stats import Period
+from codemojex.play.views.leaderboards import Period
 from codemojex.texts import Texts, commands, texts_in
+from codemojex.texts.endings import _TOGETHER
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import Language, language, languages
 from codemojex.texts.options import DAILY, OPTIONS
 from codemojex.texts.refusals import STEPS
-from codemojex.texts.results import _TOGETHER
 from codemojex.texts.symbols import KEYS
 
 HERE = Path(codemojex.texts.__file__).parent

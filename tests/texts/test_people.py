@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.play.results.streaks import Streak
-from codemojex.play.views.stats import RANKED, Leader, LeaderBoard, LevelStats, Period, PlayedGame, StatsView
+from codemojex.play.views.leaderboards import RANKED, Leader, LeaderBoard, Period
+from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import texts_in
 from codemojex.texts.markup import plain
 from tests.texts import makers

@@ -8,14 +8,16 @@ import re
 
 import pytest
 
-from codemojex.game.keyboards import Level, Mode
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
 from codemojex.local.telegram.entities import parse_html
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.boards import Standing
 from codemojex.texts import Texts, commands
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import messages
-from codemojex.texts.results import bar, by_hand, pegs
+from codemojex.texts.proof import by_hand
+from codemojex.texts.results import bar, pegs
 from tests.texts import makers
 
 TEXTS = Texts()

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.game.parsing import merge, no_pins
+from codemojex.game.pins import merge, no_pins
 from codemojex.game.refusals import GuessRefused
 from codemojex.texts import Texts
 from codemojex.texts.symbols import slots

@@ -14,9 +14,10 @@ from codemojex.bot.filters import EDITED, IN_DISGUISE, ChatMemberHandler, Handle
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import LENGTHS
 from codemojex.game.parsing import MAX_CODE_POINTS, clusters, looks_like_guess
-from codemojex.play.outbox import addressees
+from codemojex.play.outbox import addressees, once
 from codemojex.play.outbox.buttons import Removal
 from codemojex.play.outbox.outbox import Draft
+from codemojex.play.people import languages
 from codemojex.play.rooms import migration, players, rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.texts import texts_in
@@ -53,8 +54,8 @@ def _greet(change: ChatMemberUpdated, turn: Turn) -> None:
     if rooms.is_in(turn.tx, chat.id):
         return
     rooms.met(turn.tx, ChatRef(chat.id, chat.type, chat.title), turn.now)
-    players.adopt_language(turn.tx, chat.id, change.from_user.language_code)
-    texts = texts_in(players.languages_of(turn.tx, [chat.id])[chat.id])
+    languages.adopt_language(turn.tx, chat.id, change.from_user.language_code)
+    texts = texts_in(addressees.languages_of(turn.tx, [chat.id])[chat.id])
     bot = change.get_bot()
     said = texts.greet_group(bot.username, _sees_all(change))
     turn.write(Draft(chat.id, "text", {"text": said, "markup": texts.steps("new", "settings", "help")}))
@@ -123,8 +124,8 @@ def edited(update: Update, turn: Turn) -> None:
     words = message.text or ""
     private = message.chat.type == Chat.PRIVATE
     meant = words.startswith("/") or looks_like_guess(words) if private else _is_as_long(words)
-    subject = addressees.subject_for("edited", message.from_user.id)
-    if meant and not turn.quiet and addressees.first_time(turn.tx, message.chat_id, subject, turn.now):
+    subject = once.subject_for("edited", message.from_user.id)
+    if meant and not turn.quiet and once.first_time(turn.tx, message.chat_id, subject, turn.now):
         turn.reply(message, turn.texts.edited_hint())
 
 
@@ -146,8 +147,8 @@ def _tell_who_cannot(message: Message, turn: Turn) -> None:
     sender = message.sender_chat
     if sender is None or turn.quiet:
         return
-    subject = addressees.subject_for("disguise", sender.id)
-    if addressees.first_time(turn.tx, message.chat_id, subject, turn.now):
+    subject = once.subject_for("disguise", sender.id)
+    if once.first_time(turn.tx, message.chat_id, subject, turn.now):
         turn.reply(message, turn.texts.anonymous_hint())
 
 

@@ -17,6 +17,7 @@ from codemojex.bot.deep_links import bot_link, challenge_link, challenge_payload
 from codemojex.bot.filters import GROUP, PRIVATE, Handler, InlineQueryHandler, command, parts
 from codemojex.bot.handlers import friend_rooms, games
 from codemojex.bot.turn import Turn
+from codemojex.game.calendar import day_before, local_day, read_clock
 from codemojex.game.refusals import GameRunning, NothingToShare, UnknownArgument
 from codemojex.play.outbox.buttons import Offers
 from codemojex.play.rooms import challenges, posts, reminders
@@ -24,7 +25,6 @@ from codemojex.play.rooms import daily as daily_
 from codemojex.play.rooms.challenges import FinishedGame
 from codemojex.play.rooms.daily import SharedDaily
 from codemojex.play.rooms.players import known_player
-from codemojex.store.clock import day_before, local_day, read_clock
 from codemojex.texts.markup import Html
 from codemojex.texts.options import of_daily
 

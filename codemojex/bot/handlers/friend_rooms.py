@@ -13,15 +13,15 @@ from codemojex.bot.deep_links import pasted_code, room_link
 from codemojex.bot.filters import GROUP, PRIVATE, Handler, command, parts
 from codemojex.bot.handlers import games as games_
 from codemojex.bot.turn import Turn
+from codemojex.game.calendar import local_day
 from codemojex.game.refusals import NoSuchRoom, RoomNotYours, UnknownArgument
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.rooms import daily, members, players, preferences
+from codemojex.play.rooms import daily, game_options, members, players
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.players import Player
-from codemojex.play.rooms.preferences import Wishes
 from codemojex.play.rooms.rooms import Room
-from codemojex.store.clock import local_day
-from codemojex.texts.greetings import menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.language import blocks
 
 _MOST_BUTTONS = 20
@@ -103,7 +103,7 @@ def _begin_if_complete(
     opener = players.known_player(turn.tx, present[0].player_id)
     if opener is None:
         return False
-    options = preferences.complete_wishes(turn.tx, Wishes(), room, opener, turn.rules.usual)
+    options = game_options.complete_wishes(turn.tx, Wishes(), room, opener, turn.rules.usual)
     games_.begin(message, user, opener, room, options, turn)
     return True
 

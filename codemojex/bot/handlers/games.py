@@ -13,7 +13,9 @@ from telegram.ext import filters
 
 from codemojex.bot.filters import ANONYMOUS, IN_DISGUISE, PERSON, Handler, command, parts, wordless
 from codemojex.bot.turn import Turn, thread_of
-from codemojex.game.keyboards import Level, Mode, fits
+from codemojex.game.calendar import local_day
+from codemojex.game.keyboards import Level, fits
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import (
     BadMinutes,
     BadOption,
@@ -27,19 +29,18 @@ from codemojex.game.refusals import (
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.buttons import Removal
 from codemojex.play.outbox.outbox import Draft
+from codemojex.play.people import languages
 from codemojex.play.results import settlement
 from codemojex.play.results.settlement import SettledGame
-from codemojex.play.rooms import daily, games, members, preferences, votes
-from codemojex.play.rooms import players as players_
+from codemojex.play.rooms import daily, game_options, games, members, preferences, votes
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, EndReason, GameOptions, GameView
 from codemojex.play.rooms.players import Player
-from codemojex.play.rooms.preferences import Wishes
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.rooms.votes import Vote
 from codemojex.play.views import boards, stats
-from codemojex.store.clock import local_day
 from codemojex.texts import Texts
-from codemojex.texts.greetings import menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.options import option
 
 _CHOOSE = "?"
@@ -55,7 +56,7 @@ def new(update: Update, turn: Turn) -> None:
         return
     words = [word for word in turn.args if word not in (_CHOOSE, games.INSTEAD, games.NEXT)]
     wished = read_wishes(words)
-    options = preferences.complete_wishes(turn.tx, wished, room, player, turn.rules.usual)
+    options = game_options.complete_wishes(turn.tx, wished, room, player, turn.rules.usual)
     if _CHOOSE in turn.args:
         # Its own buttons change it; from any other message it is asked for, and that one stays.
         tell = turn.show if words else turn.reply
@@ -109,7 +110,7 @@ def begin(message: Message, user: User, player: Player, room: Room, options: Gam
 def show(message: Message, user: User, player: Player, room: Room, game: GameView, turn: Turn) -> None:
     """Send a new game's card to everybody who plays: one to the group, or one to each in their own chat."""
     if room.chat_id is not None and not room.alone:
-        players_.adopt_language(turn.tx, room.chat_id, user.language_code)
+        languages.adopt_language(turn.tx, room.chat_id, user.language_code)
         board = cards.board_card(turn.tx, game.id, room.chat_id, room.thread_id)
         turn.noted(cards.refresh(turn.tx, turn.rules.mint, turn.now, board))
         return

@@ -22,7 +22,8 @@ from codemojex.bot.handlers import friend_rooms, greetings
 from codemojex.bot.handlers import games as games_
 from codemojex.bot.turn import Turn, thread_of
 from codemojex.game.keyboards import LENGTHS, Keyboard
-from codemojex.game.parsing import MAX_CODE_POINTS, Slots, clusters, looks_like_guess, read_guess
+from codemojex.game.parsing import MAX_CODE_POINTS, clusters, looks_like_guess
+from codemojex.game.pins import Slots, read_guess
 from codemojex.game.refusals import Forwarded, GameOver, NoSuchRoom, NotAName
 from codemojex.game.words import Reading, Sense, plainly, read
 from codemojex.play.admission import drafts

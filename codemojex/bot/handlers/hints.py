@@ -8,7 +8,8 @@ from codemojex.bot.filters import PRIVATE, Handler, command, parts, wordless
 from codemojex.bot.handlers.games import redraw
 from codemojex.bot.turn import Turn
 from codemojex.game import words
-from codemojex.game.keyboards import Mode
+from codemojex.game.calendar import local_day
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import (
     BadPosition,
     BlindToCoach,
@@ -20,14 +21,13 @@ from codemojex.game.refusals import (
 from codemojex.play import coaching
 from codemojex.play.admission import drafts, hints
 from codemojex.play.coaching import Question
-from codemojex.play.outbox import addressees
+from codemojex.play.outbox import once
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.store.clock import local_day
-from codemojex.texts.greetings import menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.markup import plain
 from codemojex.texts.symbols import vocabulary
 
@@ -76,7 +76,7 @@ def skip(update: Update, turn: Turn) -> None:
     """Lead a newcomer by the hand no more."""
     message, user = parts(update)
     player = turn.player(user)
-    addressees.first_time(turn.tx, player.id, addressees.NO_TIPS, turn.now)
+    once.first_time(turn.tx, player.id, once.NO_TIPS, turn.now)
     game = turn.running(turn.focus(message, player))
     if game is not None:
         _show(message, game, player, turn)

@@ -14,14 +14,16 @@ from telegram import Chat, Message, Update, User
 from codemojex.bot.filters import ANONYMOUS, GROUP, PERSON, PRIVATE, Handler, command, parts
 from codemojex.bot.handlers.friend_rooms import only_in_private
 from codemojex.bot.turn import Turn, thread_of
+from codemojex.game.calendar import clock, minute_of
 from codemojex.game.refusals import AdminsOnly, NotASetting
+from codemojex.play.outbox import addressees
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
-from codemojex.play.rooms import players, preferences, schedules
-from codemojex.play.rooms.preferences import Setting, Wishes
-from codemojex.store.clock import clock, minute_of
+from codemojex.play.rooms import preferences, schedules
+from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.preferences import Setting
 from codemojex.texts import Texts, texts_in
-from codemojex.texts.greetings import grid, menu
+from codemojex.texts.buttons import grid, menu
 from codemojex.texts.markup import Html, plain
 from codemojex.texts.options import option
 
@@ -50,7 +52,7 @@ def settings(update: Update, turn: Turn) -> None:
         if setting.name == "daily":
             room = turn.room(message.chat, thread_of(message))
             schedules.plan_daily(turn.tx, room, turn.now, turn.rules.tz)
-        texts = texts_in(players.languages_of(turn.tx, [chat_id])[chat_id])
+        texts = texts_in(addressees.languages_of(turn.tx, [chat_id])[chat_id])
         if turn.pressed is not None:
             turn.answer(turn.pressed.id, plain(texts.setting_changed(setting.name, word)))
         _show_all(message, chat_id, may, texts, turn)

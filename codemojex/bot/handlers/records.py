@@ -10,15 +10,16 @@ from telegram import Chat, Message, Update, User
 
 from codemojex.bot.filters import IN_DISGUISE, PERSON, Handler, command, command_of, parts
 from codemojex.bot.turn import Turn
+from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.results.periods import EVERYBODY
 from codemojex.play.rooms import preferences
 from codemojex.play.rooms.preferences import PERSONAL
+from codemojex.play.views import leaderboards
 from codemojex.play.views import stats as stats_
+from codemojex.play.views.leaderboards import LeaderBoard, Period
 from codemojex.play.views.points import points_board
-from codemojex.play.views.stats import LeaderBoard, Period
-from codemojex.store.clock import local_day
 from codemojex.texts import options
 from codemojex.texts.markup import Html
 
@@ -89,9 +90,9 @@ def top(update: Update, turn: Turn) -> None:
     if not asked.period.has_ratings:
         ratings = LeaderBoard(())
     elif asked.here:
-        ratings = stats_.board_of_group(turn.tx, chat.id, *about)
+        ratings = leaderboards.board_of_group(turn.tx, chat.id, *about)
     else:
-        ratings = stats_.board_of_everybody(turn.tx, *about)
+        ratings = leaderboards.board_of_everybody(turn.tx, *about)
     today = local_day(message.date, turn.rules.tz)
     points = points_board(turn.tx, chat.id if asked.here else EVERYBODY, asked.period, today, user.id)
     said = turn.texts.top(ratings, chat.title if asked.here else None, asked.period, points)

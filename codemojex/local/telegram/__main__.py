@@ -14,7 +14,7 @@ import signal
 import sys
 from pathlib import Path
 
-from codemojex import background
+from codemojex.background import runtime
 from codemojex.local.access import is_loopback
 from codemojex.local.telegram.server import LocalTelegram
 from codemojex.local.telegram.world import Options
@@ -70,7 +70,7 @@ async def _serve(arguments: argparse.Namespace) -> int:
 def main() -> int:
     """Serve until a signal; uvloop where it is installed."""
     arguments = _arguments()
-    return background.run(lambda: _serve(arguments))
+    return runtime.run(lambda: _serve(arguments))
 
 
 if __name__ == "__main__":

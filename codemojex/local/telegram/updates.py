@@ -18,7 +18,7 @@ from itertools import count, islice
 
 import aiohttp
 
-from codemojex.background import Retry
+from codemojex.background.retry import Retry
 from codemojex.local.telegram.model import Raw
 from codemojex.local.telegram.parameters import CONFLICT, WEBHOOK_ACTIVE, Refusal
 

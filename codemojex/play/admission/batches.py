@@ -16,6 +16,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, exists, literal, select, update
 
+from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level, keyboard_of
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
@@ -23,9 +24,9 @@ from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submissio
 from codemojex.play.privacy import pseudonyms
 from codemojex.play.rooms.players import Person, told_of
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.store.clock import local_day
+from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import AnyRow, AnySelect, chats, games, members, pins, players, rooms
-from codemojex.store.statements import IS_OPEN, listed, upsert
+from codemojex.store.statements import listed, upsert
 
 
 @dataclass(frozen=True, slots=True)

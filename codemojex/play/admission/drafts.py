@@ -13,12 +13,13 @@ from typing import Any, Final, Literal
 
 from sqlalchemy import Connection, bindparam, delete, insert, select, update
 
-from codemojex.game.parsing import Slots, check_position, merge, placed
+from codemojex.game.pins import Slots, check_position, merge, placed
 from codemojex.game.refusals import GameOver, NotOnKeyboard, StaleDraft
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.players import Player
+from codemojex.store.locks import lock_player
 from codemojex.store.schema import AnyRow, drafts, guesses, pins
-from codemojex.store.statements import lock_player, upsert
+from codemojex.store.statements import upsert
 
 
 def pin(tx: Connection, game: GameView, player: Player, position: int, text: str, now: datetime) -> Slots:

@@ -16,15 +16,16 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, Integer, bindparam, exists, func, select, true, update
 
 from codemojex.game.admission import Facts, GameFacts, Guess, Pace, Rate, Tried, judge
+from codemojex.game.calendar import local_day
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.play.outbox.outbox import Mint
 from codemojex.play.rooms.games import GameView, Limits
 from codemojex.play.rooms.players import Player
-from codemojex.store.clock import local_day
 from codemojex.store.engine import TryAgain
+from codemojex.store.locks import lock_games
 from codemojex.store.schema import AnyRow, UtcDateTime, games, guesses, players
-from codemojex.store.statements import given, listed, lock_games, upsert
+from codemojex.store.statements import given, listed, upsert
 
 __all__ = ["GuessJob", "Guesses", "Limits", "Receipt", "Source", "Submission", "guess_job"]
 

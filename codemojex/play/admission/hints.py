@@ -10,11 +10,11 @@ from typing import Final
 from sqlalchemy import Connection, exists, func, insert, select
 
 from codemojex.game.refusals import AlreadySolved, GameOver, NoHintsLeft, OutOfGuesses
-from codemojex.game.scoring import Dice
+from codemojex.game.secret import Dice
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.players import Player
+from codemojex.store.locks import lock_game
 from codemojex.store.schema import games, guesses, hints
-from codemojex.store.statements import lock_game
 
 EACH: Final = 2
 

@@ -1,27 +1,24 @@
-"""Who is told: in which language, whether the bot can reach them, and what they are told only once."""
+"""The recipients of notices: their language and whether the bot can reach them."""
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection
+from dataclasses import dataclass
 from datetime import datetime
-from functools import cache
-from typing import Any
 
-from sqlalchemy import Connection, exists, func, select
+from sqlalchemy import Connection, select
 
-from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
+from codemojex.play.people.languages import DEFAULT, IN_WORDS, language_for
 from codemojex.play.rooms import players as players_
 from codemojex.play.rooms import rooms
-from codemojex.play.rooms.players import Addressee
-from codemojex.store.schema import guesses, players, told_once, updates
-from codemojex.store.schema import told_once as told
-from codemojex.store.statements import is_waiting, upsert
+from codemojex.store.schema import chats, players, updates
+from codemojex.store.statements import listed
 
 
 def of(tx: Connection, chat_ids: Collection[int]) -> dict[int, Addressee]:
     """Each of these chats; one that is not known is taken to speak English and to be reachable."""
-    return dict.fromkeys(chat_ids, Addressee()) | players_.addressees(tx, chat_ids)
+    return dict.fromkeys(chat_ids, Addressee()) | addressees(tx, chat_ids)
 
 
 def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetime) -> None:
@@ -41,63 +38,63 @@ def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetim
         rooms.unreachable(tx, chat_id, now)
 
 
-# What each person of a group is told once: `subject_for` makes the subject.
-OF_EACH = ("edited", "disguise")
-NO_TIPS = "no_tips"
-"""A subject: somebody has skipped what a newcomer is told."""
-
-
-def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> bool:
-    """True the first time that ``chat_id`` is to be told about ``subject``, and False ever after.
+def languages_of(tx: Connection, ids: Collection[int]) -> dict[int, str]:
+    """The language of each chat; English for one that is not known.
 
     Args:
-        subject: a word of at most 64 characters; with a person's id in it where each of a group is told once:
-            `subject_for` makes it.
+        ids: of private chats (the ids of the people in them) and of groups (below 0).
     """
-    values = {"chat_id": chat_id, "subject": subject, "told_at": now}
-    return tx.execute(_tell(tx.dialect.name), values).one_or_none() is not None
+    return dict.fromkeys(ids, DEFAULT) | known(tx, ids)
 
 
-def subject_for(subject: str, player_id: int) -> str:
-    """``subject``, one of `OF_EACH`, as told to one person of a chat.
+def known(tx: Connection, ids: Collection[int]) -> dict[int, str]:
+    """The language of each chat that is known; the others are left out."""
+    return {id: each.language for id, each in addressees(tx, ids).items()}
 
-    Raises:
-        ValueError: another subject; what is said of a person must be found when they ask to be forgotten.
+
+@dataclass(frozen=True, slots=True)
+class Addressee:
+    """A chat as whoever writes to it sees it.
+
+    Attributes:
+        language: one that is spoken here, with `IN_WORDS` behind it for a screen reader.
+        reachable: False when it takes nothing from this bot.
+        sees_all: the bot is shown every message of this group, as far as it was told.
+        settings: what the group has chosen, for `preferences.is_chosen`.
     """
-    if subject not in OF_EACH:
-        raise ValueError(f"{subject!r} is told to nobody by themselves; add it to told_once.OF_EACH")
-    return f"{subject}:{player_id}"
+
+    language: str = DEFAULT
+    reachable: bool = True
+    sees_all: bool = False
+    settings: str | None = None
 
 
-@cache
-def _tell(dialect: str) -> Any:
-    return upsert(dialect, told_once).on_conflict_do_nothing().returning(told_once.c.subject)
+def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
+    """Each of these chats that is known; one query for private ones and one for groups."""
+    found: dict[int, Addressee] = {}
+    people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
+    if people:
+        for person in tx.execute(_PEOPLE, {"ids": people}):
+            language = person.locale or language_for(person.language)
+            language += IN_WORDS if _listens(person.settings) else ""
+            found[person.id] = Addressee(language, person.unreachable_at is None)
+    if groups:
+        for group in tx.execute(_GROUPS, {"ids": groups}):
+            reachable = group.unreachable_at is None
+            found[group.id] = Addressee(
+                group.locale or DEFAULT, reachable, bool(group.sees_all), group.settings
+            )
+    return found
 
 
-_SUBJECT = "safe:"
+def _listens(settings: str | None) -> bool:
+    """Whether somebody has chosen to have everything in words, see `preferences.PERSONAL`."""
+    return settings is not None and json.loads(settings).get("reader") == "on"
 
 
-def reassure(tx: Connection, mint: Mint, now: datetime, older_than: datetime, limit: int) -> list[NoticeRef]:
-    """Write a ``safe`` notice for chats with guesses that the queue has not taken for a while.
-
-    A chat is told once for the oldest guess that waits there, whoever asks and however often: so once in an
-    outage.
-
-    Args:
-        older_than: guesses admitted later may still be on their way.
-        limit: chats at most; the others come with the next call.
-    """
-    waiting = (
-        select(guesses.c.chat_id, guesses.c.thread_id)
-        .add_columns(func.min(guesses.c.id).label("oldest"), func.count().label("guesses"))
-        .where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.scored_at.is_(None))
-        .where(guesses.c.admitted_at < older_than)
-        .group_by(guesses.c.chat_id, guesses.c.thread_id)
-        .subquery()
-    )
-    knows = exists().where(told.c.chat_id == waiting.c.chat_id, told.c.subject == _SUBJECT + waiting.c.oldest)
-    drafts = []
-    for row in tx.execute(select(waiting).where(~knows).order_by(waiting.c.oldest).limit(limit)):
-        if first_time(tx, row.chat_id, f"{_SUBJECT}{row.oldest}", now):
-            drafts.append(Draft(row.chat_id, "safe", {"guesses": row.guesses}, thread_id=row.thread_id))
-    return outbox.write_many(tx, mint, now, drafts)
+_PEOPLE = select(
+    players.c.id, players.c.locale, players.c.language, players.c.settings, players.c.unreachable_at
+).where(listed(players.c.id, "ids"))
+_GROUPS = select(
+    chats.c.id, chats.c.locale, chats.c.unreachable_at, chats.c.sees_all, chats.c.settings
+).where(listed(chats.c.id, "ids"))

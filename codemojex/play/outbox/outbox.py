@@ -17,8 +17,9 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, bindparam, case, literal_column, select, true, update
 
+from codemojex.store.locks import lock_guess_ids
 from codemojex.store.schema import AnyRow, JobId, TelegramId, guesses, notices
-from codemojex.store.statements import chunks, given, listed, lock_guess_ids, upsert
+from codemojex.store.statements import chunks, given, listed, upsert
 
 # Takes a namespace ("JOB"), gives an id that sorts after every earlier one of this process.
 Mint = Callable[[str], str]

@@ -28,6 +28,7 @@ from sqlalchemy import (
     tuple_,
 )
 
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     OF_OTHERS,
     AnySelect,
@@ -57,7 +58,6 @@ from codemojex.store.schema import (
     updates,
     votes,
 )
-from codemojex.store.statements import IS_CLOSED, IS_OPEN
 
 PAGE = 200
 

@@ -32,13 +32,15 @@ from sqlalchemy import (
     update,
 )
 
-from codemojex.play.outbox import addressees, outbox
+from codemojex.play.outbox import once, outbox
 from codemojex.play.outbox.outbox import WAITS, Mint, NoticeRef, dumped
 from codemojex.play.privacy import pseudonyms
 from codemojex.play.results import scores, settlement
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.locks import lock_player
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     OF_OTHERS,
     AnySelect,
@@ -65,7 +67,7 @@ from codemojex.store.schema import (
     votes,
 )
 from codemojex.store.schema import told_once as told
-from codemojex.store.statements import IS_CLOSED, IS_OPEN, listed, lock_player, pair_listed
+from codemojex.store.statements import listed, pair_listed
 
 REASON = "forgotten"
 _NAMES = ("name", "winner")  # the keys of notices that hold somebody's name
@@ -101,7 +103,7 @@ def erase_traces(tx: Connection, player_id: int) -> None:
     number = str(player_id)
     unmarked = {"chat_id": None, "message_id": None}
     tx.execute(update(updates).where(updates.c.chat_id == player_id).values(**unmarked))
-    named = told.c.subject.in_([addressees.subject_for(subject, player_id) for subject in addressees.OF_EACH])
+    named = told.c.subject.in_([once.subject_for(subject, player_id) for subject in once.OF_EACH])
     for theirs in (told.c.chat_id == player_id, named):
         tx.execute(delete(told).where(theirs))
     poisonous = or_(

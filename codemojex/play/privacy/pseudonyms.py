@@ -14,8 +14,9 @@ from datetime import datetime
 
 from sqlalchemy import Connection, bindparam, delete, exists, insert, select, union, update
 
+from codemojex.store.locks import lock_games
+from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, votes
-from codemojex.store.statements import IS_OPEN, lock_games
 
 # Telegram's ids, of people and of chats, are not below this: they have 52 bits.
 LOWEST_CHAT = -(1 << 53)

@@ -17,9 +17,9 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, Table, and_, bindparam, case, delete, or_, select, true, update
 
+from codemojex.game.calendar import local_day
 from codemojex.play.results.periods import EVERYBODY, SHARED, periods_of, week_of
 from codemojex.play.rooms.games import EndReason
-from codemojex.store.clock import local_day
 from codemojex.store.schema import UNCOUNTED, finishes, games, points, rooms, totals
 from codemojex.store.statements import given, listed, pair_listed, upsert
 

@@ -15,18 +15,19 @@ from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import Connection, Integer, String, case, func, or_, select, true
 
-from codemojex.game.rating import Run
+from codemojex.game.calendar import day_end, local_date, local_day
+from codemojex.game.streaks import Run
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.results import streaks
 from codemojex.play.results.standings import Place, Standings, among
 from codemojex.play.results.streaks import Finish
 from codemojex.play.rooms import reminders as reminders_
-from codemojex.store.clock import day_end, local_date, local_day
+from codemojex.store.locks import lock_finishers
 from codemojex.store.schema import AnyRow, days, games, guesses, reminders, rooms, tallies
-from codemojex.store.statements import given, lock_finishers, pair_listed, upsert
+from codemojex.store.statements import given, pair_listed, upsert
 
 if TYPE_CHECKING:
-    from codemojex.play.results.scores import Result
+    from codemojex.play.results.result import Result
 
 FEW = 10
 """Among fewer players than these it says nothing to be better than some."""

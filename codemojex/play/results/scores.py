@@ -16,50 +16,21 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Integer, bindparam, case, func, select, update
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.scoring import Score, percent
 from codemojex.game.scoring import score as score_guess
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
 from codemojex.play.results import puzzles
+from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms import posts
 from codemojex.play.rooms.games import GameState
 from codemojex.play.rooms.players import full_name
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms
-from codemojex.store.statements import given, is_crack, listed
-
-
-@dataclass(frozen=True, slots=True)
-class Result:
-    """A scored guess with what its notice needs.
-
-    Attributes:
-        name: the player's, as Telegram tells it, uncut.
-        chat_id, thread_id: where it is told.
-        message_id: the message that is answered there; None where there is none.
-        ordinal: nth of the game, number: nth of the player in it.
-        limit: guesses each.
-        late: admitted after the winning guess; does not count.
-        day: of the puzzle it belongs to, YYYY-MM-DD; None in any other game.
-    """
-
-    id: str
-    game_id: int
-    player_id: int
-    name: str
-    chat_id: int
-    thread_id: int
-    message_id: int | None
-    ordinal: int
-    number: int
-    limit: int
-    mode: Mode
-    symbols: str
-    score: Score
-    late: bool
-    day: str | None
+from codemojex.store.statements import given, listed
 
 
 def as_result(row: AnyRow, score: Score) -> Result:

@@ -16,7 +16,8 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, case, func, select
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.calendar import local_day
+from codemojex.game.modes import Mode
 from codemojex.game.rating import PROVISIONAL, START, Attempt, Puzzle, change
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.results import points
@@ -24,7 +25,6 @@ from codemojex.play.results.periods import EVER, EVERYBODY, SHARED, month_of
 from codemojex.play.results.standings import Place, Standings
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.store.clock import local_day
 from codemojex.store.schema import AnyRow, coachings, finishes, players, seasons
 from codemojex.store.statements import listed, upsert
 

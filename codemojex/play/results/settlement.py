@@ -18,17 +18,12 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, delete, func, select, union, update
 
+from codemojex.game.calendar import day_end
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
 from codemojex.play.results import puzzles, seasons
-from codemojex.play.results.scores import (
-    RESULTS,
-    Result,
-    result_data,
-    result_drafts,
-    score_rest,
-    stored_result,
-)
+from codemojex.play.results.result import Result
+from codemojex.play.results.scores import RESULTS, result_data, result_drafts, score_rest, stored_result
 from codemojex.play.results.seasons import Ended
 from codemojex.play.results.standings import Place, Standings, standings
 from codemojex.play.rooms import schedules
@@ -36,7 +31,8 @@ from codemojex.play.rooms.daily import GRACE
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.players import full_name
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.store.clock import day_end
+from codemojex.store.locks import lock_finishers
+from codemojex.store.predicates import IS_OPEN, is_crack
 from codemojex.store.schema import (
     AnyRow,
     challenges,
@@ -50,7 +46,7 @@ from codemojex.store.schema import (
     pseudonyms,
     rooms,
 )
-from codemojex.store.statements import IS_OPEN, is_crack, listed, lock_finishers
+from codemojex.store.statements import listed
 
 
 def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:

@@ -24,11 +24,12 @@ from sqlalchemy import (
     select,
 )
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.game.scoring import ELSEWHERE, IN_PLACE, net
 from codemojex.play.rooms.players import full_name
+from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses, hints, players
-from codemojex.store.statements import is_crack, listed
+from codemojex.store.statements import listed
 
 
 class Place(NamedTuple):

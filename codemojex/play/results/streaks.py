@@ -11,7 +11,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, func, select, true
 
-from codemojex.game.rating import Run, follow
+from codemojex.game.streaks import Run, follow
 from codemojex.store.schema import AnyRow, days
 from codemojex.store.statements import given, listed, upsert
 

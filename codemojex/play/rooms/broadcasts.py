@@ -14,7 +14,7 @@ from sqlalchemy import Connection, bindparam, func, select, update
 
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
-from codemojex.play.rooms.players import language_for
+from codemojex.play.people.languages import language_for
 from codemojex.play.rooms.reminders import is_busy
 from codemojex.store.schema import AnyRow, broadcasts, players
 

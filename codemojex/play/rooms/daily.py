@@ -13,9 +13,11 @@ from typing import Any
 
 from sqlalchemy import Connection, and_, bindparam, func, select, update
 
-from codemojex.game.keyboards import THEMES, Level, Mode
+from codemojex.game.calendar import day_end, local_day
+from codemojex.game.keyboards import THEMES, Level
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver
-from codemojex.game.scoring import Dice
+from codemojex.game.secret import Dice
 from codemojex.play.results import puzzles, streaks
 from codemojex.play.results.puzzles import SharedDaily, Solved
 from codemojex.play.rooms import games as games_
@@ -23,9 +25,9 @@ from codemojex.play.rooms import members
 from codemojex.play.rooms.games import GameOptions, GameState, GameView, Limits
 from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
-from codemojex.store.clock import day_end, local_day
+from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, games, guesses, players, rooms
-from codemojex.store.statements import is_crack, listed, upsert
+from codemojex.store.statements import listed, upsert
 
 __all__ = [
     "GRACE",

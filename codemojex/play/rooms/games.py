@@ -10,15 +10,17 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, case, exists, select, update
 
-from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, Mode, keyboard, keyboard_of
+from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, keyboard, keyboard_of
+from codemojex.game.modes import Mode
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRefused
-from codemojex.game.scoring import Dice, commitment, draw
+from codemojex.game.secret import Dice, commitment, draw
 from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.engine import TryAgain
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses
-from codemojex.store.statements import IS_CLOSED, IS_OPEN, upsert
+from codemojex.store.statements import upsert
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, delete, exists, null, or_, select, update
 
 from codemojex.game.refusals import NoSuchRoom
-from codemojex.game.scoring import Dice
+from codemojex.game.secret import Dice
 from codemojex.play.rooms.players import Player, full_name
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store.engine import TryAgain

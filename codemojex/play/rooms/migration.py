@@ -20,6 +20,7 @@ from codemojex.play.results import settlement
 from codemojex.play.rooms import rooms as rooms_
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, Room, as_room
+from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import (
     cards,
     chats,
@@ -32,7 +33,7 @@ from codemojex.store.schema import (
     sums,
     told_once,
 )
-from codemojex.store.statements import IS_OPEN, upsert
+from codemojex.store.statements import upsert
 
 _KIND = "supergroup"
 

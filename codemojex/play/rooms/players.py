@@ -1,22 +1,16 @@
-"""Players: people who have written to the bot, with the language and the mode that they or their group have chosen.
-
-The gate: whose updates are dealt with. Not those of somebody who is banned, and nobody's during maintenance.
-"""
+"""Create, update and look up players."""
 
 from __future__ import annotations
 
-import json
-from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, delete, null, select, update
+from sqlalchemy import Connection, null, select, update
 
-from codemojex.store.deployment import maintenance_at
-from codemojex.store.schema import bans, chats, players
-from codemojex.store.statements import listed, upsert
+from codemojex.store.schema import players
+from codemojex.store.statements import upsert
 
 _TOLD = ("first_name", "last_name", "username", "language", "seen_at")
 
@@ -119,126 +113,3 @@ def _meet(dialect: str, private: bool) -> Any:
         changed["unreachable_at"] = null()
     met = met.on_conflict_do_update(index_elements=["id"], set_=changed)
     return met.returning(players.c.created_at, players.c.mode, players.c.daily)
-
-
-DEFAULT = "en"
-LANGUAGES = (DEFAULT, "ru")
-IN_WORDS = "-x-words"
-"""Behind the tag of a language: for a screen reader, without bars and rows of marks."""
-
-
-def language_for(code: str | None) -> str:
-    """The language for what Telegram calls ``code``, like ``ru-RU``; English for whatever is not spoken here."""
-    known = (code or "").lower().replace("_", "-").split("-")[0]
-    return known if known in LANGUAGES else DEFAULT
-
-
-def languages_of(tx: Connection, ids: Collection[int]) -> dict[int, str]:
-    """The language of each chat; English for one that is not known.
-
-    Args:
-        ids: of private chats (the ids of the people in them) and of groups (below 0).
-    """
-    return dict.fromkeys(ids, DEFAULT) | known(tx, ids)
-
-
-def known(tx: Connection, ids: Collection[int]) -> dict[int, str]:
-    """The language of each chat that is known; the others are left out."""
-    return {id: each.language for id, each in addressees(tx, ids).items()}
-
-
-@dataclass(frozen=True, slots=True)
-class Addressee:
-    """A chat as whoever writes to it sees it.
-
-    Attributes:
-        language: one that is spoken here, with `IN_WORDS` behind it for a screen reader.
-        reachable: False when it takes nothing from this bot.
-        sees_all: the bot is shown every message of this group, as far as it was told.
-        settings: what the group has chosen, for `preferences.is_chosen`.
-    """
-
-    language: str = DEFAULT
-    reachable: bool = True
-    sees_all: bool = False
-    settings: str | None = None
-
-
-def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
-    """Each of these chats that is known; one query for private ones and one for groups."""
-    found: dict[int, Addressee] = {}
-    people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
-    if people:
-        for person in tx.execute(_PEOPLE, {"ids": people}):
-            language = person.locale or language_for(person.language)
-            language += IN_WORDS if _listens(person.settings) else ""
-            found[person.id] = Addressee(language, person.unreachable_at is None)
-    if groups:
-        for group in tx.execute(_GROUPS, {"ids": groups}):
-            reachable = group.unreachable_at is None
-            found[group.id] = Addressee(
-                group.locale or DEFAULT, reachable, bool(group.sees_all), group.settings
-            )
-    return found
-
-
-def _listens(settings: str | None) -> bool:
-    """Whether somebody has chosen to have everything in words, see `preferences.PERSONAL`."""
-    return settings is not None and json.loads(settings).get("reader") == "on"
-
-
-_PEOPLE = select(
-    players.c.id, players.c.locale, players.c.language, players.c.settings, players.c.unreachable_at
-).where(listed(players.c.id, "ids"))
-_GROUPS = select(
-    chats.c.id, chats.c.locale, chats.c.unreachable_at, chats.c.sees_all, chats.c.settings
-).where(listed(chats.c.id, "ids"))
-
-
-def adopt_language(tx: Connection, chat_id: int, code: str | None) -> None:
-    """Give a group that has no language yet the one of whoever added the bot or opened a game there."""
-    undecided = chats.c.id == chat_id, chats.c.locale.is_(None)
-    tx.execute(update(chats).where(*undecided).values(locale=language_for(code)))
-
-
-@dataclass(frozen=True, slots=True)
-class Gate:
-    """Who is let in at one moment.
-
-    Attributes:
-        closed_at: when the maintenance that goes on began; None: there is none.
-        banned: the ids of those who are known.
-        marks: those of everybody, also of who was forgotten since, see `pseudonyms.mark_of`.
-    """
-
-    closed_at: datetime | None = None
-    banned: frozenset[int] = frozenset()
-    marks: frozenset[str] = frozenset()
-
-    def refuses(self, player_id: int, mark_of: Callable[[int], str]) -> bool:
-        """Whether somebody is banned."""
-        return player_id in self.banned or (bool(self.marks) and mark_of(player_id) in self.marks)
-
-
-def gate(tx: Connection) -> Gate:
-    """Who is let in now."""
-    known, marks = tx.execute(_BANNED).scalars(), tx.execute(select(bans.c.mark)).scalars()
-    return Gate(maintenance_at(tx), frozenset(known), frozenset(marks))
-
-
-def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
-    """Let somebody in no more, also when they are forgotten and come back; False where that was so before."""
-    theirs = players.c.id == player_id, players.c.banned_at.is_(None)
-    tx.execute(update(players).where(*theirs).values(banned_at=now))
-    noted = upsert(tx.dialect.name, bans).values(mark=mark, banned_at=now).on_conflict_do_nothing()
-    return tx.execute(noted.returning(bans.c.mark)).first() is not None
-
-
-def unban(tx: Connection, player_id: int, mark: str) -> bool:
-    """Let somebody in again; False where nobody had banned them."""
-    theirs = players.c.id == player_id, players.c.banned_at.is_not(None)
-    known = tx.execute(update(players).where(*theirs).values(banned_at=None)).rowcount
-    return bool(tx.execute(delete(bans).where(bans.c.mark == mark)).rowcount or known)
-
-
-_BANNED = select(players.c.id).where(players.c.banned_at.is_not(None))

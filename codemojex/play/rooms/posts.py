@@ -15,7 +15,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, select
 
 from codemojex.game.refusals import DayOver
-from codemojex.game.scoring import Dice
+from codemojex.game.secret import Dice
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.cards import CardKind
 from codemojex.play.outbox.outbox import Mint, NoticeRef

@@ -1,9 +1,7 @@
-"""What can be chosen in `/settings`, by a person, a group or a topic of one: a table, and what was chosen.
+"""The options in `/settings` for a player, a group or a topic, and their stored values.
 
-Another setting is one more entry of `PERSONAL` or `SHARED`, and its sentences: `setting-NAME`, `setting-NAME-about`,
-and `setting-NAME-WORD` for each word that does not speak for itself.
-
-What a new game is like: as its words say, and where they say nothing, as its place and its player are used to.
+To add one, add an entry to `PERSONAL` or `SHARED` and the catalog messages `setting-NAME` and
+`setting-NAME-about`. Add `setting-NAME-WORD` for each value that needs a label.
 """
 
 from __future__ import annotations
@@ -15,14 +13,14 @@ from functools import cache
 from types import MappingProxyType
 from typing import Any, Protocol
 
-from sqlalchemy import Connection, Table, bindparam, exists, select, update
+from sqlalchemy import Connection, Table, bindparam, select, update
 
-from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level, Mode
-from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, GameOptions
-from codemojex.play.rooms.players import LANGUAGES, Player
-from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.store.clock import clock, read_clock
-from codemojex.store.schema import AnyRow, chats, finishes, games, players, rooms
+from codemojex.game.calendar import clock, read_clock
+from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level
+from codemojex.game.modes import Mode
+from codemojex.play.people.languages import LANGUAGES
+from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES
+from codemojex.store.schema import AnyRow, chats, players
 from codemojex.store.statements import listed
 
 # Name of a setting -> the word that was chosen; what is missing was not.
@@ -190,91 +188,3 @@ def _row(table: Table) -> Any:
     settings = PERSONAL if table is players else SHARED
     columns = [table.c[each.column] for each in settings.values() if each.column is not None]
     return select(table.c.settings, *columns).where(table.c.id == bindparam("id"))
-
-
-@dataclass(frozen=True, slots=True)
-class Wishes:
-    """What was said of a new game; None where it was left open.
-
-    Attributes:
-        minutes: as in `GameOptions`.
-    """
-
-    level: Level | None = None
-    mode: Mode | None = None
-    theme: str | None = None
-    minutes: int | None = None
-
-    def before(self, others: Wishes) -> Wishes:
-        """These, and ``others`` where these leave something open."""
-        return Wishes(
-            self.level or others.level,
-            self.mode or others.mode,
-            self.theme or others.theme,
-            self.minutes or others.minutes,
-        )
-
-
-def wishes_said(words: str | None) -> Wishes:
-    """The wishes behind what `games.words` has made of a game; none for None."""
-    if words is None:
-        return Wishes()
-    level, mode, theme, *minutes = words.split()
-    return Wishes(Level(level), Mode(mode), theme, int(minutes[0]) if minutes else None)
-
-
-def complete_wishes(tx: Connection, wishes: Wishes, room: Room, player: Player, usual: Wishes) -> GameOptions:
-    """The game that ``player`` gets in ``room`` for ``wishes``.
-
-    What these leave open is as the group, or else the player, has chosen in /settings; then as ``usual``; then a game
-    of pegs, at the level of the last one there: of the group, or else of the player.
-    """
-    together = room.chat_id is not None and not room.alone
-    if together and room.chat_id is not None:
-        said = chosen(tx, room.chat_id, room.thread_id)
-    else:
-        said = {} if player.mode is None else {"mode": player.mode}
-    wished = wishes.before(_read(said)).before(usual)
-    level = wished.level or (played_in(tx, room.id) if together else standing_level(tx, player.id))
-    return GameOptions(level, wished.mode or Mode.PEGS, wished.theme or DEFAULT_THEME, wished.minutes)
-
-
-def _read(chosen: Chosen) -> Wishes:
-    """What was chosen in /settings, as far as it is about games."""
-    level, mode, clock = (chosen.get(name) for name in ("level", "mode", "clock"))
-    return Wishes(
-        None if level is None else Level(level),
-        None if mode is None else Mode(mode),
-        chosen.get("theme"),
-        None if clock is None else int(clock),
-    )
-
-
-def standing_level(tx: Connection, player_id: int) -> Level:
-    """The level of the last game that a player has finished, alone or with friends; before that the first."""
-    found = tx.execute(_LAST, {"player": player_id}).scalar_one_or_none()
-    return Level.FIRST if found is None else Level(found)
-
-
-def played_in(tx: Connection, room_id: int) -> Level:
-    """The level of the last game that was played in a group; before that the first."""
-    found = tx.execute(_LAST_IN, {"room": room_id}).scalar_one_or_none()
-    return Level.FIRST if found is None else Level(found)
-
-
-_LAST_IN = (
-    select(games.c.level)
-    .where(games.c.room_id == bindparam("room"), exists().where(finishes.c.game_id == games.c.id))
-    .order_by(games.c.id.desc())
-    .limit(1)
-)
-# Everybody plays the puzzle of the day, and in a group others choose.
-_LAST = (
-    select(games.c.level)
-    .join(finishes, finishes.c.game_id == games.c.id)
-    .join(rooms, rooms.c.id == games.c.room_id)
-    .where(finishes.c.player_id == bindparam("player"))
-    .where(rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.LINK]))
-    .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
-    .limit(1)
-)

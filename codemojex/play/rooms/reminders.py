@@ -16,11 +16,11 @@ from typing import Any
 from sqlalchemy import Connection, Integer, String, bindparam, func, select, true, update
 from sqlalchemy.types import TypeEngine
 
+from codemojex.game.calendar import at_minute, day_end, local_date, local_day, minute_of, next_at
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import WAITS, Draft, Mint, NoticeRef
 from codemojex.play.results import streaks
 from codemojex.play.results.streaks import Finish
-from codemojex.store.clock import at_minute, day_end, local_date, local_day, minute_of, next_at
 from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, notices, players, reminders
 from codemojex.store.statements import given, upsert
 

@@ -17,16 +17,16 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, delete, select
 
+from codemojex.game.calendar import local_day, next_at, read_clock
 from codemojex.game.refusals import GameRunning
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.privacy import pseudonyms
-from codemojex.play.rooms import games, posts, preferences, rooms
+from codemojex.play.rooms import game_options, games, posts, preferences, rooms
+from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
 from codemojex.play.rooms.players import Player
-from codemojex.play.rooms.preferences import Wishes
 from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.store.clock import local_day, next_at, read_clock
 from codemojex.store.schema import AnyRow, players, schedules
 from codemojex.store.statements import upsert
 
@@ -135,8 +135,8 @@ def _begin(
 ) -> list[NoticeRef]:
     """Open the next round; nobody's, so that anybody may end it before the first guess."""
     player = _nobody(tx, now)
-    wished = preferences.wishes_said(games.planned(tx, room))
-    options = preferences.complete_wishes(tx, wished, room, player, opening.usual)
+    wished = game_options.wishes_said(games.planned(tx, room))
+    options = game_options.complete_wishes(tx, wished, room, player, opening.usual)
     nonce = secrets.token_hex(16)
     try:
         game = games.open_game(tx, room, player, options, now, opening.dice, nonce, opening.limits)

@@ -29,8 +29,9 @@ from codemojex.play.rooms.games import EndReason, GameView
 from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store import schema
+from codemojex.store.locks import lock_game
 from codemojex.store.schema import guesses, notices, votes
-from codemojex.store.statements import listed, lock_game, upsert
+from codemojex.store.statements import listed, upsert
 
 
 @dataclass(frozen=True, slots=True)

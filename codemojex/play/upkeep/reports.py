@@ -11,8 +11,8 @@ from codemojex.play.admission.updates import PUT_OFF
 from codemojex.play.outbox.outbox import DROPPED, WAITS
 from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
 from codemojex.store.deployment import size
+from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import deployment, games, guesses, notices, players, poison, rooms, updates
-from codemojex.store.statements import IS_OPEN
 
 
 @dataclass(frozen=True, slots=True)

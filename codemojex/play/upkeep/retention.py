@@ -37,6 +37,7 @@ from codemojex.play.outbox.outbox import WAITS
 from codemojex.play.results import points, trend
 from codemojex.play.results.periods import EVERYBODY, SHARED
 from codemojex.store.deployment import note_gone
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     UNCOUNTED,
     cards,
@@ -56,7 +57,7 @@ from codemojex.store.schema import (
     updates,
     votes,
 )
-from codemojex.store.statements import IS_CLOSED, IS_OPEN, listed, upsert
+from codemojex.store.statements import listed, upsert
 
 Key = TypeVar("Key", int, str)
 

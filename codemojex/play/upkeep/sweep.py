@@ -1,7 +1,7 @@
-"""What waits in the database, and what a crash, a server that forgot or a wrong clock left behind there.
+"""Find and repair work left behind by a crash, a queue server that lost data, or a wrong clock.
 
-Everything here may be done twice. It is read through the small indexes of what waits, so it costs as much as there is
-of that, whatever the history.
+Every function is idempotent. Queries use the partial indexes on pending rows, so their cost depends on the
+backlog and not on the size of the history.
 """
 
 from __future__ import annotations
@@ -32,20 +32,20 @@ from codemojex.play.results.standings import standings
 from codemojex.play.rooms import daily
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.upkeep.audit import NOTICE_PATIENCE, PATIENCE
+from codemojex.store.locks import lock_guess_ids
+from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import (
     OF_OTHERS,
     AnySelect,
-    coachings,
     games,
     guesses,
     notices,
     players,
-    requests,
     rooms,
     told_once,
     updates,
 )
-from codemojex.store.statements import IS_OPEN, chunks, is_crack, is_waiting, listed, lock_guess_ids
+from codemojex.store.statements import chunks
 
 FORGOTTEN = "forgotten"
 
@@ -108,23 +108,6 @@ def scored_of(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
         rows = tx.execute(query.where(guesses.c.id.in_(part)))
         found.update({row.id: bool(row.scored) for row in rows})
     return found
-
-
-def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:
-    """Note that the queue has those of these guesses that have no score, as of ``now``; an earlier note gives way."""
-    for part in chunks(ids):
-        waiting = tx.execute(_QUEUED, {"ids": part}).scalars().all()
-        if waiting:
-            tx.execute(_ENQUEUED, {"ids": waiting, "now": now})
-
-
-_QUEUED = (
-    select(guesses.c.id)
-    .where(listed(guesses.c.id, "ids"), guesses.c.scored_at.is_(None))
-    .order_by(guesses.c.id)
-    .with_for_update(key_share=True)
-)
-_ENQUEUED = update(guesses).where(listed(guesses.c.id, "ids")).values(enqueued_at=bindparam("now"))
 
 
 def _unsettled() -> AnySelect:
@@ -317,58 +300,3 @@ def _guesses(limit: int) -> AnySelect:
 
 def _jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
     return [guess_job(row.id, row.player_id, row.game_id) for row in tx.execute(query)]
-
-
-@dataclass(frozen=True, slots=True)
-class Backlog:
-    """What waits at one moment.
-
-    Attributes:
-        games_open: games that are being played.
-        unqueued: guesses that are not known to be in the queue.
-        unscored: guesses without a score, those of paused players among them.
-        unscored_since: when the oldest of them was admitted; None where there is none.
-        untold: notices that wait to be sent.
-        untold_since: when the oldest of them was written; None where there is none.
-    """
-
-    games_open: int
-    unqueued: int
-    unscored: int
-    unscored_since: datetime | None
-    untold: int
-    untold_since: datetime | None
-
-
-def backlog(tx: Connection) -> Backlog:
-    """What waits now."""
-    # The oldest by its time and not by its id: for the least id a planner may walk the whole history instead.
-    unscored = select(func.count(), func.min(guesses.c.admitted_at)).where(
-        is_waiting(), guesses.c.scored_at.is_(None)
-    )
-    untold = select(func.count(), func.min(notices.c.created_at)).where(WAITS)
-    return Backlog(
-        tx.execute(select(func.count()).where(games.c.state == IS_OPEN)).scalar_one(),
-        tx.execute(select(func.count()).where(is_waiting(), guesses.c.enqueued_at.is_(None))).scalar_one(),
-        *tx.execute(unscored).one(),
-        *tx.execute(untold).one(),
-    )
-
-
-def unfinished(tx: Connection) -> bool:
-    """True while a guess has no answer, a notice waits, or something that a person has asked for is worked on.
-
-    A guess that can never be told (its player blocked the bot) is marked as dropped.
-    """
-    return bool(tx.execute(_UNFINISHED).scalar_one())
-
-
-# Each in a question of its own, which has an index of its own.
-_UNFINISHED = select(
-    or_(
-        exists().where(is_waiting()),
-        exists().where(WAITS),
-        exists(select(requests.c.player_id)),
-        exists().where(coachings.c.answered_at.is_(None)),
-    )
-)

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, bindparam, func, or_, select
 
-from codemojex.game.keyboards import Mode
+from codemojex.game.modes import Mode
 from codemojex.play.admission import hints
 from codemojex.play.results.standings import Place, Standings, among, standings
 from codemojex.play.rooms import games

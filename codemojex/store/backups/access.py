@@ -20,7 +20,9 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import postgres, revision
 from codemojex.store.backups.errors import BadBackup, InUse
-from codemojex.store.errors import Fault, StoreDown, database_url, explained, fault_of, reason_of, shown
+from codemojex.store.driver_errors import Fault, explained, fault_of, reason_of
+from codemojex.store.errors import StoreDown
+from codemojex.store.urls import database_url, shown
 
 # How long a client that is disconnecting may take to disappear.
 DISCONNECT_S = 2.0

@@ -22,8 +22,9 @@ from codemojex.store.backups.access import (
 )
 from codemojex.store.backups.errors import BadBackup, NotEmpty
 from codemojex.store.backups.transfer import Progress, no_progress, transfer
-from codemojex.store.errors import SchemaBehind, SchemaMissing, StoreError, database_url, shown
+from codemojex.store.errors import SchemaBehind, SchemaMissing, StoreError
 from codemojex.store.schema import deployment
+from codemojex.store.urls import database_url, shown
 
 Audit: TypeAlias = Callable[[Connection], dict[str, int]]
 """Returns the number of violations of each audit check that fails."""

@@ -12,7 +12,7 @@ from codemojex.store.backups import access, checksum, pg_archives, sqlite_files,
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.backups.staging import staged
 from codemojex.store.backups.transfer import transfer
-from codemojex.store.errors import database_url, shown
+from codemojex.store.urls import database_url, shown
 
 
 @dataclass(frozen=True, slots=True)

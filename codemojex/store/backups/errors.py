@@ -6,7 +6,8 @@ from pathlib import Path
 
 from sqlalchemy import URL
 
-from codemojex.store.errors import StoreError, shown
+from codemojex.store.errors import StoreError
+from codemojex.store.urls import shown
 
 
 class BadBackup(StoreError):

@@ -14,7 +14,8 @@ from codemojex.store import deployment, revision
 from codemojex.store.backups import access, pg_archives, sqlite_files, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup, NotEmpty
 from codemojex.store.backups.transfer import transfer
-from codemojex.store.errors import SchemaAhead, database_url, shown
+from codemojex.store.errors import SchemaAhead
+from codemojex.store.urls import database_url, shown
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,8 +12,8 @@ from sqlalchemy import Connection, MetaData, NullPool, Table, create_engine, fun
 from codemojex.store import revision
 from codemojex.store.backups.access import driver_of, require_no_clients
 from codemojex.store.backups.errors import BadBackup
-from codemojex.store.errors import shown
 from codemojex.store.schema import metadata
+from codemojex.store.urls import shown
 
 VERSION = "alembic_version"
 # Never carried over: the processes they describe would be reported as dead.

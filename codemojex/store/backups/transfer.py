@@ -14,8 +14,8 @@ from sqlalchemy.schema import AddConstraint, DropConstraint
 from codemojex.store.backups import tables
 from codemojex.store.backups.access import driver_of, store_errors
 from codemojex.store.backups.errors import BadBackup
-from codemojex.store.errors import shown
 from codemojex.store.schema import AnyRow, UtcDateTime
+from codemojex.store.urls import shown
 
 Progress: TypeAlias = Callable[[str, int, int], None]
 """Receives the current step, the rows copied so far, and the total."""

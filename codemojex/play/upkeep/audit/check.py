@@ -26,6 +26,7 @@ from sqlalchemy import (
 from codemojex.play.outbox.outbox import WAITS
 from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import (
     AnySelect,
     deployment,
@@ -43,7 +44,7 @@ from codemojex.store.schema import (
     totals,
     updates,
 )
-from codemojex.store.statements import IS_OPEN, is_waiting, listed
+from codemojex.store.statements import listed
 
 # Far longer than a sweep and its backoff take.
 PATIENCE = timedelta(minutes=10)

@@ -19,8 +19,8 @@ from codemojex.play.upkeep.audit.check import (
     of_a_day,
     old,
 )
+from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import AnySelect, games, guesses, notices
-from codemojex.store.statements import IS_OPEN, is_crack, is_waiting
 
 # A notice may wait for its chat's flood wait.
 NOTICE_PATIENCE = timedelta(hours=1)

@@ -1,58 +1,28 @@
-"""The promises that need the rules themselves: right scores, right commitments, guesses on their keyboard.
+"""Checks that apply the game rules: scores, commitments, streaks, and guesses that fit their keyboard.
 
-This reads secrets, open games' too. They stay in this file: only ids leave it.
-
-Pins and hints: promises about what helps a player.
-
-Whether a hint is right, the database compares by itself: no secret is read.
-
-Admitted once: promises about updates and the guesses they bring.
-
-Rooms and who is in them, days and streaks: promises about playing together.
+These checks read secrets, including those of open games. Only ids leave this module.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from datetime import timedelta
 from functools import lru_cache
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, bindparam, exists, func, or_, select, tuple_
+from sqlalchemy import Connection, exists, select, tuple_
 
 from codemojex.game.keyboards import Level
-from codemojex.game.rating import follow
-from codemojex.game.scoring import score, verify
-from codemojex.play.admission.hints import EACH
-from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
+from codemojex.game.scoring import score
+from codemojex.game.secret import verify
+from codemojex.game.streaks import follow
 from codemojex.play.results.streaks import as_run
-from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.upkeep.audit.check import (
-    Check,
-    ago,
-    another,
-    games_where,
-    guesses_of_games_where,
-    guesses_where,
-    of_a_day,
-    old,
-)
 from codemojex.store.schema import (
     AnyRow,
-    AnySelect,
-    chats,
     days,
     games,
     guesses,
-    hints,
-    members,
-    pins,
-    poison,
-    pseudonyms,
-    rooms,
-    updates,
 )
-from codemojex.store.statements import IS_OPEN, chunks, is_crack, is_waiting, listed
+from codemojex.store.statements import chunks, listed
 
 _BATCH = 2_000
 
@@ -167,194 +137,3 @@ def _right(row: AnyRow) -> bool:
         return False
     real = score(row.secret, row.symbols)
     return (row.points, row.exact, row.misplaced) == (real.total, real.exact, real.misplaced)
-
-
-_pin, _hint = pins.alias("pin"), hints.alias("hint")
-
-
-def aids() -> Iterator[Check]:
-    yield Check(
-        "pin_impossible",
-        "A pin is a symbol of its game's keyboard at a position of the code, and each is pinned once.",
-        _games_of_pins(
-            or_(
-                ~games.c.keyboard.contains(pins.c.symbol),
-                func.length(pins.c.symbol) != 1,
-                ~pins.c.position.between(1, func.length(games.c.secret)),
-                exists().where(
-                    _pin.c.game_id == pins.c.game_id,
-                    _pin.c.player_id == pins.c.player_id,
-                    _pin.c.symbol == pins.c.symbol,
-                    _pin.c.position != pins.c.position,
-                ),
-            )
-        ),
-    )
-    yield Check(
-        "too_many_hints",
-        "A player has at most two hints in a game, numbered one and two.",
-        _games_of_hints(~hints.c.number.between(1, EACH)),
-    )
-    yield Check(
-        "hint_untrue",
-        "A hint is a symbol of the secret that the player was not given before.",
-        _games_of_hints(
-            or_(
-                ~games.c.secret.contains(hints.c.symbol),
-                func.length(hints.c.symbol) != 1,
-                exists().where(
-                    _hint.c.game_id == hints.c.game_id,
-                    _hint.c.player_id == hints.c.player_id,
-                    _hint.c.symbol == hints.c.symbol,
-                    _hint.c.number != hints.c.number,
-                ),
-            )
-        ),
-    )
-
-
-def _games_of_pins(broken: ColumnElement[bool]) -> AnySelect:
-    query = select(pins.c.game_id).join(games, games.c.id == pins.c.game_id).where(broken)
-    return query.distinct()
-
-
-def _games_of_hints(broken: ColumnElement[bool]) -> AnySelect:
-    query = select(hints.c.game_id).join(games, games.c.id == hints.c.game_id).where(broken)
-    return query.distinct()
-
-
-NOT_QUEUED = "not_queued_in_time"
-
-# Marks of updates are kept for longer than this, whatever the sweep forgets.
-_MARKED = ago(timedelta(hours=24))
-
-
-def admission() -> Iterator[Check]:
-    yield Check(
-        "message_admitted_twice",
-        "One message is one guess.",
-        guesses_where(another(guesses.c.chat_id, guesses.c.message_id)),
-    )
-    yield Check(
-        "number_given_twice",
-        "A player's guesses in a game are numbered, each number once.",
-        guesses_where(another(guesses.c.game_id, guesses.c.player_id, guesses.c.number)),
-    )
-    yield Check(
-        "order_unclear",
-        "The guesses of a game are admitted one after another.",
-        guesses_where(another(guesses.c.game_id, guesses.c.ordinal)),
-    )
-    yield Check(
-        "over_the_limit",
-        "Nobody has more guesses in a game than its limit.",
-        guesses_of_games_where(guesses.c.number > games.c.guess_limit),
-    )
-    yield Check(
-        "admitted_after_the_end",
-        "A closed game takes no guesses.",
-        guesses_of_games_where(guesses.c.admitted_at > games.c.closed_at),
-    )
-    yield Check(
-        "guess_without_its_update",
-        "A guess and the mark of the update that brought it are written together.",
-        guesses_where(
-            guesses.c.update_id.is_not(None),
-            guesses.c.admitted_at > _MARKED,
-            ~exists().where(updates.c.update_id == guesses.c.update_id),
-        ),
-    )
-    yield Check(
-        "poison_not_recorded",
-        "An update that could not be handled is kept for somebody to look at.",
-        select(updates.c.update_id).where(
-            updates.c.outcome == "poison", ~exists().where(poison.c.update_id == updates.c.update_id)
-        ),
-    )
-    yield Check(
-        NOT_QUEUED,
-        "An admitted guess reaches the queue.",
-        guesses_where(
-            is_waiting(),
-            guesses.c.enqueued_at.is_(None),
-            guesses.c.scored_at.is_(None),
-            old(guesses.c.admitted_at),
-        ),
-    )
-
-
-_other = members.alias("other")
-
-
-def company() -> Iterator[Check]:
-    yield Check(
-        "room_misshapen",
-        "A link room has a code, a daily its day, and every other room a chat; none has more than that.",
-        select(rooms.c.id).where(~or_(*_shapes())),
-    )
-    yield Check(
-        "in_two_rooms",
-        "A person is in one link room at a time.",
-        select(members.c.player_id)
-        .where(members.c.left_at.is_(None))
-        .where(
-            exists().where(
-                _other.c.player_id == members.c.player_id,
-                _other.c.room_id != members.c.room_id,
-                _other.c.left_at.is_(None),
-            )
-        )
-        .distinct(),
-    )
-    yield Check(
-        "member_of_no_link_room",
-        "Only link rooms have members.",
-        select(members.c.player_id)
-        .join(rooms, rooms.c.id == members.c.room_id)
-        .where(rooms.c.kind != RoomKind.LINK),
-    )
-    yield Check(
-        "left_behind",
-        "A group that has become a supergroup has no room under its old id.",
-        select(rooms.c.id).join(chats, chats.c.id == rooms.c.chat_id).where(chats.c.moved_to.is_not(None)),
-    )
-    marked = exists().where(
-        pseudonyms.c.game_id == guesses.c.game_id, pseudonyms.c.player_id == guesses.c.player_id
-    )
-    yield Check(
-        "forgotten_anew",
-        "Who is forgotten in the middle of a game of several has spent their guesses there all the same.",
-        guesses_of_games_where(games.c.state == IS_OPEN, guesses.c.player_id < LOWEST_CHAT, ~marked),
-    )
-    yield Check(
-        "marked_too_long",
-        "What is known again of somebody who was forgotten goes with the end of the game.",
-        select(pseudonyms.c.game_id)
-        .join(games, games.c.id == pseudonyms.c.game_id)
-        .where(games.c.state != IS_OPEN),
-    )
-    over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("long_over"))
-    yield Check(
-        "day_not_closed_in_time",
-        "The puzzle of a day is closed when the day is over.",
-        games_where(games.c.state == IS_OPEN, over),
-    )
-    crack = guesses.alias("crack")
-    solved = exists().where(
-        crack.c.game_id == guesses.c.game_id,
-        crack.c.player_id == guesses.c.player_id,
-        is_crack(crack),
-        crack.c.number < guesses.c.number,
-    )
-    yield Check(
-        "guessed_on_after_solving",
-        "Who has cracked the puzzle of a day guesses no more in it.",
-        guesses_of_games_where(solved, of_a_day()),
-    )
-
-
-def _shapes() -> Iterator[ColumnElement[bool]]:
-    chat, code, day = rooms.c.chat_id.is_not(None), rooms.c.code.is_not(None), rooms.c.day.is_not(None)
-    yield rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.GROUP, RoomKind.TOPIC]) & chat & ~code & ~day
-    yield (rooms.c.kind == RoomKind.LINK) & ~chat & code & ~day
-    yield (rooms.c.kind == RoomKind.DAILY) & ~chat & ~code & day

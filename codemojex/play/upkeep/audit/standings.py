@@ -1,19 +1,14 @@
-"""What players have gathered: promises about how games ended for them, and about the season boards.
+"""Check players' game results and the season leaderboards.
 
-Somebody who was forgotten has an id below 0: their ends are nobody's, and on no board.
-
-Finished days: promises about who is through with the puzzle of a day, and about how many are.
-
-Scored once, and won by the earliest crack: promises about scores and endings.
+A forgotten player has a negative id. Their results appear on no leaderboard.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from datetime import timedelta
 from typing import Any
 
-from sqlalchemy import ColumnElement, and_, case, exists, func, or_, select
+from sqlalchemy import ColumnElement, case, exists, func, or_, select
 
 from codemojex.game.rating import START
 from codemojex.game.scoring import HINT_COST
@@ -21,35 +16,22 @@ from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
 from codemojex.play.results.standings import WORTH
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.upkeep.audit.check import (
-    SINCE_DAY,
-    SINCE_GUESS,
     Check,
-    ago,
-    another_open_game,
     games_where,
-    guesses_of_games_where,
-    guesses_where,
-    is_kept_day,
-    of_a_day,
-    old,
 )
+from codemojex.store.predicates import IS_CLOSED, is_crack
 from codemojex.store.schema import (
     AnySelect,
-    days,
     finishes,
     games,
     guesses,
     hints,
-    players,
     requests,
     rooms,
     seasons,
     sums,
-    tallies,
 )
-from codemojex.store.statements import IS_CLOSED, IS_OPEN, is_crack, is_waiting, listed
 
 _counted = (
     (guesses.c.game_id == finishes.c.game_id)
@@ -202,181 +184,3 @@ def _apart() -> AnySelect:
     parts = case((seasons.c.period == EVER, -seasons.c.games), else_=seasons.c.games)
     query = select(seasons.c.player_id).group_by(seasons.c.scope, seasons.c.player_id)
     return query.having(func.sum(parts) != 0).distinct()
-
-
-_cracked = func.count().filter(is_crack()) > 0
-# Said first, or SQLite begins with every guess there is.
-_puzzles = select(games.c.id).join(rooms, rooms.c.id == games.c.room_id).where(rooms.c.day >= SINCE_DAY)
-# Who is through with which day, as the guesses say it.
-_finished = (
-    select(guesses.c.player_id, rooms.c.day, func.min(guesses.c.admitted_at).label("began_at"))
-    .add_columns(case((_cracked, func.count()), else_=0).label("guesses"))
-    .join(games, games.c.id == guesses.c.game_id)
-    .join(rooms, rooms.c.id == games.c.room_id)
-    .where(guesses.c.game_id.in_(_puzzles), rooms.c.kind == RoomKind.DAILY)
-    .group_by(guesses.c.player_id, rooms.c.day, games.c.guess_limit)
-    .having(func.count(guesses.c.points) == func.count())
-    .having(or_(_cracked, func.count() >= games.c.guess_limit))
-    .subquery()
-)
-
-
-def finishing() -> Iterator[Check]:
-    """A day is finished with the score that finishes it: nothing here takes time.
-
-    Somebody who was forgotten has no days, and gets none back with their guesses; whoever is being forgotten loses
-    guesses first.
-    """
-    same = (days.c.player_id == _finished.c.player_id) & (days.c.day == _finished.c.day)
-    yield Check(
-        "finished_day_missing",
-        "Whoever has finished the puzzle of a day has that day in their streak.",
-        select(_finished.c.player_id)
-        .join(players, players.c.id == _finished.c.player_id)
-        .where(players.c.id > 0, players.c.created_at <= _finished.c.began_at)
-        .where(~exists().where(same, days.c.guesses == _finished.c.guesses)),
-    )
-    leaving = exists().where(requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET)
-    yield Check(
-        "day_not_finished",
-        "A day counts for a streak when its puzzle was finished.",
-        select(days.c.player_id).where(
-            days.c.day >= SINCE_DAY, ~exists().where(same), ~leaving, is_kept_day(days.c.day)
-        ),
-    )
-    yield Check(
-        "tally_wrong",
-        "How many have finished a day, and in how many guesses, is what their guesses say.",
-        select(rooms.c.id).where(
-            rooms.c.day >= SINCE_DAY,
-            is_kept_day(rooms.c.day),
-            or_(
-                _tallied(tallies.c.players) != _of_day(func.count()),
-                _tallied(tallies.c.players * tallies.c.guesses)
-                != _of_day(func.coalesce(func.sum(_finished.c.guesses), 0)),
-            ),
-        ),
-    )
-
-
-def _tallied(what: ColumnElement[int]) -> ColumnElement[int]:
-    """The sum over the tallies of a room's day."""
-    return select(func.coalesce(func.sum(what), 0)).where(tallies.c.day == rooms.c.day).scalar_subquery()
-
-
-def _of_day(what: ColumnElement[int]) -> ColumnElement[int]:
-    """What those make who have finished a room's day."""
-    return select(what).select_from(_finished).where(_finished.c.day == rooms.c.day).scalar_subquery()
-
-
-NOT_SCORED = "not_scored_in_time"
-
-# A turn is taken in moments; a lease that died with its worker, and the sweep, in less than a minute.
-_A_WHILE_AGO = ago(timedelta(minutes=3))
-_LATELY = ago(timedelta(minutes=1))
-
-_served = guesses.alias("served")
-
-
-def scoring() -> Iterator[Check]:
-    yield Check(
-        "half_scored",
-        "A score and the time of scoring are written together.",
-        guesses_where(guesses.c.scored_at.is_(None) != guesses.c.points.is_(None)),
-    )
-    yield Check(
-        NOT_SCORED,
-        "Every admitted guess gets a score.",
-        guesses_where(
-            is_waiting(),
-            guesses.c.scored_at.is_(None),
-            old(guesses.c.admitted_at),
-            ~listed(guesses.c.player_id, "paused"),
-        ),
-    )
-    yield Check(
-        "passed_over",
-        "Nobody waits long for a score while others who came later are served.",
-        guesses_where(
-            is_waiting(),
-            guesses.c.scored_at.is_(None),
-            guesses.c.admitted_at < _A_WHILE_AGO,
-            ~listed(guesses.c.player_id, "paused"),
-            ~exists().where(_served.c.player_id == guesses.c.player_id, _served.c.scored_at > _LATELY),
-            exists().where(
-                _served.c.id > SINCE_GUESS, _served.c.admitted_at > _LATELY, _served.c.scored_at.is_not(None)
-            ),
-        ),
-    )
-    yield Check(
-        "unscored_in_a_closed_game",
-        "A game closes only when all its guesses have their score.",
-        guesses_of_games_where(games.c.state == IS_CLOSED, guesses.c.scored_at.is_(None)),
-    )
-
-
-def settlement() -> Iterator[Check]:
-    crack, won = guesses.alias("crack"), guesses.alias("won")
-    cracked = exists().where(crack.c.game_id == games.c.id, is_crack(crack))
-    closed = games.c.state == IS_CLOSED
-    yield Check(
-        "two_games_in_a_room",
-        "One game at a time is open in a room.",
-        games_where(games.c.state == IS_OPEN, another_open_game()),
-    )
-    yield Check(
-        "crack_without_a_winner",
-        "A game that somebody cracked has a winner once it is closed.",
-        games_where(
-            closed, cracked, or_(games.c.winner_id.is_(None), games.c.closed_reason != EndReason.CRACKED)
-        ),
-    )
-    yield Check(
-        "winner_without_a_crack",
-        "Only a crack wins.",
-        games_where(
-            or_(games.c.winner_id.is_not(None), games.c.winning_guess_id.is_not(None)),
-            ~exists().where(
-                won.c.id == games.c.winning_guess_id,
-                won.c.game_id == games.c.id,
-                won.c.player_id == games.c.winner_id,
-                is_crack(won),
-            ),
-        ),
-    )
-    earlier = crack.c.game_id == won.c.game_id, is_crack(crack), crack.c.ordinal < won.c.ordinal
-    yield Check(
-        "won_by_a_later_crack",
-        "The earliest admitted crack wins.",
-        select(games.c.id).join(won, won.c.id == games.c.winning_guess_id).where(exists().where(*earlier)),
-    )
-    after_the_winner = exists().where(won.c.id == games.c.winning_guess_id, won.c.ordinal < guesses.c.ordinal)
-    yield Check(
-        "late_flag_wrong",
-        "Exactly the guesses admitted after the winning one are late; in the puzzle of a day none is.",
-        guesses_of_games_where(closed, guesses.c.late != and_(~of_a_day(), after_the_winner)),
-    )
-    yield Check(
-        "half_closed",
-        "A closed game has its time and its reason, an open one has neither nor a winner.",
-        games_where(
-            or_(
-                closed & or_(games.c.closed_at.is_(None), games.c.closed_reason.is_(None)),
-                ~closed & or_(games.c.closed_at.is_not(None), games.c.winner_id.is_not(None)),
-            )
-        ),
-    )
-    yield Check(
-        "not_settled_in_time",
-        "A game that was cracked, or whose time is up, is closed.",
-        games_where(
-            games.c.state == IS_OPEN,
-            or_(
-                old(games.c.closes_at),
-                ~of_a_day()
-                & games.c.id.in_(
-                    select(crack.c.game_id).where(is_waiting(crack), is_crack(crack), old(crack.c.scored_at))
-                ),
-            ),
-        ),
-    )

@@ -1,0 +1,1 @@
+"""Building blocks for background work: batching, retries and the event loop."""

@@ -1,0 +1,49 @@
+"""Draw a game's secret, and commit to it so that players can verify afterwards that it never changed.
+
+The commitment is the SHA-256, in lowercase hex, of the UTF-8 bytes of the symbols joined by U+001E, then U+001E,
+then the nonce (32 hex digits). It is shown when the game starts. The secret and nonce are shown when it ends.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import hmac
+import re
+from collections.abc import Sequence
+from typing import Protocol
+
+from codemojex.game.keyboards import Keyboard
+
+_SEPARATOR = "\x1e"
+_NONCE = re.compile(r"[0-9a-f]{32}")
+
+
+class Dice(Protocol):
+    """What draws a secret; `random.SystemRandom` in production."""
+
+    def sample(self, population: Sequence[str], k: int) -> list[str]:
+        """``k`` distinct members of ``population`` in random order."""
+        ...
+
+
+def draw(keyboard: Keyboard, dice: Dice) -> tuple[str, ...]:
+    """Distinct symbols of ``keyboard`` in order, as many as its codes have."""
+    return tuple(dice.sample(keyboard.chars, keyboard.places))
+
+
+def commitment(symbols: Sequence[str], nonce: str) -> str:
+    """What is shown at the start: 64 hex digits that fix ``symbols`` without telling them.
+
+    Raises:
+        ValueError: the nonce is not 32 lowercase hex digits.
+    """
+    if not _NONCE.fullmatch(nonce):
+        raise ValueError("a nonce is 32 lowercase hex digits")
+    return hashlib.sha256(_SEPARATOR.join([*symbols, nonce]).encode()).hexdigest()
+
+
+def verify(symbols: Sequence[str], nonce: str, committed: str) -> bool:
+    """True when ``committed`` was made of exactly these symbols and this nonce."""
+    return bool(_NONCE.fullmatch(nonce)) and hmac.compare_digest(
+        commitment(symbols, nonce).encode(), committed.encode()
+    )

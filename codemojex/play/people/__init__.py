@@ -1,0 +1,1 @@
+"""Players: identity, language, bans and pseudonyms."""

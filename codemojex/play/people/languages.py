@@ -1,0 +1,24 @@
+"""The supported languages, and the choice of one for a player or a group."""
+
+from __future__ import annotations
+
+from sqlalchemy import Connection, update
+
+from codemojex.store.schema import chats
+
+DEFAULT = "en"
+LANGUAGES = (DEFAULT, "ru")
+IN_WORDS = "-x-words"
+"""Behind the tag of a language: for a screen reader, without bars and rows of marks."""
+
+
+def language_for(code: str | None) -> str:
+    """The language for what Telegram calls ``code``, like ``ru-RU``; English for whatever is not spoken here."""
+    known = (code or "").lower().replace("_", "-").split("-")[0]
+    return known if known in LANGUAGES else DEFAULT
+
+
+def adopt_language(tx: Connection, chat_id: int, code: str | None) -> None:
+    """Give a group that has no language yet the one of whoever added the bot or opened a game there."""
+    undecided = chats.c.id == chat_id, chats.c.locale.is_(None)
+    tx.execute(update(chats).where(*undecided).values(locale=language_for(code)))

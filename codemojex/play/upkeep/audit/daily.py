@@ -1,0 +1,89 @@
+"""Check the records and counts of players who finished a daily."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from sqlalchemy import ColumnElement, case, exists, func, or_, select
+
+from codemojex.play.privacy.requests import RequestKind
+from codemojex.play.rooms.rooms import RoomKind
+from codemojex.play.upkeep.audit.check import (
+    SINCE_DAY,
+    Check,
+    is_kept_day,
+)
+from codemojex.store.predicates import is_crack
+from codemojex.store.schema import (
+    days,
+    games,
+    guesses,
+    players,
+    requests,
+    rooms,
+    tallies,
+)
+
+_cracked = func.count().filter(is_crack()) > 0
+# Said first, or SQLite begins with every guess there is.
+_puzzles = select(games.c.id).join(rooms, rooms.c.id == games.c.room_id).where(rooms.c.day >= SINCE_DAY)
+# Who is through with which day, as the guesses say it.
+_finished = (
+    select(guesses.c.player_id, rooms.c.day, func.min(guesses.c.admitted_at).label("began_at"))
+    .add_columns(case((_cracked, func.count()), else_=0).label("guesses"))
+    .join(games, games.c.id == guesses.c.game_id)
+    .join(rooms, rooms.c.id == games.c.room_id)
+    .where(guesses.c.game_id.in_(_puzzles), rooms.c.kind == RoomKind.DAILY)
+    .group_by(guesses.c.player_id, rooms.c.day, games.c.guess_limit)
+    .having(func.count(guesses.c.points) == func.count())
+    .having(or_(_cracked, func.count() >= games.c.guess_limit))
+    .subquery()
+)
+
+
+def finishing() -> Iterator[Check]:
+    """A day is finished with the score that finishes it: nothing here takes time.
+
+    Somebody who was forgotten has no days, and gets none back with their guesses; whoever is being forgotten loses
+    guesses first.
+    """
+    same = (days.c.player_id == _finished.c.player_id) & (days.c.day == _finished.c.day)
+    yield Check(
+        "finished_day_missing",
+        "Whoever has finished the puzzle of a day has that day in their streak.",
+        select(_finished.c.player_id)
+        .join(players, players.c.id == _finished.c.player_id)
+        .where(players.c.id > 0, players.c.created_at <= _finished.c.began_at)
+        .where(~exists().where(same, days.c.guesses == _finished.c.guesses)),
+    )
+    leaving = exists().where(requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET)
+    yield Check(
+        "day_not_finished",
+        "A day counts for a streak when its puzzle was finished.",
+        select(days.c.player_id).where(
+            days.c.day >= SINCE_DAY, ~exists().where(same), ~leaving, is_kept_day(days.c.day)
+        ),
+    )
+    yield Check(
+        "tally_wrong",
+        "How many have finished a day, and in how many guesses, is what their guesses say.",
+        select(rooms.c.id).where(
+            rooms.c.day >= SINCE_DAY,
+            is_kept_day(rooms.c.day),
+            or_(
+                _tallied(tallies.c.players) != _of_day(func.count()),
+                _tallied(tallies.c.players * tallies.c.guesses)
+                != _of_day(func.coalesce(func.sum(_finished.c.guesses), 0)),
+            ),
+        ),
+    )
+
+
+def _tallied(what: ColumnElement[int]) -> ColumnElement[int]:
+    """The sum over the tallies of a room's day."""
+    return select(func.coalesce(func.sum(what), 0)).where(tallies.c.day == rooms.c.day).scalar_subquery()
+
+
+def _of_day(what: ColumnElement[int]) -> ColumnElement[int]:
+    """What those make who have finished a room's day."""
+    return select(what).select_from(_finished).where(_finished.c.day == rooms.c.day).scalar_subquery()

@@ -1,0 +1,101 @@
+"""Check rooms, their members, days and streaks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from sqlalchemy import ColumnElement, bindparam, exists, or_, select
+
+from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
+from codemojex.play.rooms.rooms import RoomKind
+from codemojex.play.upkeep.audit.check import (
+    Check,
+    games_where,
+    guesses_of_games_where,
+    of_a_day,
+)
+from codemojex.store.predicates import IS_OPEN, is_crack
+from codemojex.store.schema import (
+    chats,
+    games,
+    guesses,
+    members,
+    pseudonyms,
+    rooms,
+)
+
+_other = members.alias("other")
+
+
+def company() -> Iterator[Check]:
+    yield Check(
+        "room_misshapen",
+        "A link room has a code, a daily its day, and every other room a chat; none has more than that.",
+        select(rooms.c.id).where(~or_(*_shapes())),
+    )
+    yield Check(
+        "in_two_rooms",
+        "A person is in one link room at a time.",
+        select(members.c.player_id)
+        .where(members.c.left_at.is_(None))
+        .where(
+            exists().where(
+                _other.c.player_id == members.c.player_id,
+                _other.c.room_id != members.c.room_id,
+                _other.c.left_at.is_(None),
+            )
+        )
+        .distinct(),
+    )
+    yield Check(
+        "member_of_no_link_room",
+        "Only link rooms have members.",
+        select(members.c.player_id)
+        .join(rooms, rooms.c.id == members.c.room_id)
+        .where(rooms.c.kind != RoomKind.LINK),
+    )
+    yield Check(
+        "left_behind",
+        "A group that has become a supergroup has no room under its old id.",
+        select(rooms.c.id).join(chats, chats.c.id == rooms.c.chat_id).where(chats.c.moved_to.is_not(None)),
+    )
+    marked = exists().where(
+        pseudonyms.c.game_id == guesses.c.game_id, pseudonyms.c.player_id == guesses.c.player_id
+    )
+    yield Check(
+        "forgotten_anew",
+        "Who is forgotten in the middle of a game of several has spent their guesses there all the same.",
+        guesses_of_games_where(games.c.state == IS_OPEN, guesses.c.player_id < LOWEST_CHAT, ~marked),
+    )
+    yield Check(
+        "marked_too_long",
+        "What is known again of somebody who was forgotten goes with the end of the game.",
+        select(pseudonyms.c.game_id)
+        .join(games, games.c.id == pseudonyms.c.game_id)
+        .where(games.c.state != IS_OPEN),
+    )
+    over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("long_over"))
+    yield Check(
+        "day_not_closed_in_time",
+        "The puzzle of a day is closed when the day is over.",
+        games_where(games.c.state == IS_OPEN, over),
+    )
+    crack = guesses.alias("crack")
+    solved = exists().where(
+        crack.c.game_id == guesses.c.game_id,
+        crack.c.player_id == guesses.c.player_id,
+        is_crack(crack),
+        crack.c.number < guesses.c.number,
+    )
+    yield Check(
+        "guessed_on_after_solving",
+        "Who has cracked the puzzle of a day guesses no more in it.",
+        guesses_of_games_where(solved, of_a_day()),
+    )
+
+
+def _shapes() -> Iterator[ColumnElement[bool]]:
+    chat, code, day = rooms.c.chat_id.is_not(None), rooms.c.code.is_not(None), rooms.c.day.is_not(None)
+    yield rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.GROUP, RoomKind.TOPIC]) & chat & ~code & ~day
+    yield (rooms.c.kind == RoomKind.LINK) & ~chat & code & ~day
+    yield (rooms.c.kind == RoomKind.DAILY) & ~chat & ~code & day

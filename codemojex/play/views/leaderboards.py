@@ -1,0 +1,184 @@
+"""Read the rating leaderboards: global or per group, monthly or all-time."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+from typing import Any
+
+from sqlalchemy import Connection, and_, bindparam, func, literal, or_, select
+
+from codemojex.game.calendar import day_before, local_day
+from codemojex.play.results.periods import EVER, EVERYBODY, month_of, week_of
+from codemojex.play.rooms.players import full_name
+from codemojex.store.schema import AnyRow, players, seasons
+
+FIRST = 10
+# Ranks are told up to here: whoever comes after so many is not counted for.
+RANKED = 10_000
+
+
+class Period(StrEnum):
+    """How far back a board looks; the words after ``/top``."""
+
+    TODAY = "today"
+    WEEK = "week"
+    MONTH = "month"
+    LAST = "last"
+    ALL = "all"
+
+    @property
+    def has_ratings(self) -> bool:
+        """Whether the period has a rating leaderboard as well as a points leaderboard."""
+        return self not in (Period.TODAY, Period.WEEK)
+
+
+@dataclass(frozen=True, slots=True)
+class Leader:
+    """One player on a board.
+
+    Attributes:
+        rank: from 1; equals share a place, as in 1, 2, 2, 4. `RANKED` + 1 stands for all that come later.
+        name: as Telegram tells it, uncut; escape it. None of who has not agreed to be named.
+        rating: as it was at the end of the period; None of who has none.
+        provisional: too few games have counted for it so far.
+        wins: games of the group that they were the first to crack; 0 on everybody's board.
+    """
+
+    rank: int
+    player_id: int
+    name: str | None
+    rating: int | None
+    provisional: bool = False
+    wins: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class LeaderBoard:
+    """A board.
+
+    Attributes:
+        rows: the first ten.
+        mine: the row of whoever looks, when they come after these; None also when they are not on the board.
+    """
+
+    rows: tuple[Leader, ...]
+    mine: Leader | None = None
+
+
+def period_key(period: Period, day: str) -> str:
+    """Return the key under which the period is stored, as seen on ``day``."""
+    return {
+        Period.TODAY: day,
+        Period.WEEK: week_of(day),
+        Period.MONTH: month_of(day),
+        Period.LAST: month_of(day_before(f"{month_of(day)}-01")),
+        Period.ALL: EVER,
+    }[period]
+
+
+def board_of_everybody(
+    tx: Connection, period: Period, at: datetime, tz: str, viewer_id: int | None = None
+) -> LeaderBoard:
+    """The best of all who have a rating. Strangers see the names of those who agreed, and whoever looks their own."""
+    here = {"period": period_key(period, local_day(at, tz))}
+    best = tx.execute(_BEST, here).all()
+
+    def shown(row: AnyRow, rank: int) -> Leader:
+        named = row.named or row.player_id == viewer_id
+        return Leader(rank, row.player_id, _name(row) if named else None, row.rating)
+
+    first = tuple(shown(row, 1 + sum(other.rating > row.rating for other in best)) for row in best)
+    if viewer_id is None or len(first) < FIRST or any(row.player_id == viewer_id for row in first):
+        return LeaderBoard(first)
+    mine = tx.execute(_MINE, here | {"player": viewer_id}).one_or_none()
+    if mine is None:
+        return LeaderBoard(first)
+    before = tx.execute(_AHEAD, here | {"rating": mine.rating, "most": RANKED}).scalar_one()
+    before -= tx.execute(_BANNED_AHEAD, here | {"rating": mine.rating}).scalar_one()
+    return LeaderBoard(first, shown(mine, before + 1))
+
+
+def board_of_group(
+    tx: Connection, chat_id: int, period: Period, at: datetime, tz: str, viewer_id: int | None = None
+) -> LeaderBoard:
+    """Who has played in a group: by their ratings, then by the games that they were the first to crack there."""
+    about = {"chat": chat_id, "period": period_key(period, local_day(at, tz)), "viewer": viewer_id}
+    rows = [
+        Leader(
+            row.place,
+            row.player_id,
+            _name(row),
+            row.rating,
+            row.rating is not None and not row.ranked,
+            row.wins,
+        )
+        for row in tx.execute(_GROUP, about)
+    ]
+    mine = rows[FIRST] if len(rows) > FIRST else None
+    return LeaderBoard(tuple(rows[:FIRST]), mine)
+
+
+def _name(row: AnyRow) -> str:
+    return full_name(row.first_name, row.last_name)
+
+
+_NAMES = (players.c.first_name, players.c.last_name, players.c.named)
+_ROWS = (
+    select(seasons.c.player_id, seasons.c.rating, *_NAMES)
+    .join(players, players.c.id == seasons.c.player_id)
+    .where(players.c.banned_at.is_(None))
+)
+_AMONG_ALL = and_(
+    seasons.c.scope == EVERYBODY, seasons.c.period == bindparam("period"), seasons.c.ranked.is_(True)
+)
+_BEST = _ROWS.where(_AMONG_ALL).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(FIRST)
+_MINE = _ROWS.where(_AMONG_ALL, seasons.c.player_id == bindparam("player"))
+_AHEAD = select(func.count()).select_from(
+    select(literal(1))
+    .select_from(seasons)
+    .where(_AMONG_ALL, seasons.c.rating > bindparam("rating"))
+    .limit(bindparam("most"))
+    .subquery()
+)
+# Few are banned, so they are found by themselves and not among all who are ahead.
+_BANNED_AHEAD = (
+    select(func.count())
+    .select_from(players)
+    .join(seasons, seasons.c.player_id == players.c.id)
+    .where(players.c.banned_at.is_not(None), _AMONG_ALL, seasons.c.rating > bindparam("rating"))
+)
+
+
+def _of_group() -> Any:
+    """The first of a group, and whoever looks.
+
+    A rating is that of the period; of who has played nothing for it then, the one they have.
+    """
+    here, then, now = seasons.alias("here"), seasons.alias("then"), seasons.alias("now")
+
+    def theirs(rated: Any, period: Any) -> Any:
+        return and_(
+            rated.c.scope == EVERYBODY, rated.c.period == period, rated.c.player_id == here.c.player_id
+        )
+
+    rating = func.coalesce(then.c.rating, now.c.rating)
+    ranked = func.coalesce(then.c.ranked, now.c.ranked, False)
+    better = (ranked.desc(), func.coalesce(rating, 0).desc(), here.c.wins.desc())
+    each = (
+        select(here.c.player_id, here.c.wins, rating.label("rating"), ranked.label("ranked"), *_NAMES)
+        .add_columns(func.rank().over(order_by=better).label("place"))
+        .add_columns(func.row_number().over(order_by=(*better, here.c.player_id)).label("nth"))
+        .join(players, players.c.id == here.c.player_id)
+        .outerjoin(then, theirs(then, bindparam("period")))
+        .outerjoin(now, theirs(now, EVER))
+        .where(here.c.scope == bindparam("chat"), here.c.period == bindparam("period"))
+        .where(players.c.banned_at.is_(None))
+        .subquery()
+    )
+    wanted = or_(each.c.nth <= FIRST, each.c.player_id == bindparam("viewer"))
+    return select(each).where(wanted).order_by(each.c.nth)
+
+
+_GROUP = _of_group()

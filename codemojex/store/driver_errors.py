@@ -1,0 +1,217 @@
+"""Classify database driver errors, and explain each kind of outage together with its fix."""
+
+from __future__ import annotations
+
+import re
+import sqlite3
+from enum import Enum, auto
+from typing import NamedTuple
+
+from sqlalchemy import URL
+from sqlalchemy.exc import DBAPIError
+
+from codemojex.store.urls import shown
+
+
+class Fault(Enum):
+    """Who is to blame.
+
+    A statement is to blame only for what it is or carries; whatever else a database says, the same statement may
+    succeed later, so nothing is set aside for it.
+    """
+
+    OUTAGE = auto()
+    MEETING = auto()  # another transaction, and starting over helps
+    LOCKED = auto()  # another transaction that keeps its lock; whatever does not need that lock can go on
+    OPTION = auto()
+    STATEMENT = auto()
+
+
+class _Outage(NamedTuple):
+    """What is said behind "The database at URL", and what to do."""
+
+    what: str
+    cure: str
+
+
+# By SQLSTATE, or by its class, which is the first two letters.
+_POSTGRES = {
+    "25006": _Outage(
+        "takes no writes: it is a standby, or set to read-only",
+        "Name the primary in DATABASE_URL, or take default_transaction_read_only back",
+    ),
+    "25P03": _Outage(
+        "ended a transaction that this process left idle",
+        "Nothing is to be done if the process was paused; else give it more of a processor",
+    ),
+    "28": _Outage(
+        "refuses the login", "Check user and password in DATABASE_URL, and the server's pg_hba.conf"
+    ),
+    "3D000": _Outage(
+        "is not there", "Create it (`createdb {database}`), or set DATABASE_URL to one that exists"
+    ),
+    "40": _Outage("is too busy", "Try again later"),
+    "42501": _Outage(
+        "does not let this user do what is needed",
+        "Grant it SELECT, INSERT, UPDATE and DELETE on all tables, or name their owner in DATABASE_URL",
+    ),
+    "42703": _Outage("lacks a column", "Run `codemojex db upgrade`"),
+    "42P01": _Outage("lacks a table", "Run `codemojex db upgrade`"),
+    "42P10": _Outage("lacks an index", "Run `codemojex db upgrade`"),  # which a statement's ON CONFLICT names
+    "53100": _Outage("has no room left on its disk", "Make room there"),
+    "53200": _Outage("has no memory left", "Give its machine more, or lower work_mem and max_connections"),
+    "53300": _Outage(
+        "has no connection left",
+        "Look in pg_stat_activity for programs that keep theirs and end them, or raise the limit",
+    ),
+    "55P03": _Outage(
+        "answers, but somebody keeps a lock that is needed",
+        "Find who with `SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = "
+        "'Lock'`, and have them end their transaction, or end it with pg_terminate_backend(pid)",
+    ),
+    "57": _Outage("is starting or stopping", "Wait, and look at its log if that lasts"),
+    "57014": _Outage(
+        "broke off what it was asked", "Raise its statement_timeout, if it has one, or try again later"
+    ),
+}
+_POSTGRES_ILL = _Outage("cannot do its work", "Look at its log")
+_POSTGRES_AWAY = _Outage("does not answer", "Start it, or set DATABASE_URL to one that runs")
+
+# The driver gives no SQLSTATE for a connection that never came about, only the server's words, which are English
+# unless its lc_messages says otherwise.
+_UNNUMBERED = (
+    (re.compile(r'database "[^"]*" does not exist'), "3D000"),
+    (re.compile(r"authentication failed|pg_hba\.conf|no password supplied|role .*(exist|log in)"), "28"),
+    (re.compile(r"too many (clients|connections)|connection slots are reserved"), "53300"),
+    (re.compile(r"permission denied for database"), "42501"),
+    (re.compile(r"the database system is "), "57"),
+)
+
+# Said by the driver of the URL, before any server is asked.
+_OPTION = re.compile(
+    r"invalid connection option|bad value for connect|connection is bad: .*\binvalid \w+ (value|number)"
+)
+
+RESTORE_ADVICE = "Stop codemojex and run `codemojex restore --replace FILE` with a backup"
+
+# By the primary part of SQLite's codes.
+_SQLITE = {
+    sqlite3.SQLITE_BUSY: _Outage(
+        "is held by another program", "Find it with `fuser {database}`, and have it end its transaction"
+    ),
+    sqlite3.SQLITE_CANTOPEN: _Outage(
+        "cannot be opened",
+        "Check that its folder exists and that this user may write there, or set DATABASE_URL to another file",
+    ),
+    sqlite3.SQLITE_CORRUPT: _Outage("is damaged", RESTORE_ADVICE),
+    sqlite3.SQLITE_ERROR: _Outage("lacks a table, a column or an index", "Run `codemojex db upgrade`"),
+    sqlite3.SQLITE_FULL: _Outage("has no room left on its disk", "Make room there"),
+    sqlite3.SQLITE_NOTADB: _Outage(
+        "is a file of another kind, or is damaged",
+        "Set DATABASE_URL to another file, or run `codemojex restore --replace FILE` with a backup",
+    ),
+    sqlite3.SQLITE_READONLY: _Outage(
+        "can only be read", "Let this user write the file, those beside it with -wal and -shm, and the folder"
+    ),
+}
+_SQLITE_AWAY = _Outage("cannot be read or written", "Check its disk, or set DATABASE_URL to another file")
+
+_MEETINGS = {
+    "40001",  # serialization failure
+    "40P01",  # deadlock
+    "57014",  # cancelled: a statement_timeout, or an operator
+    "0A000",  # a prepared plan that a migration made useless
+    "26000",  # a prepared statement that a connection pooler lost
+    "42P05",  # or one that it has already
+}
+_STATEMENTS = ("22", "23", "42")  # data exception, integrity violation, syntax or access
+_MISSING = {
+    "42501",
+    "42P01",
+    "42703",
+    "42P10",
+}  # privilege, table, column, unique index: the deployment's trouble, not one statement's
+
+_LACKING = ("no such table", "no such column", "ON CONFLICT clause does not match any")
+_LOCKED = {
+    sqlite3.SQLITE_BUSY,
+    sqlite3.SQLITE_LOCKED,
+    sqlite3.SQLITE_INTERRUPT,
+    sqlite3.SQLITE_PROTOCOL,
+    sqlite3.SQLITE_SCHEMA,
+}
+_WRONG = {
+    sqlite3.SQLITE_ERROR,
+    sqlite3.SQLITE_CONSTRAINT,
+    sqlite3.SQLITE_MISMATCH,
+    sqlite3.SQLITE_MISUSE,
+    sqlite3.SQLITE_RANGE,
+    sqlite3.SQLITE_TOOBIG,
+}
+
+
+def fault_of(error: DBAPIError) -> Fault:
+    """Who is to blame for ``error``."""
+    cause = error.orig
+    if isinstance(cause, sqlite3.Error):
+        return _of_sqlite(cause)
+    if error.connection_invalidated:
+        return Fault.OUTAGE
+    return _of_postgres(cause)
+
+
+def reason_of(error: DBAPIError) -> str:
+    """The driver's own words in one short line. They never hold the password."""
+    lines = str(error.orig).strip().splitlines() or [type(error.orig).__name__]
+    return lines[0][:200].rstrip(".")
+
+
+def explained(error: DBAPIError | OSError, url: URL) -> str:
+    """What is wrong with the database at ``url``, what cures it, and the driver's own words."""
+    reason = reason_of(error) if isinstance(error, DBAPIError) else str(error)
+    if url.get_backend_name() == "sqlite":
+        found = _SQLITE.get(_primary(getattr(error, "orig", None)), _SQLITE_AWAY)
+    else:
+        state = getattr(getattr(error, "orig", None), "sqlstate", None) or _unnumbered(reason)
+        away = _POSTGRES_ILL if state else _POSTGRES_AWAY
+        found = _POSTGRES.get(state) or _POSTGRES.get(state[:2]) or away
+    cure = found.cure.replace("{database}", url.database or "")
+    return f"The database at {shown(url)} {found.what}. {cure} ({reason})."
+
+
+def _unnumbered(reason: str) -> str:
+    return next((state for words, state in _UNNUMBERED if words.search(reason)), "")
+
+
+def _primary(cause: object) -> int:
+    return int(getattr(cause, "sqlite_errorcode", 0)) & 0xFF
+
+
+def _of_sqlite(cause: sqlite3.Error) -> Fault:
+    code = _primary(cause)
+    if code in _LOCKED:
+        return Fault.MEETING  # its one lock is everybody's
+    # The driver raises some errors itself, without a code: for values it cannot bind.
+    if code in _WRONG or not code:
+        return Fault.OUTAGE if str(cause).startswith(_LACKING) else Fault.STATEMENT
+    return Fault.OUTAGE
+
+
+def _of_postgres(cause: BaseException | None) -> Fault:
+    import psycopg  # loaded already where there is such an error
+
+    if not isinstance(cause, psycopg.Error):
+        return Fault.STATEMENT
+    state = cause.sqlstate
+    if state == "55P03":
+        return Fault.LOCKED
+    if state in _MEETINGS:
+        return Fault.MEETING
+    if state is not None:
+        return Fault.STATEMENT if state.startswith(_STATEMENTS) and state not in _MISSING else Fault.OUTAGE
+    if _OPTION.search(str(cause)):
+        return Fault.OPTION
+    if isinstance(cause, psycopg.ProgrammingError):
+        return Fault.STATEMENT
+    # Without a SQLSTATE the server has not spoken: the connection failed, or failed to come about.
+    return Fault.OUTAGE if isinstance(cause, psycopg.OperationalError) else Fault.STATEMENT

@@ -1,0 +1,112 @@
+"""Find and recreate missing indexes, and drop obsolete ones.
+
+A missing unique index makes the upserts that depend on it fail. Any other missing index slows queries down.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sqlalchemy import (
+    Connection,
+    Constraint,
+    Index,
+    PrimaryKeyConstraint,
+    UniqueConstraint,
+    text,
+)
+from sqlalchemy.exc import IntegrityError
+from sqlalchemy.schema import AddConstraint, DropIndex
+
+from codemojex.store.errors import (
+    SchemaError,
+)
+from codemojex.store.schema import metadata
+
+if TYPE_CHECKING:
+    pass
+
+
+INDEX_CURE = "`codemojex db upgrade` makes them"
+
+OUTLIVED_INDEXES = {
+    "ix_guesses_unqueued": text("DROP INDEX IF EXISTS ix_guesses_unqueued"),
+    "ix_guesses_unscored": text("DROP INDEX IF EXISTS ix_guesses_unscored"),
+    "ix_guesses_untold": text("DROP INDEX IF EXISTS ix_guesses_untold"),
+    "ix_guesses_cracks": text("DROP INDEX IF EXISTS ix_guesses_cracks"),
+}
+"""What only the version before this one needs, and how it goes: that one may run on beside this one."""
+
+_THERE = {
+    "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),
+    # One that could not be made to its end is there, and of no use.
+    "postgresql": text(
+        "SELECT relname FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid"
+        " WHERE indisvalid AND pg_table_is_visible(indrelid)"
+    ),
+}
+
+
+def missing_indexes(tx: Connection) -> dict[str, bool]:
+    """Names of indexes that the tables ought to have and have not, each with whether it keeps rows unique."""
+    there = set(tx.execute(_THERE[tx.dialect.name]).scalars())
+    return {name: _is_unique(part) for name, part in _described(tx.dialect.name) if name not in there}
+
+
+def mend_indexes(connection: Connection) -> list[str]:
+    """Make the indexes that are missing; their names.
+
+    Raises:
+        SchemaError: rows are there twice that must not be.
+    """
+    dialect = connection.dialect.name
+    there = set(connection.execute(_THERE[dialect]).scalars())
+    made = []
+    for name, part in _described(dialect):
+        if name in there:
+            continue
+        try:
+            connection.execute(
+                DropIndex(Index(name), if_exists=True)
+            )  # what is left of one that is of no use
+            if isinstance(part, Index):
+                part.create(connection)
+            else:
+                connection.execute(AddConstraint(part, isolate_from_table=False))
+        except IntegrityError as error:
+            raise SchemaError(
+                f"The index {name} cannot be made again: since it was removed, rows were written twice. Remove one of "
+                "each, and run `codemojex db upgrade` again."
+            ) from error
+        made.append(name)
+    return made
+
+
+def drop_outlived_indexes(connection: Connection) -> None:
+    """Remove what no version needs that still runs."""
+    for drop in OUTLIVED_INDEXES.values():
+        connection.execute(drop)
+
+
+def has_outlived_indexes(connection: Connection) -> bool:
+    """Whether something is there that only an earlier version needs."""
+    return not set(OUTLIVED_INDEXES).isdisjoint(connection.execute(_THERE[connection.dialect.name]).scalars())
+
+
+def _described(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
+    for each in metadata.sorted_tables:
+        for index in each.indexes:
+            yield str(index.name), index
+        # On SQLite they are part of the table, and cannot be removed.
+        for constraint in each.constraints if dialect == "postgresql" else ():
+            if isinstance(constraint, UniqueConstraint | PrimaryKeyConstraint):
+                yield _name(constraint), constraint
+
+
+def _name(constraint: Constraint) -> str:
+    return str(constraint.name)
+
+
+def _is_unique(part: Index | Constraint) -> bool:
+    return not isinstance(part, Index) or part.unique

@@ -1,0 +1,98 @@
+"""Row locks, taken in a fixed order to prevent deadlocks.
+
+The order is the acting player, then the game, then its guesses by id. A transaction that updates guesses must
+lock them here first, in one statement, because an UPDATE locks rows in arbitrary order.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from datetime import datetime
+
+from sqlalchemy import (
+    Connection,
+    Text,
+    bindparam,
+    cast,
+    func,
+    select,
+)
+from sqlalchemy.dialects.postgresql import ARRAY
+
+from codemojex.game.admission import GameFacts
+from codemojex.game.modes import Mode
+from codemojex.store.predicates import IS_OPEN
+from codemojex.store.schema import TelegramId, games, guesses, players, rooms
+from codemojex.store.statements import listed
+
+
+def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
+    """Lock a game's row until the transaction ends; what it is like at ``now``."""
+    return lock_games(tx, [game_id], now)[game_id]
+
+
+def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, GameFacts]:
+    """Lock the rows of games in the order of their ids; what each is like at ``now``."""
+    found = tx.execute(_GAMES, {"games": game_ids})
+    return {
+        id: GameFacts(open_ and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
+        for id, open_, closes_at, day, mode, guess_limit in found
+    }
+
+
+def lock_guess_ids(tx: Connection, ids: Collection[str]) -> None:
+    """Lock guesses that are about to be written, if there are several: an UPDATE alone would lock them in any order.
+
+    A SQLite transaction holds the whole file anyway.
+    """
+    if len(ids) > 1 and tx.dialect.name == "postgresql":
+        tx.execute(_GUESSES, {"ids": ids})
+
+
+def lock_player(tx: Connection, player_id: int) -> None:
+    """Lock a player's row: what they do twice at once, in two processes, happens one after the other."""
+    tx.execute(_PLAYER, {"player": player_id})
+
+
+def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
+    """Whose rows, of these players, somebody else keeps locked. Never on SQLite, where a writer has the whole file."""
+    if tx.dialect.name != "postgresql":
+        return set()
+    query = select(players.c.id).where(listed(players.c.id, "players"))
+    known = set(tx.execute(query, {"players": ids}).scalars())
+    free = tx.execute(query.with_for_update(key_share=True, skip_locked=True), {"players": ids})
+    return known - set(free.scalars())
+
+
+def lock_finishers(tx: Connection, player_ids: Collection[int]) -> None:
+    """Have scores of these players that are written at the same time seen one after the other.
+
+    Two workers that each score one of a player's last two guesses would else both find the other one missing.
+    This is no lock on a row: only scoring takes it, so it waits for nobody who talks to the bot.
+    """
+    if tx.dialect.name == "postgresql":
+        tx.execute(_FINISHERS, {"players": sorted(player_ids)})
+
+
+# The statements of the busiest path are built once: on SQLite building one takes longer than running it.
+_GAMES = (
+    select(games.c.id, (games.c.state == IS_OPEN).label("open"), games.c.closes_at)
+    .add_columns(rooms.c.day, games.c.mode, games.c.guess_limit)
+    .join(rooms, rooms.c.id == games.c.room_id)
+    .where(listed(games.c.id, "games"))
+    .order_by(games.c.id)
+    .with_for_update(of=games, key_share=True)
+)
+
+_GUESSES = (
+    select(guesses.c.id)
+    .where(listed(guesses.c.id, "ids"))
+    .order_by(guesses.c.id)
+    .with_for_update(key_share=True)
+)
+
+_PLAYER = select(players.c.id).where(players.c.id == bindparam("player")).with_for_update(key_share=True)
+
+# A set-returning function gives its rows in the order of the array, so everybody locks in one order.
+_IDS = func.unnest(cast(bindparam("players"), ARRAY(TelegramId))).column_valued("id")
+_FINISHERS = select(cast(func.pg_advisory_xact_lock(_IDS), Text))

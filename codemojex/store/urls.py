@@ -1,0 +1,107 @@
+"""Parse, normalize and redact DATABASE_URL."""
+
+from __future__ import annotations
+
+import sqlite3
+
+from sqlalchemy import URL, make_url
+from sqlalchemy.exc import ArgumentError
+
+from codemojex.store.errors import MalformedDatabaseUrl, StoreError
+from codemojex.support import version_problem
+
+_FORMS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/database"
+_POSTGRES_NAMES = {"postgres", "postgresql"}
+# Of the driver's function, not of a connection: a URL cannot give what they take.
+_FOR_PROGRAMS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
+# Hosting providers add these for the connection pools of other drivers. Poolers are detected on connect.
+_FOR_OTHER_DRIVERS = ("pgbouncer", "connection_limit", "pool_timeout", "statement_cache_size", "supa")
+
+
+def database_url(text: str) -> URL:
+    """The URL the program works with: SQLite, or PostgreSQL through psycopg.
+
+    Plain ``sqlite:``, ``postgres:`` and ``postgresql:`` are understood, and so is another driver's name.
+
+    Raises:
+        MalformedDatabaseUrl: anything else; the text names the cure and not the password.
+        StoreError: the SQLite library is too old.
+    """
+    _, _, place = text.partition("://")
+    if place.count("@") > 1 and not place.startswith("/"):
+        # The parser would take the end of a password for the host, and sentences name the host.
+        raise MalformedDatabaseUrl(
+            "DATABASE_URL: only the @ before the host stands as it is. Percent-encode every other, as %40."
+        )
+    try:
+        url = make_url(text.strip())
+    except (ArgumentError, ValueError):
+        raise MalformedDatabaseUrl(f"DATABASE_URL cannot be read as a URL. Write it as {_FORMS}.") from None
+    backend = url.drivername.split("+")[0]
+    if backend == "sqlite":
+        return _with_options(_sqlite(url))
+    if backend in _POSTGRES_NAMES:
+        return _with_options(_postgres(url))
+    raise MalformedDatabaseUrl(
+        f"DATABASE_URL names {backend!r}, which is not supported. Write it as {_FORMS}."
+    )
+
+
+def shown(url: URL) -> str:
+    """Return the URL for display, without its password and options."""
+    if url.get_backend_name() == "sqlite":
+        return f"sqlite:///{url.database or ''}"  # SQLAlchemy would percent-encode the path
+    return url.set(query={}).render_as_string(hide_password=True)
+
+
+def _with_options(url: URL) -> URL:
+    """Return ``url`` if its options are valid."""
+    try:
+        url.get_dialect()().create_connect_args(url)
+    except (ArgumentError, ValueError) as error:
+        raise MalformedDatabaseUrl(f"DATABASE_URL has an option that cannot work: {error}.") from None
+    except TypeError:  # SQLAlchemy makes a tuple of a repeated option
+        raise MalformedDatabaseUrl("DATABASE_URL must have each option only once.") from None
+    return url
+
+
+def _sqlite(url: URL) -> URL:
+    if problem := version_problem("SQLite", sqlite3.sqlite_version):
+        raise StoreError(f"{problem}: use a Python built with a newer SQLite, or a PostgreSQL database.")
+    if url.host:
+        raise MalformedDatabaseUrl(
+            f"DATABASE_URL has {url.host!r} where a host would stand, and SQLite has none. Write three "
+            "slashes before a relative path, four before an absolute one, "
+            "like sqlite:////var/lib/game.sqlite3."
+        )
+    if not url.database or url.database == ":memory:" or "mode=memory" in str(url):
+        raise MalformedDatabaseUrl(
+            "DATABASE_URL names a database in memory, which no second connection could see. "
+            "Name a file, like sqlite:///codemojex.sqlite3."
+        )
+    return url.set(drivername="sqlite")
+
+
+def _postgres(url: URL) -> URL:
+    if not url.database:
+        raise MalformedDatabaseUrl(
+            "DATABASE_URL names no database. Add it behind the host, "
+            "like postgresql+psycopg://host/codemojex."
+        )
+    if unfit := sorted(_FOR_PROGRAMS & set(url.query)):
+        raise MalformedDatabaseUrl(
+            f"DATABASE_URL has the option {unfit[0]}, which only a program can give. Leave it out; behind a "
+            "connection pooler nothing is prepared anyway."
+        )
+    return _for_libpq(url).set(drivername="postgresql+psycopg")
+
+
+def _for_libpq(url: URL) -> URL:
+    """Drop or translate options meant for other drivers, where that cannot change the data or weaken TLS."""
+    options = {name: value for name, value in url.query.items() if name not in _FOR_OTHER_DRIVERS}
+    if options.get("schema") == "public":
+        del options["schema"]
+    if options.get("ssl") in ("true", "require"):
+        del options["ssl"]
+        options.setdefault("sslmode", "require")  # as libpq does in its own URLs
+    return url.set(query=options)

@@ -1,0 +1,42 @@
+"""Buttons that run a command or open a link. Pressing one grants nothing that typing the command would not."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from codemojex.texts.markup import plain
+
+MOST_BYTES = 64  # Telegram's limit of callback data
+
+
+def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
+    """Telegram's ``reply_markup`` for rows of buttons; empty rows are left out.
+
+    Args:
+        rows: of each button its label, which may be `Html`, and its command, like ``/new easy``, or the link it opens.
+
+    Raises:
+        ValueError: a command is longer than Telegram carries.
+    """
+    buttons = [[_button(label, command) for label, command in row] for row in rows if row]
+    return {"inline_keyboard": buttons}
+
+
+def grid(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
+    """Rows of as many buttons as their labels let stand side by side on a phone."""
+    longest = max((len(plain(label)) for label, _ in buttons), default=0)
+    columns = next((columns for columns, widest in _WIDEST.items() if longest <= widest), 1)
+    return [buttons[start : start + columns] for start in range(0, len(buttons), columns)]
+
+
+# Buttons in a row -> the letters that each of them has room for.
+_WIDEST = {6: 5, 5: 7, 4: 9, 3: 13, 2: 19}
+
+
+def _button(label: str, command: str) -> dict[str, str]:
+    if command.startswith("https://"):
+        return {"text": plain(label), "url": command}
+    if not command.startswith("/") or len(command.encode()) > MOST_BYTES:
+        raise ValueError(f"a button carries a command of at most {MOST_BYTES} bytes, not {command!r}")
+    return {"text": plain(label), "callback_data": command}

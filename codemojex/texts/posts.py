@@ -1,0 +1,44 @@
+"""A group's daily post: the players who finished and, on the next day, the code. It never shows a guess."""
+
+from __future__ import annotations
+
+from datetime import date
+
+from codemojex.play.views.posts import Entrant, PostView
+from codemojex.texts import daily
+from codemojex.texts.buttons import menu
+from codemojex.texts.cards import CardMessage, small
+from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.markup import Html
+
+_MOST_NAMES = 40
+
+
+class PostTexts(Topic):
+    """What a group is shown at the hour that it has chosen."""
+
+    def post(self, view: PostView) -> CardMessage:
+        """One message within the limits, and the button that leads to the puzzle while it is on."""
+        say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
+        through = [each for each in view.entrants if each.guesses is not None]
+        told = [_row(self._language, each, game.guess_limit) for each in through[:_MOST_NAMES]]
+        if len(through) > _MOST_NAMES:
+            told.append(say("board-more", len(through) - _MOST_NAMES))
+        if game.secret is not None:
+            code = "".join(game.secret)
+            return CardMessage(
+                blocks(say("post-over", day=self._language.day(day), symbols=code), rows(*told)), None
+            )
+        if playing := len(view.entrants) - len(through):
+            told.append(say("post-playing", playing))
+        head = [daily.title(self._language, day, game.places)]
+        if view.yesterday is not None:
+            last = view.yesterday
+            head.append(say("post-yesterday", last.players, symbols=last.code, cracked=last.cracked))
+        text = blocks(rows(*head), rows(*told) if told else say("post-how"))
+        return CardMessage(text, menu([(say("button-daily"), "/daily")]))
+
+
+def _row(language: Language, entrant: Entrant, limit: int) -> Html:
+    name = small(language, entrant.name, entrant.player_id)
+    return Html(f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · ✗/{limit}")

@@ -1,0 +1,95 @@
+"""Adapt messages for a screen reader: emojis become names, rows of marks become counts, and bars are dropped.
+
+The conversion runs on the finished message at send time, so individual messages need no special handling. Code
+spans are left unchanged so that they can be copied.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import Any
+
+import regex
+
+from codemojex.texts.language import Language
+from codemojex.texts.markup import Html, fits, plain
+from codemojex.texts.symbols import KEYS, name
+
+_SYMBOL = f"[{''.join(KEYS)}]\ufe0f?"
+_MARKS = "[●○·]{4,6}"
+_WEEK = "[✅⬜🧊🔲]{7}"
+_PARTS = regex.compile(
+    rf"""
+    (?P<copied> <(code|pre)> .*? </\2> )
+    | (?P<picture> \n[▰▱]+(?=\n|$) | [ ]?[▰▱]+ | ●[ ][^\n]+\n? )  # a bar; what the marks mean
+    | (?P<calendar> (?:\n{_WEEK}(?=\n|$))+ )  # the length of the streak stands above it
+    | (?P<guess> (?:{_SYMBOL})+ ) [ ] (?P<marks> {_MARKS} )
+    | (?P<alone> {_MARKS} )
+    | (?P<symbols> (?:{_SYMBOL})+ ) (?P<gap> [ ]? )
+    | (?P<free> ⬜+ )
+    """,
+    regex.DOTALL | regex.VERBOSE,
+)
+_KEYS = {"⌫": "key-delete", "🗑": "key-clear", "✅": "key-submit"}
+
+
+class Aloud:
+    """Puts what is sent into words of one language."""
+
+    def __init__(self, language: Language) -> None:
+        self._language = language
+        self._names = {char: plain(name(language, char)) for char in KEYS}
+
+    def text(self, text: str) -> Html:
+        """``text`` in words; as it is, where they would be too long for a message."""
+        said = Html(_PARTS.sub(self._part, text).strip())
+        return said if said and fits(said) else Html(text)
+
+    def buttons(self, markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
+        """A ``reply_markup`` with names on its buttons."""
+        if markup is None or "inline_keyboard" not in markup:
+            return None if markup is None else dict(markup)
+        rows = [
+            [button | {"text": self._button(button["text"])} for button in row]
+            for row in markup["inline_keyboard"]
+        ]
+        return {**markup, "inline_keyboard": rows}
+
+    def _button(self, label: str) -> str:
+        key = _KEYS.get(label)
+        return plain(self._language.say(key) if key else self.text(label))
+
+    def _part(self, found: regex.Match[str]) -> str:
+        if found["copied"]:
+            return found[0]
+        if found["guess"]:
+            return f"{self._counted(found['marks'])}: {self._named(found['guess'])}"
+        if found["alone"]:
+            return self._counted(found["alone"])
+        if found["free"]:
+            return self._after(found, self._language.say("aloud-free", len(found["free"])))
+        if found["symbols"]:
+            named = self._named(found["symbols"])
+            # "🍎 apple" says it already.
+            if found["gap"] and found.string.startswith(named, found.end()):
+                return ""
+            return f"{self._after(found, named)}{found['gap']}"
+        return ""
+
+    def _after(self, found: regex.Match[str], words: str) -> str:
+        """``words``, apart from those right before them."""
+        before = found.string[: found.start()][-1:]
+        return f", {words}" if before and not before.isspace() and before not in "(>“«" else words
+
+    def _named(self, symbols: str) -> str:
+        return ", ".join(self._names[char] for char in symbols if char in self._names)
+
+    def _counted(self, marks: str) -> str:
+        return self._language.say("board-pegs", exact=marks.count("●"), misplaced=marks.count("○"))
+
+
+@lru_cache
+def aloud(language: Language) -> Aloud:
+    """Puts messages into words of ``language``."""
+    return Aloud(language)
