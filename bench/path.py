@@ -31,8 +31,8 @@ from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.schedule import Budgets, NotifierOptions
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.results import scores, settlement
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
 from codemojex.store.clock import Clock

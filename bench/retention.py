@@ -25,11 +25,12 @@ from codemojex.game.keyboards import Level, keyboard
 from codemojex.play.admission import enqueued, updates
 from codemojex.play.admission.guesses import Guesses, Limits, Source, Submission
 from codemojex.play.admission.updates import UpdateKey
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
-from codemojex.play.results import scores, settlement
-from codemojex.play.rooms import games, players, rooms
+from codemojex.play.people import players
+from codemojex.play.people.players import Person
+from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.games import GameOptions
-from codemojex.play.rooms.players import Person
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.upkeep.audit import audit
 from codemojex.store.engine import Store, open_store

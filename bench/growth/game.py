@@ -21,11 +21,11 @@ from codemojex.outbound.messages import Sent
 from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.schedule import NotifierOptions
 from codemojex.play.admission import enqueued
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
+from codemojex.play.people.players import Player
 from codemojex.play.privacy import export, forget
-from codemojex.play.results import scores, settlement
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import Player
 from codemojex.play.upkeep import audit, retention, sweep
 from codemojex.play.views import boards, leaderboards, stats
 from codemojex.store.clock import Clock

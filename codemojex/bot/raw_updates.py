@@ -14,7 +14,7 @@ from codemojex.compat import buttons
 from codemojex.game.parsing import MAX_CODE_POINTS, emojis
 from codemojex.play.admission.batches import PlainMessage
 from codemojex.play.admission.updates import UpdateKey
-from codemojex.play.rooms.players import Person, full_name
+from codemojex.play.people.players import Person, full_name
 from codemojex.play.rooms.rooms import ChatRef
 
 RawUpdate = dict[str, Any]

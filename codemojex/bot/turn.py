@@ -22,15 +22,16 @@ from codemojex.game.refusals import DayOver, GameRefused, GuessRefused, NoGame
 from codemojex.play.admission import drafts
 from codemojex.play.admission.batches import Sender, senders
 from codemojex.play.admission.guesses import Guesses, GuessJob, Limits, Source
+from codemojex.play.daily import daily
 from codemojex.play.outbox import addressees, outbox
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer, Removal
 from codemojex.play.outbox.outbox import Draft, NoticeRef
-from codemojex.play.privacy import pseudonyms
-from codemojex.play.rooms import daily, games, players, preferences, rooms
+from codemojex.play.people import players, pseudonyms
+from codemojex.play.people.players import Player
+from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room
 from codemojex.play.views.boards import SharedBoard
 from codemojex.store.clock import machine_time

@@ -56,7 +56,7 @@ def broadcast(
 
 
 def _stop(as_json: bool) -> None:
-    from codemojex.play.rooms import broadcasts
+    from codemojex.play.upkeep import broadcasts
 
     stopped = transact(broadcasts.stop)
     message = "Broadcast cancelled. Messages that are already queued will still be sent."
@@ -64,7 +64,7 @@ def _stop(as_json: bool) -> None:
 
 
 def _show_progress(as_json: bool) -> None:
-    from codemojex.play.rooms import broadcasts
+    from codemojex.play.upkeep import broadcasts
 
     last = read(lambda tx, _: broadcasts.latest(tx))
     if last is None:
@@ -107,7 +107,7 @@ def _render(text: str, ru: str) -> dict[str, str]:
 
 
 def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool) -> None:
-    from codemojex.play.rooms import broadcasts
+    from codemojex.play.upkeep import broadcasts
     from codemojex.texts.markup import plain
     from emq.display import number_of
 

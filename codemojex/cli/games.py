@@ -29,7 +29,7 @@ def close(
     as_json: Json = False,
 ) -> None:
     """End a game as if its players had given up, and show them the code. A pending correct guess still wins."""
-    from codemojex.play.rooms.votes import end
+    from codemojex.play.lifecycle.votes import end
     from emq import mint
 
     tz = read_settings().daily_tz

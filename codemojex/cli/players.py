@@ -60,7 +60,7 @@ def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
 
 
 def _identify(tx: Connection, name: str) -> int:
-    from codemojex.play.rooms.players import is_known
+    from codemojex.play.people.players import is_known
     from codemojex.play.upkeep.player_lookup import find_players
 
     if re.fullmatch(r"[0-9]{1,18}", name) and is_known(tx, int(name)):
@@ -150,8 +150,8 @@ def export(
 @app.command()
 def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
     """Ask the bot to delete a player's data and notify them, as `/privacy forget` does."""
+    from codemojex.play.people.players import known_player
     from codemojex.play.privacy.requests import Request, RequestKind, ask
-    from codemojex.play.rooms.players import known_player
     from codemojex.texts import texts_in
 
     def note(tx: Connection, now: datetime) -> bool:
@@ -173,9 +173,8 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
 @app.command()
 def ban(player: PlayerId, as_json: Json = False) -> None:
     """Ban a player and hide them from leaderboards. They are notified once."""
-    from codemojex.play.people import access
-    from codemojex.play.privacy.pseudonyms import mark_of
-    from codemojex.play.rooms import players
+    from codemojex.play.people import access, players
+    from codemojex.play.people.pseudonyms import mark_of
 
     mark = mark_of(player, read_admin_settings().token().encode())
     new, known = transact(lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player)))
@@ -189,7 +188,7 @@ def ban(player: PlayerId, as_json: Json = False) -> None:
 def unban(player: PlayerId, as_json: Json = False) -> None:
     """Lift a ban and restore the player to leaderboards."""
     from codemojex.play.people import access
-    from codemojex.play.privacy.pseudonyms import mark_of
+    from codemojex.play.people.pseudonyms import mark_of
 
     mark = mark_of(player, read_admin_settings().token().encode())
     if not transact(lambda tx, _: access.unban(tx, player, mark)):
@@ -225,7 +224,7 @@ def _on_the_queue(work: Callable[..., Awaitable[T]]) -> T:
 
 async def _is_known(player: int) -> bool | None:
     """Return whether the player exists, or None if the database is unavailable: pausing needs only the queue."""
-    from codemojex.play.rooms.players import is_known
+    from codemojex.play.people.players import is_known
     from codemojex.process.connections import open_database
     from codemojex.store.errors import StoreError
 

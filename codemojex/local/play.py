@@ -29,9 +29,10 @@ from codemojex.local.web import People, Site, Storage, Symbols
 from codemojex.logs import start_logs
 from codemojex.outbound.schedule import Budgets
 from codemojex.play.admission import drafts
+from codemojex.play.daily import daily
 from codemojex.play.outbox import addressees
 from codemojex.play.people import languages
-from codemojex.play.rooms import daily, game_options, games, rooms
+from codemojex.play.rooms import game_options, games, rooms
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.preferences import PERSONAL

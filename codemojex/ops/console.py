@@ -19,8 +19,8 @@ import emq
 from codemojex.ops.health import Health
 from codemojex.ops.health_panel import banners, processes
 from codemojex.play.admission.updates import replay
+from codemojex.play.lifecycle.votes import end
 from codemojex.play.outbox.outbox import drop_chat
-from codemojex.play.rooms.votes import end
 from codemojex.play.upkeep import reports
 from codemojex.play.upkeep.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
 from codemojex.scoring.guess_lanes import GuessLanes, shard_names

@@ -32,8 +32,8 @@ from codemojex.outbound.messages import (
 )
 from codemojex.outbound.next_message import ChatSelection, Timeouts, draw, mark, message_groups
 from codemojex.outbound.schedule import NotifierOptions
+from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, cards, outbox
-from codemojex.play.rooms import migration
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, concerns_all
 from codemojex.texts import Texts

@@ -16,9 +16,9 @@ from sqlalchemy import Connection, bindparam, func, or_, select, update
 
 from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, guess_job
+from codemojex.play.daily import daily
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
-from codemojex.play.rooms import daily
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
 from codemojex.store.schema import coachings, finishes, games, guesses, rooms

@@ -20,10 +20,10 @@ from codemojex.ops.heartbeat import HeartbeatWriter
 from codemojex.ops.readiness import Parts, of_roles
 from codemojex.outbound.schedule import Budgets
 from codemojex.outbound.wakeups import Waker
+from codemojex.play.lifecycle.schedules import Opening
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
-from codemojex.play.rooms.schedules import Opening
 from codemojex.process.connections import Connections
 from codemojex.process.supervisor import Part, ServerGuard
 from codemojex.scoring.bursts import Bursts

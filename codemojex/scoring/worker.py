@@ -23,8 +23,8 @@ import emq
 from codemojex.background.retry import Retry, rest, worth_telling
 from codemojex.logs import named, traced
 from codemojex.metrics import Histogram
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
-from codemojex.play.results import scores, settlement
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown, StoreLocked

@@ -147,7 +147,7 @@ rooms = Table(
     UniqueConstraint("chat_id", "thread_id"),
 )
 
-# What a room is due for by itself, see play/rooms/schedules.py.
+# What a room is due for by itself, see play/lifecycle/schedules.py.
 schedules = Table(
     "schedules",
     metadata,
@@ -319,7 +319,7 @@ drafts = Table(
     Index(None, "player_id"),
 )
 
-# Who stands for somebody who was forgotten, in a game that is still open; see play/privacy/pseudonyms.py.
+# Who stands for somebody who was forgotten, in a game that is still open; see play/people/pseudonyms.py.
 pseudonyms = Table(
     "pseudonyms",
     metadata,
@@ -349,7 +349,7 @@ cards = Table(
     Index(None, "player_id"),
 )
 
-# Who plays the puzzle of a day from a group's post, and so stands on it; see play/rooms/posts.py.
+# Who plays the puzzle of a day from a group's post, and so stands on it; see play/daily/posts.py.
 entrants = Table(
     "entrants",
     metadata,
@@ -399,7 +399,7 @@ tallies = Table(
     Column("players", Integer, nullable=False),
 )
 
-# Who knows that they can be reminded of the daily, and when they want that; see play/rooms/reminders.py.
+# Who knows that they can be reminded of the daily, and when they want that; see play/daily/reminders.py.
 reminders = Table(
     "reminders",
     metadata,
@@ -502,7 +502,7 @@ requests = Table(
     Column("asked_at", UtcDateTime, nullable=False),
 )
 
-# What an operator has everybody told, see play/rooms/broadcasts.py.
+# What an operator has everybody told, see play/upkeep/broadcasts.py.
 broadcasts = Table(
     "broadcasts",
     metadata,

@@ -16,7 +16,7 @@ from random import Random
 
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
-from codemojex.play.rooms.daily import level_of
+from codemojex.play.daily.daily import level_of
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.setup import BotMessage, GameButtons, Setup
 

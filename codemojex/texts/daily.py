@@ -7,9 +7,9 @@ from datetime import date
 from typing import Any
 
 from codemojex.game.calendar import clock
-from codemojex.play.results.puzzles import SharedDaily
-from codemojex.play.results.streaks import WEEKS, Mark
-from codemojex.play.rooms.reminders import Reminder
+from codemojex.play.daily.puzzles import SharedDaily
+from codemojex.play.daily.reminders import Reminder
+from codemojex.play.daily.streaks import WEEKS, Mark
 from codemojex.texts import options
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows

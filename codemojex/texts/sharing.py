@@ -7,8 +7,8 @@ from datetime import date
 from typing import Any
 from urllib.parse import urlencode
 
+from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.rooms.challenges import Challenge, FinishedGame
-from codemojex.play.rooms.daily import SharedDaily
 from codemojex.texts.buttons import menu
 from codemojex.texts.daily import DailyTexts, number, peg_row
 from codemojex.texts.language import Language, blocks, rows

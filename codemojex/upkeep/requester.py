@@ -21,11 +21,11 @@ from sqlalchemy import Connection
 from codemojex.background.retry import rest
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.people import players
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.export import export
 from codemojex.play.privacy.forget import forget, forget_some
 from codemojex.play.privacy.requests import Request, RequestKind
-from codemojex.play.rooms import players
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
 from emq import mint

@@ -20,11 +20,12 @@ import emq
 from codemojex.background.retry import rest, worth_telling
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.daily import reminders
+from codemojex.play.lifecycle import migration, schedules, settlement
+from codemojex.play.lifecycle.schedules import Opening, Scheduled
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.results import points, settlement
-from codemojex.play.rooms import broadcasts, migration, reminders, schedules
-from codemojex.play.rooms.schedules import Opening, Scheduled
-from codemojex.play.upkeep import sweep
+from codemojex.play.results import points
+from codemojex.play.upkeep import broadcasts, sweep
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown

@@ -19,9 +19,9 @@ from codemojex.bot.turn import Rules
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, Limits
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.buttons import CallbackAnswer
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.results import scores, settlement
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.store import schema
 from codemojex.store.engine import Store

@@ -9,7 +9,7 @@ import pytest
 
 import emq
 from codemojex.game.calendar import day_before, day_end
-from codemojex.play.results import settlement
+from codemojex.play.lifecycle import settlement
 from codemojex.store import schema
 from tests.bot.desk import ADA, BO, FRUIT, NEAR, SECRET, T0, Desk
 from tests.play.makers import rows

@@ -2,8 +2,8 @@
 
 import json
 
-from codemojex.play.rooms import players
-from codemojex.play.rooms.players import Person
+from codemojex.play.people import players
+from codemojex.play.people.players import Person
 from codemojex.play.upkeep import player_lookup
 from tests.play.makers import ADA, BO, SECRET, T0, seat
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from codemojex.play.rooms import broadcasts
+from codemojex.play.upkeep import broadcasts
 from codemojex.texts import texts_in
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.play.people import access
-from codemojex.play.privacy.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import mark_of
 from codemojex.store.deployment import set_maintenance
 
 NEAR = "🍌🍎🍇🍓🍒🍍"

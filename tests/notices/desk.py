@@ -21,7 +21,7 @@ from codemojex.outbound.schedule import Budgets, NotifierOptions, Rate
 from codemojex.outbound.wakeups import SharedBudgets
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, Notice, NoticeRef
-from codemojex.play.rooms import players
+from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown

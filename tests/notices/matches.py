@@ -13,7 +13,7 @@ from codemojex.local.telegram.people import Person
 from codemojex.outbound.notifier import Notifier
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.rooms import players
+from codemojex.play.people import players
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema

@@ -15,8 +15,8 @@ from codemojex.outbound.next_message import UNREADABLE
 from codemojex.play.admission import drafts
 from codemojex.play.outbox import buttons
 from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.people.players import Person
 from codemojex.play.rooms import preferences
-from codemojex.play.rooms.players import Person
 from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.play.views.cards import FAR
 from codemojex.store.engine import open_store

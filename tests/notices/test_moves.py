@@ -11,7 +11,8 @@ from codemojex.outbound.messages import Blocked
 from codemojex.outbound.outbox import UNREACHABLE
 from codemojex.outbound.schedule import Budgets, NotifierOptions
 from codemojex.play.admission import updates
-from codemojex.play.rooms import migration, rooms
+from codemojex.play.lifecycle import migration
+from codemojex.play.rooms import rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.notices.desk import OPTIONS, Desk, until

@@ -17,7 +17,7 @@ from codemojex.outbound.outbox import UNREACHABLE
 from codemojex.outbound.schedule import NotifierOptions
 from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
-from codemojex.play.rooms import players
+from codemojex.play.people import players
 from codemojex.play.upkeep import sweep
 from codemojex.store import postgres, schema
 from tests.notices.desk import OPTIONS, Desk, make_bot, until

@@ -13,9 +13,11 @@ from codemojex.game.keyboards import DEFAULT_THEME, Level, keyboard
 from codemojex.game.modes import Mode
 from codemojex.play.admission import hints
 from codemojex.play.admission.guesses import Guesses, Source
+from codemojex.play.daily import daily
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
-from codemojex.play.results import scores, settlement
-from codemojex.play.rooms import daily, games, members, players, rooms
+from codemojex.play.people import players
+from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import EndReason, GameOptions
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema

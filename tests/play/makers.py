@@ -16,11 +16,13 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.streaks import Run
 from codemojex.play.admission.guesses import Guesses, Limits, Receipt, Source
-from codemojex.play.results import scores, settlement, streaks
-from codemojex.play.results.streaks import Finish
-from codemojex.play.rooms import daily, games, members, players, rooms, votes
+from codemojex.play.daily import daily, streaks
+from codemojex.play.daily.streaks import Finish
+from codemojex.play.lifecycle import scores, settlement, votes
+from codemojex.play.people import players
+from codemojex.play.people.players import Person, Player
+from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import GameOptions, GameView
-from codemojex.play.rooms.players import Person, Player
 from codemojex.play.rooms.rooms import ChatRef, Room
 from codemojex.store import schema
 from codemojex.store.engine import Store

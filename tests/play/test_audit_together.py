@@ -11,10 +11,11 @@ from sqlalchemy import delete, insert, text, update
 
 from codemojex.play.admission import drafts, hints
 from codemojex.play.admission.guesses import Guesses, Source
-from codemojex.play.privacy.pseudonyms import pseudonym
-from codemojex.play.results import scores, settlement
-from codemojex.play.rooms import daily, members
-from codemojex.play.rooms.players import seen
+from codemojex.play.daily import daily
+from codemojex.play.lifecycle import scores, settlement
+from codemojex.play.people.players import seen
+from codemojex.play.people.pseudonyms import pseudonym
+from codemojex.play.rooms import members
 from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from codemojex.store.engine import open_store

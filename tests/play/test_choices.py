@@ -8,8 +8,8 @@ import pytest
 
 from codemojex.play.outbox import addressees, once
 from codemojex.play.people import languages
+from codemojex.play.people.players import Person, seen
 from codemojex.play.rooms import preferences, rooms
-from codemojex.play.rooms.players import Person, seen
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.play.makers import ADA, GROUP, T0

@@ -13,10 +13,11 @@ from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver
 from codemojex.play.admission.guesses import Guesses, Source
-from codemojex.play.results import scores, settlement
-from codemojex.play.rooms import daily, games, members, rooms
+from codemojex.play.daily import daily
+from codemojex.play.lifecycle import scores, settlement
+from codemojex.play.people.players import seen
+from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import seen
 from codemojex.play.rooms.rooms import ChatRef, RoomKind
 from codemojex.play.upkeep import sweep
 from codemojex.store import schema

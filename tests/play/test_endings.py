@@ -7,8 +7,8 @@ import json
 import pytest
 from sqlalchemy import update
 
+from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import cards
-from codemojex.play.results import settlement
 from codemojex.play.rooms import members
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef

@@ -11,12 +11,14 @@ from bench.growth.filling import fill
 from bench.growth.game import OF_WHAT_WAITS
 from codemojex.play.admission import drafts, enqueued, hints, updates
 from codemojex.play.admission.updates import UpdateKey
+from codemojex.play.daily import daily, reminders, streaks
 from codemojex.play.outbox import addressees, once, outbox
 from codemojex.play.outbox.outbox import Draft
+from codemojex.play.people import players
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
-from codemojex.play.results import points, streaks
-from codemojex.play.rooms import daily, games, members, players, preferences, reminders, rooms
+from codemojex.play.results import points
+from codemojex.play.rooms import games, members, preferences, rooms
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import ChatRef

@@ -8,8 +8,8 @@ import pytest
 from sqlalchemy import insert
 
 from codemojex.play.people import access
+from codemojex.play.people.players import Person, seen
 from codemojex.play.results.periods import EVER, EVERYBODY
-from codemojex.play.rooms.players import Person, seen
 from codemojex.play.views import leaderboards
 from codemojex.play.views.leaderboards import Leader, Period, period_key
 from codemojex.store import schema

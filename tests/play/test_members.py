@@ -9,9 +9,9 @@ from datetime import timedelta
 import pytest
 
 from codemojex.game.refusals import NoSuchRoom
+from codemojex.play.people.players import seen
 from codemojex.play.rooms import members, rooms
 from codemojex.play.rooms.members import ALPHABET
-from codemojex.play.rooms.players import seen
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown

@@ -9,9 +9,10 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import update
 
+from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.rooms import games, migration, preferences, rooms
+from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.preferences import SHARED
 from codemojex.play.rooms.rooms import ChatRef

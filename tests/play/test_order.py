@@ -8,8 +8,8 @@ import random
 import pytest
 
 from codemojex.game.modes import Mode
+from codemojex.play.people.players import Person
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import Person
 from codemojex.play.upkeep.audit import audit
 from codemojex.play.views import boards
 from codemojex.store import schema

@@ -9,8 +9,9 @@ import pytest
 
 from codemojex.play.admission import updates
 from codemojex.play.admission.updates import UpdateKey
-from codemojex.play.rooms import players, rooms
-from codemojex.play.rooms.players import Person
+from codemojex.play.people import players
+from codemojex.play.people.players import Person
+from codemojex.play.rooms import rooms
 from codemojex.play.rooms.rooms import ChatRef, RoomKind
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, TryAgain

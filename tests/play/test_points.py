@@ -6,11 +6,12 @@ import asyncio
 
 from sqlalchemy import delete, update
 
+from codemojex.play.lifecycle import migration
+from codemojex.play.people import players
+from codemojex.play.people.players import Person
 from codemojex.play.results import points
 from codemojex.play.results.periods import EVERYBODY
-from codemojex.play.rooms import migration, players
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import Person
 from codemojex.play.views.leaderboards import Period
 from codemojex.play.views.points import points_board
 from codemojex.store import schema

@@ -12,15 +12,17 @@ from sqlalchemy import insert, select, update
 from codemojex.play.admission import drafts, updates
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.admission.updates import UpdateKey
+from codemojex.play.daily import daily, reminders
 from codemojex.play.outbox import once, outbox
 from codemojex.play.outbox.outbox import Draft
+from codemojex.play.people import players
+from codemojex.play.people.players import Person
+from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, pseudonym
 from codemojex.play.privacy import forget as forget_
 from codemojex.play.privacy import requests
-from codemojex.play.privacy.pseudonyms import is_pseudonym, mark_of, pseudonym
 from codemojex.play.privacy.requests import Request, RequestKind
-from codemojex.play.rooms import daily, members, players, preferences, reminders, rooms
+from codemojex.play.rooms import members, preferences, rooms
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import Person
 from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.upkeep.audit import audit

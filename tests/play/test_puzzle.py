@@ -11,8 +11,8 @@ import pytest
 
 from codemojex.game.refusals import AlreadySolved, DayOver, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Limits, Source
+from codemojex.play.daily import daily
 from codemojex.play.outbox import outbox
-from codemojex.play.rooms import daily
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema

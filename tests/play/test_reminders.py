@@ -6,10 +6,10 @@ import asyncio
 from datetime import timedelta
 from functools import partial
 
+from codemojex.play.daily import reminders
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.rooms import reminders
-from codemojex.play.rooms.players import seen
+from codemojex.play.people.players import seen
 from codemojex.store import schema
 from tests.play.makers import ADA, T0, Person, finish_days, mint, rows
 

@@ -10,9 +10,9 @@ from sqlalchemy import insert, update
 
 from codemojex.game.rating import PROVISIONAL, START
 from codemojex.play.admission.guesses import Limits
+from codemojex.play.people.players import seen
 from codemojex.play.results.periods import EVER, EVERYBODY
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import seen
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema

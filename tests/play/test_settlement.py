@@ -10,8 +10,8 @@ from codemojex.game.modes import Mode
 from codemojex.game.refusals import NothingToGiveUp
 from codemojex.game.secret import commitment
 from codemojex.play.admission.guesses import Limits
+from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import outbox
-from codemojex.play.results import settlement
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import schema
 from tests.play.makers import (

@@ -6,8 +6,8 @@ import itertools
 
 from codemojex.game.keyboards import Level
 from codemojex.game.rating import START
+from codemojex.play.people.players import seen
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import seen
 from codemojex.play.views import stats
 from codemojex.play.views.stats import PAGE, StatsView
 from codemojex.store import schema

@@ -12,7 +12,7 @@ from codemojex.play.admission.guesses import Limits
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.rooms import players
+from codemojex.play.people import players
 from codemojex.play.upkeep import retention, sweep
 from codemojex.store import schema
 from tests.play.makers import (

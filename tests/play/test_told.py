@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from codemojex.play.results import scores
+from codemojex.play.lifecycle import scores
 from codemojex.play.upkeep import sweep
 from codemojex.store import schema
 from tests.play.makers import (

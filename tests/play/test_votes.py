@@ -7,11 +7,11 @@ import asyncio
 import pytest
 
 from codemojex.game.refusals import DailyNotGivenUp, NothingToGiveUp, NotYoursToGiveUp, VoteCounted
+from codemojex.play.lifecycle.settlement import SettledGame
+from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.privacy import forget
-from codemojex.play.results.settlement import SettledGame
 from codemojex.play.rooms import members
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.votes import Vote
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, CY, NEAR, SECRET, Person, circle, group, mint, puzzle, rows
 

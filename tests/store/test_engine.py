@@ -12,8 +12,8 @@ from sqlalchemy import Connection, insert, make_url, select, text, update
 from sqlalchemy.exc import DBAPIError, IntegrityError
 from sqlalchemy.util import await_
 
-from codemojex.play.rooms import players
-from codemojex.play.rooms.players import Person
+from codemojex.play.people import players
+from codemojex.play.people.players import Person
 from codemojex.store import schema
 from codemojex.store.engine import MalformedDatabaseUrl, StoreDown, TryAgain, is_outage, open_store
 from codemojex.testing.servers import conninfo

@@ -10,7 +10,7 @@ import pytest
 from sqlalchemy import make_url
 from sqlalchemy.util import await_
 
-from codemojex.play.rooms import players
+from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
 from tests.play.makers import ADA, BO, T0, rows

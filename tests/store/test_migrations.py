@@ -13,8 +13,9 @@ from codemojex.game.keyboards import THEMES
 from codemojex.game.rating import START
 from codemojex.game.secret import commitment
 from codemojex.play.admission.guesses import Guesses, Limits, Source
-from codemojex.play.results import scores, settlement
-from codemojex.play.rooms import games, players
+from codemojex.play.lifecycle import scores, settlement
+from codemojex.play.people import players
+from codemojex.play.rooms import games
 from codemojex.play.upkeep import sweep
 from codemojex.play.upkeep.audit import audit
 from codemojex.store import revision, schema

@@ -11,7 +11,7 @@ import psycopg
 import pytest
 from sqlalchemy import UniqueConstraint, inspect, make_url, text, update
 
-from codemojex.play.rooms import players
+from codemojex.play.people import players
 from codemojex.store import indexes, revision, schema
 from codemojex.store.engine import StoreDown, open_store
 from codemojex.store.errors import SchemaError

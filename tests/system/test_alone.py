@@ -8,8 +8,8 @@ import pytest
 import emq
 from codemojex.outbound.wakeups import announce
 from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.results import scores, settlement
 from codemojex.scoring import worker as scoring
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker

@@ -14,7 +14,7 @@ import pytest
 import emq
 from codemojex.play.admission.guesses import GuessJob, Limits
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.rooms.players import Person
+from codemojex.play.people.players import Person
 from codemojex.scoring.bursts import Bursts, Enqueues
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker

@@ -13,7 +13,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from codemojex.game.keyboards import THEMES
-from codemojex.play.rooms.daily import local_day, theme_of
+from codemojex.play.daily.daily import local_day, theme_of
 from tests.commands import codemojex_here
 from tests.system.test_cli import codemojex
 

@@ -7,16 +7,16 @@ from itertools import product
 
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
+from codemojex.play.daily.daily import SharedDaily
+from codemojex.play.daily.reminders import Reminder
+from codemojex.play.daily.streaks import Streak
+from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.results.streaks import Streak
 from codemojex.play.rooms.challenges import Challenge, FinishedGame
-from codemojex.play.rooms.daily import SharedDaily
 from codemojex.play.rooms.games import EndReason, GameOptions, GameView
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
-from codemojex.play.rooms.reminders import Reminder
 from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.play.rooms.votes import Vote
 from codemojex.play.views.boards import Standing
 from codemojex.play.views.cards import CardView
 from codemojex.play.views.leaderboards import Leader, LeaderBoard, Period

@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 
 from codemojex.game.modes import Mode
 from codemojex.local.telegram.entities import parse_html
+from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.people.languages import LANGUAGES
-from codemojex.play.rooms.votes import Vote
 from codemojex.play.views.cards import CardView
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED

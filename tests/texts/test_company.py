@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from codemojex.game.modes import Mode
-from codemojex.play.rooms.daily import SharedDaily
+from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import Room, RoomKind

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.play.results.streaks import Streak
+from codemojex.play.daily.streaks import Streak
 from codemojex.play.views.leaderboards import RANKED, Leader, LeaderBoard, Period
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import texts_in

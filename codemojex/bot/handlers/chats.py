@@ -14,11 +14,12 @@ from codemojex.bot.filters import EDITED, IN_DISGUISE, ChatMemberHandler, Handle
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import LENGTHS
 from codemojex.game.parsing import MAX_CODE_POINTS, clusters, looks_like_guess
+from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, once
 from codemojex.play.outbox.buttons import Removal
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.people import languages
-from codemojex.play.rooms import migration, players, rooms
+from codemojex.play.people import languages, players
+from codemojex.play.rooms import rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.texts import texts_in
 

@@ -19,12 +19,13 @@ from codemojex.bot.handlers import friend_rooms, games
 from codemojex.bot.turn import Turn
 from codemojex.game.calendar import day_before, local_day, read_clock
 from codemojex.game.refusals import GameRunning, NothingToShare, UnknownArgument
+from codemojex.play.daily import daily as daily_
+from codemojex.play.daily import posts, reminders
+from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.outbox.buttons import Offers
-from codemojex.play.rooms import challenges, posts, reminders
-from codemojex.play.rooms import daily as daily_
+from codemojex.play.people.players import known_player
+from codemojex.play.rooms import challenges
 from codemojex.play.rooms.challenges import FinishedGame
-from codemojex.play.rooms.daily import SharedDaily
-from codemojex.play.rooms.players import known_player
 from codemojex.texts.markup import Html
 from codemojex.texts.options import of_daily
 

@@ -15,11 +15,13 @@ from codemojex.bot.handlers import games as games_
 from codemojex.bot.turn import Turn
 from codemojex.game.calendar import local_day
 from codemojex.game.refusals import NoSuchRoom, RoomNotYours, UnknownArgument
+from codemojex.play.daily import daily
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.rooms import daily, game_options, members, players
+from codemojex.play.people import players
+from codemojex.play.people.players import Player
+from codemojex.play.rooms import game_options, members
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.members import Member
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import blocks

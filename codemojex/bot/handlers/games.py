@@ -26,18 +26,19 @@ from codemojex.game.refusals import (
     OpenedByAdmins,
     UnknownArgument,
 )
+from codemojex.play.daily import daily
+from codemojex.play.lifecycle import settlement, votes
+from codemojex.play.lifecycle.settlement import SettledGame
+from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.buttons import Removal
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.people import languages
-from codemojex.play.results import settlement
-from codemojex.play.results.settlement import SettledGame
-from codemojex.play.rooms import daily, game_options, games, members, preferences, votes
+from codemojex.play.people.players import Player
+from codemojex.play.rooms import game_options, games, members, preferences
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, EndReason, GameOptions, GameView
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.play.rooms.votes import Vote
 from codemojex.play.views import boards, stats
 from codemojex.texts import Texts
 from codemojex.texts.buttons import menu

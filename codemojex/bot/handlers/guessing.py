@@ -30,9 +30,9 @@ from codemojex.play.admission import drafts
 from codemojex.play.admission.guesses import Source
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.buttons import Action, Tap, read_tap
+from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.texts.markup import plain
 from codemojex.texts.symbols import vocabulary

@@ -23,9 +23,9 @@ from codemojex.play.admission import drafts, hints
 from codemojex.play.coaching import Question
 from codemojex.play.outbox import once
 from codemojex.play.outbox.outbox import Draft
+from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.texts.buttons import menu
 from codemojex.texts.markup import plain

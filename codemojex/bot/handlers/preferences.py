@@ -16,10 +16,11 @@ from codemojex.bot.handlers.friend_rooms import only_in_private
 from codemojex.bot.turn import Turn, thread_of
 from codemojex.game.calendar import clock, minute_of
 from codemojex.game.refusals import AdminsOnly, NotASetting
+from codemojex.play.lifecycle import schedules
 from codemojex.play.outbox import addressees
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
-from codemojex.play.rooms import preferences, schedules
+from codemojex.play.rooms import preferences
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.preferences import Setting
 from codemojex.texts import Texts, texts_in

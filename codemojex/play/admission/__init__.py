@@ -1,1 +1,1 @@
-"""What a player sends in: guesses, drafts, hints, and the updates that brought them."""
+"""Player input: guesses, drafts, hints and the updates that carried them."""

@@ -21,8 +21,8 @@ from codemojex.game.keyboards import Level, keyboard_of
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
-from codemojex.play.privacy import pseudonyms
-from codemojex.play.rooms.players import Person, told_of
+from codemojex.play.people import pseudonyms
+from codemojex.play.people.players import Person, told_of
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import AnyRow, AnySelect, chats, games, members, pins, players, rooms

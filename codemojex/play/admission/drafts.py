@@ -15,8 +15,8 @@ from sqlalchemy import Connection, bindparam, delete, insert, select, update
 
 from codemojex.game.pins import Slots, check_position, merge, placed
 from codemojex.game.refusals import GameOver, NotOnKeyboard, StaleDraft
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import Player
 from codemojex.store.locks import lock_player
 from codemojex.store.schema import AnyRow, drafts, guesses, pins
 from codemojex.store.statements import upsert

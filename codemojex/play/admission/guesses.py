@@ -20,8 +20,8 @@ from codemojex.game.calendar import local_day
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.play.outbox.outbox import Mint
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView, Limits
-from codemojex.play.rooms.players import Player
 from codemojex.store.engine import TryAgain
 from codemojex.store.locks import lock_games
 from codemojex.store.schema import AnyRow, UtcDateTime, games, guesses, players

@@ -11,8 +11,8 @@ from sqlalchemy import Connection, exists, func, insert, select
 
 from codemojex.game.refusals import AlreadySolved, GameOver, NoHintsLeft, OutOfGuesses
 from codemojex.game.secret import Dice
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import Player
 from codemojex.store.locks import lock_game
 from codemojex.store.schema import games, guesses, hints
 

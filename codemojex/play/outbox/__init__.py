@@ -1,1 +1,1 @@
-"""What is to be told, written in the transaction that made it true."""
+"""The transactional outbox: notices and cards are written in the transaction that causes them."""

@@ -9,8 +9,8 @@ from datetime import datetime
 
 from sqlalchemy import Connection, select
 
+from codemojex.play.people import players as players_
 from codemojex.play.people.languages import DEFAULT, IN_WORDS, language_for
-from codemojex.play.rooms import players as players_
 from codemojex.play.rooms import rooms
 from codemojex.store.schema import chats, players, updates
 from codemojex.store.statements import listed

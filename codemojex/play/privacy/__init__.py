@@ -1,1 +1,1 @@
-"""What a player may ask of their own data: a copy, and to be forgotten."""
+"""Export and deletion of a player's data."""

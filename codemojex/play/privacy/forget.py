@@ -32,12 +32,12 @@ from sqlalchemy import (
     update,
 )
 
+from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import once, outbox
 from codemojex.play.outbox.outbox import WAITS, Mint, NoticeRef, dumped
-from codemojex.play.privacy import pseudonyms
-from codemojex.play.results import scores, settlement
+from codemojex.play.people import pseudonyms
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_player
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN

@@ -1,1 +1,1 @@
-"""What a scored guess changes: points, winners, standings, seasons."""
+"""Results and their aggregates: standings, points, seasons and rating trends."""

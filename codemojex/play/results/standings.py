@@ -26,7 +26,7 @@ from sqlalchemy import (
 
 from codemojex.game.modes import Mode
 from codemojex.game.scoring import ELSEWHERE, IN_PLACE, net
-from codemojex.play.rooms.players import full_name
+from codemojex.play.people.players import full_name
 from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses, hints, players
 from codemojex.store.statements import listed

@@ -1,4 +1,4 @@
-"""Who plays where: rooms, members, games, the daily code, votes."""
+"""Rooms, their members, and the games opened in them with their options."""
 
 from codemojex.compat import earlier_names
 

@@ -15,10 +15,10 @@ from sqlalchemy import Connection, bindparam, exists, or_, select, update
 from codemojex.game.keyboards import keyboard
 from codemojex.game.refusals import CodeKnown, NoSuchChallenge
 from codemojex.game.secret import Dice
+from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameOptions, GameView, Limits
 from codemojex.play.rooms.members import ALPHABET
-from codemojex.play.rooms.players import Player, full_name
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import is_crack

@@ -8,8 +8,8 @@ from sqlalchemy import Connection, bindparam, exists, select
 
 from codemojex.game.keyboards import DEFAULT_THEME, Level
 from codemojex.game.modes import Mode
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameOptions
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.preferences import Chosen, chosen
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.schema import finishes, games, rooms

@@ -15,7 +15,7 @@ from codemojex.game.modes import Mode
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRefused
 from codemojex.game.secret import Dice, commitment, draw
-from codemojex.play.rooms.players import Player
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN

@@ -11,7 +11,7 @@ from sqlalchemy import Connection, bindparam, delete, exists, null, or_, select,
 
 from codemojex.game.refusals import NoSuchRoom
 from codemojex.game.secret import Dice
-from codemojex.play.rooms.players import Player, full_name
+from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store.engine import TryAgain
 from codemojex.store.schema import AnySelect, games, members, players, rooms

@@ -1,1 +1,1 @@
-"""What finds and mends what a crash left behind, and counts it."""
+"""Operator and maintenance tasks: repair, retention, audit, reports and broadcasts."""

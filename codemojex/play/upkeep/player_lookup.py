@@ -10,7 +10,7 @@ from datetime import datetime
 
 from sqlalchemy import Connection, select
 
-from codemojex.play.privacy.pseudonyms import mark_of
+from codemojex.play.people.pseudonyms import mark_of
 from codemojex.store.schema import AnyRow, bans, players
 
 _PAGE = 5_000

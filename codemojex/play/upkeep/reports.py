@@ -9,7 +9,7 @@ from sqlalchemy import Connection, func, select
 
 from codemojex.play.admission.updates import PUT_OFF
 from codemojex.play.outbox.outbox import DROPPED, WAITS
-from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.deployment import size
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import deployment, games, guesses, notices, players, poison, rooms, updates

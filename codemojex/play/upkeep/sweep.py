@@ -24,12 +24,12 @@ from sqlalchemy import (
 )
 
 from codemojex.play.admission.guesses import GuessJob, guess_job
+from codemojex.play.daily import daily
+from codemojex.play.lifecycle.scores import RESULTS, result_drafts, stored_result
 from codemojex.play.outbox import addressees, cards, outbox
 from codemojex.play.outbox.outbox import ANSWER_LOST, DROPPED, ONCE, SPENT, WAITS, Mint, NoticeRef
-from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
-from codemojex.play.results.scores import RESULTS, result_drafts, stored_result
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.results.standings import standings
-from codemojex.play.rooms import daily
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.upkeep.audit import NOTICE_PATIENCE, PATIENCE
 from codemojex.store.locks import lock_guess_ids

@@ -1,1 +1,1 @@
-"""What is read and not changed: boards, the newest guesses, statistics."""
+"""Read-only queries for boards, cards, leaderboards and statistics."""

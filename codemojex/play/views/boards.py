@@ -14,10 +14,10 @@ from sqlalchemy import Connection, bindparam, func, or_, select
 
 from codemojex.game.modes import Mode
 from codemojex.play.admission import hints
+from codemojex.play.people.players import full_name
 from codemojex.play.results.standings import Place, Standings, among, standings
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import full_name
 from codemojex.store.schema import AnyRow, AnySelect, cards, guesses, notices, players
 from codemojex.store.statements import listed
 

@@ -9,12 +9,12 @@ from sqlalchemy import ColumnElement, Connection, FromClause, and_, exists, func
 
 from codemojex.game.pins import no_pins
 from codemojex.play.admission.drafts import pinned
+from codemojex.play.lifecycle import votes
+from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.once import NO_TIPS
-from codemojex.play.rooms import votes
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.rooms.votes import Vote
 from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_on
 from codemojex.store.predicates import is_crack
 from codemojex.store.schema import (

@@ -10,8 +10,8 @@ from typing import Any
 from sqlalchemy import Connection, and_, bindparam, func, literal, or_, select
 
 from codemojex.game.calendar import day_before, local_day
+from codemojex.play.people.players import full_name
 from codemojex.play.results.periods import EVER, EVERYBODY, month_of, week_of
-from codemojex.play.rooms.players import full_name
 from codemojex.store.schema import AnyRow, players, seasons
 
 FIRST = 10

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 from sqlalchemy import ColumnElement, Connection, bindparam, func, select
 
+from codemojex.play.people.players import full_name
 from codemojex.play.results.periods import EVERYBODY
-from codemojex.play.rooms.players import full_name
 from codemojex.play.views.leaderboards import FIRST, RANKED, Period, period_key
 from codemojex.store.schema import AnyRow, players, points
 

@@ -9,8 +9,8 @@ from sqlalchemy import Connection, and_, bindparam, func, select
 
 from codemojex.game.calendar import day_before
 from codemojex.play.outbox.cards import Card, CardKind
+from codemojex.play.people.players import full_name
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import full_name
 from codemojex.store.predicates import IS_CLOSED
 from codemojex.store.schema import (
     cards,

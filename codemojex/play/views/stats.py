@@ -11,9 +11,10 @@ from sqlalchemy import Connection, bindparam, func, or_, select, union_all
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.rating import PROVISIONAL
-from codemojex.play.results import streaks, trend
+from codemojex.play.daily import streaks
+from codemojex.play.daily.streaks import Streak
+from codemojex.play.results import trend
 from codemojex.play.results.periods import EVER, EVERYBODY
-from codemojex.play.results.streaks import Streak
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind

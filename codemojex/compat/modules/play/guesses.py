@@ -13,8 +13,8 @@ from codemojex.compat.transactions import AsyncTransaction
 from codemojex.play.admission import guesses
 from codemojex.play.admission.guesses import Limits, Receipt, Source
 from codemojex.play.outbox.outbox import Mint
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.players import Player
 
 __all__ = ["Guesses", "Limits", "Receipt", "Source"]
 

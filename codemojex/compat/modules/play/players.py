@@ -1,8 +1,8 @@
 """The import path ``codemojex.play.players``."""
 
 from codemojex.compat.transactions import awaitable_in_async
-from codemojex.play.rooms import players
-from codemojex.play.rooms.players import Person, Player
+from codemojex.play.people import players
+from codemojex.play.people.players import Person, Player
 
 __all__ = ["Person", "Player", "is_known", "seen"]
 

@@ -24,7 +24,7 @@ from sqlalchemy import (
 )
 
 from codemojex.play.outbox.outbox import WAITS
-from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import (

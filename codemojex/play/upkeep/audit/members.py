@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from sqlalchemy import ColumnElement, bindparam, exists, or_, select
 
-from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.upkeep.audit.check import (
     Check,

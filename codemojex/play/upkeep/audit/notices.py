@@ -8,7 +8,7 @@ from datetime import timedelta
 from sqlalchemy import exists, or_, select
 
 from codemojex.play.outbox.outbox import MOST_SENDS, WAITS
-from codemojex.play.privacy.pseudonyms import LOWEST_CHAT
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.upkeep.audit.check import (
     PATIENCE,
     Check,

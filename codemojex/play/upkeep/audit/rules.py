@@ -15,7 +15,7 @@ from codemojex.game.keyboards import Level
 from codemojex.game.scoring import score
 from codemojex.game.secret import verify
 from codemojex.game.streaks import follow
-from codemojex.play.results.streaks import as_run
+from codemojex.play.daily.streaks import as_run
 from codemojex.store.schema import (
     AnyRow,
     days,

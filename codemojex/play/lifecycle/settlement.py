@@ -19,17 +19,18 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, delete, func, select, union, update
 
 from codemojex.game.calendar import day_end
+from codemojex.play.daily import puzzles
+from codemojex.play.daily.daily import GRACE
+from codemojex.play.lifecycle import schedules
+from codemojex.play.lifecycle.scores import RESULTS, result_data, result_drafts, score_rest, stored_result
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
-from codemojex.play.results import puzzles, seasons
+from codemojex.play.people.players import full_name
+from codemojex.play.results import seasons
 from codemojex.play.results.result import Result
-from codemojex.play.results.scores import RESULTS, result_data, result_drafts, score_rest, stored_result
 from codemojex.play.results.seasons import Ended
 from codemojex.play.results.standings import Place, Standings, standings
-from codemojex.play.rooms import schedules
-from codemojex.play.rooms.daily import GRACE
 from codemojex.play.rooms.games import EndReason, GameState
-from codemojex.play.rooms.players import full_name
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_finishers
 from codemojex.store.predicates import IS_OPEN, is_crack

@@ -21,12 +21,12 @@ from codemojex.game.refusals import (
     NotYoursToGiveUp,
     VoteCounted,
 )
+from codemojex.play.lifecycle.settlement import SettledGame, settle
 from codemojex.play.outbox.outbox import Mint
-from codemojex.play.privacy.pseudonyms import is_pseudonym
-from codemojex.play.results.settlement import SettledGame, settle
+from codemojex.play.people.players import Player
+from codemojex.play.people.pseudonyms import is_pseudonym
 from codemojex.play.rooms import games, members
 from codemojex.play.rooms.games import EndReason, GameView
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store import schema
 from codemojex.store.locks import lock_game

@@ -11,23 +11,21 @@ from dataclasses import asdict, dataclass
 from datetime import date, datetime, timedelta
 from functools import cache
 from itertools import groupby
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sqlalchemy import Connection, Integer, String, case, func, or_, select, true
 
 from codemojex.game.calendar import day_end, local_date, local_day
 from codemojex.game.streaks import Run
+from codemojex.play.daily import reminders as reminders_
+from codemojex.play.daily import streaks
+from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.results import streaks
+from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Place, Standings, among
-from codemojex.play.results.streaks import Finish
-from codemojex.play.rooms import reminders as reminders_
 from codemojex.store.locks import lock_finishers
 from codemojex.store.schema import AnyRow, days, games, guesses, reminders, rooms, tallies
 from codemojex.store.statements import given, pair_listed, upsert
-
-if TYPE_CHECKING:
-    from codemojex.play.results.result import Result
 
 FEW = 10
 """Among fewer players than these it says nothing to be better than some."""

@@ -18,12 +18,12 @@ from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver
 from codemojex.game.secret import Dice
-from codemojex.play.results import puzzles, streaks
-from codemojex.play.results.puzzles import SharedDaily, Solved
+from codemojex.play.daily import puzzles, streaks
+from codemojex.play.daily.puzzles import SharedDaily, Solved
+from codemojex.play.people.players import Player
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms import members
 from codemojex.play.rooms.games import GameOptions, GameState, GameView, Limits
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, games, guesses, players, rooms

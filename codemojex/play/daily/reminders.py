@@ -17,10 +17,10 @@ from sqlalchemy import Connection, Integer, String, bindparam, func, select, tru
 from sqlalchemy.types import TypeEngine
 
 from codemojex.game.calendar import at_minute, day_end, local_date, local_day, minute_of, next_at
+from codemojex.play.daily import streaks
+from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import WAITS, Draft, Mint, NoticeRef
-from codemojex.play.results import streaks
-from codemojex.play.results.streaks import Finish
 from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, notices, players, reminders
 from codemojex.store.statements import given, upsert
 

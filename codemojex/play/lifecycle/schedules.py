@@ -19,13 +19,14 @@ from sqlalchemy import Connection, bindparam, delete, select
 
 from codemojex.game.calendar import local_day, next_at, read_clock
 from codemojex.game.refusals import GameRunning
+from codemojex.play.daily import posts
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import Mint, NoticeRef
-from codemojex.play.privacy import pseudonyms
-from codemojex.play.rooms import game_options, games, posts, preferences, rooms
+from codemojex.play.people import pseudonyms
+from codemojex.play.people.players import Player
+from codemojex.play.rooms import game_options, games, preferences, rooms
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
-from codemojex.play.rooms.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.schema import AnyRow, players, schedules
 from codemojex.store.statements import upsert

@@ -16,11 +16,11 @@ from sqlalchemy import Connection, bindparam, select
 
 from codemojex.game.refusals import DayOver
 from codemojex.game.secret import Dice
+from codemojex.play.daily import daily
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.cards import CardKind
 from codemojex.play.outbox.outbox import Mint, NoticeRef
-from codemojex.play.rooms import daily
-from codemojex.play.rooms.players import Player
+from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import Room
 from codemojex.store.schema import cards as cards_
 from codemojex.store.schema import entrants

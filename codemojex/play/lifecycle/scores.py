@@ -19,14 +19,13 @@ from sqlalchemy import ColumnElement, Connection, Integer, bindparam, case, func
 from codemojex.game.modes import Mode
 from codemojex.game.scoring import Score, percent
 from codemojex.game.scoring import score as score_guess
+from codemojex.play.daily import posts, puzzles
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
-from codemojex.play.results import puzzles
+from codemojex.play.people.players import full_name
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Standings, standings
-from codemojex.play.rooms import posts
 from codemojex.play.rooms.games import GameState
-from codemojex.play.rooms.players import full_name
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms

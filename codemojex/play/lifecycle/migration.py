@@ -14,9 +14,9 @@ from typing import Any
 
 from sqlalchemy import Connection, Table, bindparam, delete, exists, func, select, update
 
+from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import cards as cards_
 from codemojex.play.outbox.outbox import WAITS, Mint, NoticeRef
-from codemojex.play.results import settlement
 from codemojex.play.rooms import rooms as rooms_
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, Room, as_room

@@ -12,10 +12,10 @@ from datetime import datetime
 
 from sqlalchemy import Connection, bindparam, func, select, update
 
+from codemojex.play.daily.reminders import is_busy
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
 from codemojex.play.people.languages import language_for
-from codemojex.play.rooms.reminders import is_busy
 from codemojex.store.schema import AnyRow, broadcasts, players
 
 SETTING = "news"

@@ -1,0 +1,1 @@
+"""The daily puzzle: its game, results, streaks, reminders and group posts."""
