@@ -113,7 +113,7 @@ freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<c
 	@$(BIN)/python -m tests.compat.freeze $(REF)
 
 picture: $(VENV)/tests ## Retake the screenshots in the README and docs. Needs Chromium.
-	@$(BIN)/python -m tests.web.picture $(ARGS)
+	@$(BIN)/python -m tests.local.web.picture $(ARGS)
 
 clean: ## Remove the virtual environment, caches and build output.
 	rm -rf $(VENV) bench/.peers .mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis dist build

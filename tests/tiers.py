@@ -48,7 +48,7 @@ SMOKE = {
     "tests/system/test_guess_path.py::test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered[postgres]",
     "tests/system/test_guess_path.py::test_the_token_is_in_no_log_line[sqlite]",  # `codemojex up`
     "tests/system/test_worker_death.py::test_a_worker_killed_in_mid_batch_leaves_its_guesses_to_another[sqlite]",
-    "tests/web/test_alone.py::test_ada_types_guesses_and_cracks_it",
+    "tests/local/web/test_alone.py::test_ada_types_guesses_and_cracks_it",
 }
 
 # Where these are asked for, one value of a parameter says whether the function works; others are for `make test-all`.

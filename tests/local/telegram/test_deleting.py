@@ -1,0 +1,108 @@
+"""deleteMessage and deleteMessages: what a bot may take away, and for how long."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import AsyncIterator
+
+import pytest
+import telegram
+from telegram.error import BadRequest
+
+from codemojex.local.telegram import Group, LocalTelegram, Options, Person
+from tests.local.telegram.conftest import Call
+
+HOUR_S = 3_600.0
+
+
+class Clock:
+    """Unix seconds, moved by hand."""
+
+    def __init__(self) -> None:
+        self.now = time.time()
+
+    def __call__(self) -> float:
+        return self.now
+
+
+@pytest.fixture
+def clock() -> Clock:
+    return Clock()
+
+
+@pytest.fixture
+async def tg(clock: Clock) -> AsyncIterator[LocalTelegram]:
+    async with LocalTelegram(options=Options(clock=clock)) as local:
+        yield local
+
+
+async def test_after_two_days_a_message_stays(
+    clock: Clock, ada: Person, fruit: Group, bot: telegram.Bot
+) -> None:
+    # given
+    fruit.promote_bot()
+    chats = {ada.id: "for everyone", fruit.id: "for everyone"}
+    await ada.send("/start")
+    old = [await bot.send_message(chat, "old") for chat in chats]
+    clock.now += 47 * HOUR_S
+    new = [await bot.send_message(chat, "new") for chat in chats]
+
+    # when
+    clock.now += 2 * HOUR_S
+
+    # then
+    for message in old:
+        with pytest.raises(BadRequest, match="Message can't be deleted for everyone"):
+            await message.delete()
+    for message in new:
+        assert await message.delete()
+
+
+async def test_a_dice_in_private_stays_for_a_day(clock: Clock, ada: Person, bot: telegram.Bot) -> None:
+    thrown = await ada.dice()
+    with pytest.raises(BadRequest, match="can't be deleted"):
+        await bot.delete_message(ada.id, thrown.message_id)
+    clock.now += 25 * HOUR_S
+    assert await bot.delete_message(ada.id, thrown.message_id)
+
+
+async def test_many_go_at_once_and_those_that_are_gone_are_passed_over(
+    ada: Person, bot: telegram.Bot
+) -> None:
+    # given
+    await ada.send("/start")
+    sent = [(await bot.send_message(ada.id, str(number))).message_id for number in range(3)]
+
+    # when
+    await bot.delete_messages(ada.id, [*sent[:2], sent[0], 9_999])
+
+    # then
+    assert [message.text for message in ada.messages] == ["/start", "2"]
+
+
+async def test_of_many_none_goes_when_one_may_not(fruit: Group, bo: Person, bot: telegram.Bot) -> None:
+    # given
+    board = await bot.send_message(fruit.id, "board")
+    said = await bo.say(fruit, "mine")
+
+    # when
+    with pytest.raises(BadRequest, match="Message can't be deleted"):
+        await bot.delete_messages(fruit.id, [board.message_id, said.message_id])
+
+    # then
+    assert [message.text for message in fruit.messages] == ["board", "mine"]
+
+
+@pytest.mark.parametrize(
+    ("numbers", "why"),
+    [
+        ("[]", "message identifiers are not specified"),
+        (str(list(range(1, 102))), "too many message identifiers specified"),
+        ('["x"]', "must be an Integer"),
+        ("7", "must be of type Array"),
+    ],
+)
+async def test_a_list_that_is_none_is_refused(ada: Person, call: Call, numbers: str, why: str) -> None:
+    await ada.send("/start")
+    status, body = await call("deleteMessages", chat_id=ada.id, message_ids=numbers)
+    assert (status, why in body["description"]) == (400, True)

@@ -1,0 +1,192 @@
+"""Inline mode: what people ask by the bot's name, what it may offer, and the messages sent by way of it."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from typing import Any
+
+import pytest
+import telegram
+from telegram import (
+    InlineKeyboardButton,
+    InlineKeyboardMarkup,
+    InlineQueryResultArticle,
+    InlineQueryResultCachedPhoto,
+    InlineQueryResultsButton,
+    InputTextMessageContent,
+)
+from telegram.error import BadRequest
+
+from codemojex.local.telegram import CannotDo, Group, InlineAnswer, LocalTelegram, Options, Person
+from tests.local.telegram.conftest import Call
+from tests.local.telegram.pictures import png
+
+_KEYBOARD = InlineKeyboardMarkup([[InlineKeyboardButton("Join", callback_data="join")]])
+
+
+def article(id: str = "a", text: str = "<b>Mine</b>") -> InlineQueryResultArticle:
+    content = InputTextMessageContent(text, parse_mode="HTML")
+    return InlineQueryResultArticle(id, "My result", content, reply_markup=_KEYBOARD, description="4 of 8")
+
+
+@pytest.fixture
+async def tg() -> AsyncIterator[LocalTelegram]:
+    async with LocalTelegram(options=Options(feedback=True)) as local:
+        yield local
+
+
+async def asked(tg: LocalTelegram) -> str:
+    """The id of the query that waits for its answer."""
+    while True:
+        for update in reversed(tg.pending()):
+            if "inline_query" in update:
+                return str(update["inline_query"]["id"])
+        await asyncio.sleep(0)
+
+
+async def offered(
+    tg: LocalTelegram, bot: telegram.Bot, ada: Person, text: str, where: Group | None = None, **answer: Any
+) -> InlineAnswer:
+    """Ada asks, the bot answers."""
+    tg.world.updates.clear()
+    asking = asyncio.create_task(ada.ask(text, where))
+    await bot.answer_inline_query(await asked(tg), **{"results": [article()], **answer})
+    return await asking
+
+
+async def test_a_result_is_sent_by_its_person_by_way_of_the_bot(
+    tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
+) -> None:
+    # when
+    offer = await offered(
+        tg, bot, ada, "daily", fruit, button=InlineQueryResultsButton("Play", start_parameter="daily")
+    )
+    sent = await ada.choose(offer.query_id, "a", fruit)
+
+    # then
+    assert [(each.title, each.description) for each in offer.results] == [("My result", "4 of 8")]
+    assert offer.button == ("Play", "daily")
+    assert (sent.text, sent.sender_id, sent.raw["via_bot"]["id"]) == ("Mine", ada.id, bot.id)
+    query, message, chosen = await bot.get_updates(timeout=0)
+    assert query.inline_query is not None
+    assert (query.inline_query.query, query.inline_query.chat_type) == ("daily", "group")
+    assert message.message is not None
+    assert message.message.via_bot is not None
+    assert chosen.chosen_inline_result is not None
+    assert chosen.chosen_inline_result.inline_message_id is not None
+
+
+async def test_the_bot_knows_such_a_message_by_an_id_alone(
+    tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
+) -> None:
+    # given
+    strange = tg.group("No bots", members=[bo], admins=[ada], bot=False)
+    offer = await offered(tg, bot, ada, "duel", strange)
+    sent = await ada.choose(offer.query_id, "a", strange)
+
+    # when
+    await bo.press(sent, "Join", where=strange)
+
+    # then
+    query = (await bot.get_updates(timeout=0))[-1].callback_query
+    assert query is not None
+    assert (query.message, query.data) == (None, "join")
+    assert await bot.edit_message_text("Bo is in", inline_message_id=query.inline_message_id)
+    assert strange.messages[-1].text == "Bo is in"
+    with pytest.raises(BadRequest, match=r"(?i)message_id_invalid"):
+        await bot.edit_message_text("x", inline_message_id="inline_1_1")
+
+
+async def test_an_answer_is_remembered_for_its_time_and_its_person(
+    tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
+) -> None:
+    # given
+    mine = await offered(tg, bot, ada, "me", cache_time=60, is_personal=True)
+    ours = await offered(tg, bot, ada, "all", cache_time=60)
+    short = await offered(tg, bot, ada, "short", cache_time=0)
+
+    # when / then
+    assert await ada.ask("me") is mine
+    assert await bo.ask("all") is ours
+    assert await offered(tg, bot, bo, "me") is not mine
+    assert await offered(tg, bot, ada, "short") is not short
+
+
+async def test_an_answer_that_comes_too_late_is_refused(
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot
+) -> None:
+    with pytest.raises(TimeoutError):
+        await ada.ask("x", within_s=0)
+    with pytest.raises(BadRequest, match="Query is too old"):
+        await bot.answer_inline_query(await asked(tg), [])
+    with pytest.raises(CannotDo, match="offers nothing"):
+        await ada.choose("1", "a")
+
+
+async def test_without_inline_mode_nobody_asks() -> None:
+    ada = LocalTelegram(options=Options(inline=False)).person("Ada")
+    with pytest.raises(CannotDo, match="no inline mode"):
+        await ada.ask()
+
+
+async def test_a_picture_is_offered_by_its_id(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+    # given
+    await ada.send("/start")
+    photo = (await bot.send_photo(ada.id, png())).photo[-1].file_id
+
+    # when
+    result = InlineQueryResultCachedPhoto("p", photo, title="A picture", caption="4 of 8")
+    offer = await offered(tg, bot, ada, "", results=[result])
+    sent = await ada.choose(offer.query_id, "p")
+
+    # then
+    assert (sent.text, sent.raw["photo"][0]["file_id"]) == ("4 of 8", photo)
+
+
+_CONTENT = {"message_text": "x"}
+_ARTICLE = {"type": "article", "id": "a", "title": "A", "input_message_content": _CONTENT}
+
+
+@pytest.mark.parametrize(
+    ("results", "more", "why"),
+    [
+        ([_ARTICLE] * 51, {}, "RESULTS_TOO_MUCH"),
+        ([_ARTICLE] * 2, {}, "RESULT_ID_DUPLICATE"),
+        ([_ARTICLE | {"id": "x" * 65}], {}, "RESULT_ID_INVALID"),
+        ([_ARTICLE | {"title": " "}], {}, "ARTICLE_TITLE_EMPTY"),
+        ([_ARTICLE | {"colour": 1}], {}, 'knows no field "colour"'),
+        ([_ARTICLE | {"input_message_content": {"message_text": ""}}], {}, "message text is empty"),
+        ([{"type": "article", "id": "a", "title": "A"}], {}, "input message content is not specified"),
+        ([{"type": "gif", "id": "a"}], {}, 'does not model inline results of type "gif"'),
+        ([], {"button": '{"text": "x", "start_parameter": "a b"}'}, "START_PARAM_INVALID"),
+        ([], {"next_offset": "x" * 65}, "NEXT_OFFSET_INVALID"),
+    ],
+)
+async def test_what_cannot_be_offered_is_refused(
+    call: Call, results: list[object], more: dict[str, str], why: str
+) -> None:
+    status, body = await call("answerInlineQuery", inline_query_id="1", results=json.dumps(results), **more)
+    assert (status, why in body["description"]) == (400, True), body
+
+
+@pytest.mark.parametrize(
+    ("action", "why"),
+    [
+        ({"switch_inline_query": "duel"}, ""),
+        ({"switch_inline_query_current_chat": ""}, ""),
+        ({"copy_text": {"text": "code"}}, ""),
+        ({"copy_text": {"text": "x" * 257}}, "BUTTON_COPY_TEXT_INVALID"),
+        ({"switch_inline_query": "x" * 257}, "BUTTON_DATA_INVALID"),
+        ({"switch_inline_query": 1}, 'Field "switch_inline_query" must be of type String'),
+    ],
+)
+async def test_buttons_that_ask_and_copy(
+    ada: Person, call: Call, action: dict[str, object], why: str
+) -> None:
+    await ada.send("/start")
+    markup = json.dumps({"inline_keyboard": [[{"text": "x", **action}]]})
+    _, body = await call("sendMessage", chat_id=ada.id, text="x", reply_markup=markup)
+    assert why in body.get("description", "")
+    assert body["ok"] is not bool(why)

@@ -1,0 +1,67 @@
+"""Flow: an operator finds dead jobs on the console and sends them back, on a phone and on a desktop, light and dark."""
+
+from __future__ import annotations
+
+from playwright.async_api import Browser, expect
+
+import emq
+from emq import console
+from tests.emq.core.makers import Maker
+from tests.local.web.tab import PHONE
+from tests.local.web.test_looks import CONTRAST
+
+DESKTOP = (1280, 800)
+WIDTHS = "[document.documentElement.scrollWidth, innerWidth]"
+READ = ".tabs a, .tabs b, .chart span, .chart strong, dt, dd, small, .note, .note a, .bad, .letters p, button, code"
+CONTRASTS = (
+    f"all => all.filter((each) => each.checkVisibility()).map((each) => [({CONTRAST})(each), each.outerHTML])"
+)
+
+
+async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: str, queue: str) -> None:
+    async with emq.connect(valkey_url) as conn, console.serving(console.Site(conn, [queue])) as address:
+        # given
+        make, wrong = Maker(conn, queue), []
+        for _ in range(3):
+            await make.dead()
+        page = await browser.new_page()
+        page.on("console", lambda said: wrong.append(said.text))
+        page.on("pageerror", lambda error: wrong.append(str(error)))
+
+        async def fits() -> None:
+            """Nothing is cut off, and everything can be read."""
+            for (width, height), scheme in ((DESKTOP, "light"), (PHONE, "dark")):
+                await page.set_viewport_size({"width": width, "height": height})
+                await page.emulate_media(color_scheme=scheme)
+                wide, there = await page.evaluate(WIDTHS)
+                assert wide <= there
+                seen = await page.locator(READ).evaluate_all(CONTRASTS)
+                assert [each for each in seen if each[0] < 4.5] == []
+
+        # when: from the queue to its dead jobs
+        await page.goto(address)
+        await page.get_by_role("link", name=queue).click()
+        await expect(page.get_by_text("has dead letters")).to_be_visible()
+        await fits()
+        await page.get_by_role("link", name="Dead 3").click()
+        await fits()
+
+        # then: one that dies meanwhile is counted at once
+        await make.dead()
+        await expect(page.get_by_role("link", name="Dead 4")).to_be_visible()
+
+        # when: all that are shown go back
+        await page.get_by_label("Choose all 3").check()
+        await page.get_by_role("button", name="Requeue", exact=True).click()
+        await expect(page.get_by_role("status")).to_have_text("3 jobs wait again.")
+
+        # when: the last one is removed, after a question
+        await page.get_by_role("checkbox").last.check()
+        await page.get_by_role("button", name="Remove …").click()
+        await page.get_by_text("for good?").locator("..").get_by_role("button", name="Remove").click()
+
+        # then
+        await expect(page.get_by_text("No job is dead.")).to_be_visible()
+        assert len(await make.members(make.keys.pending)) == 3
+        await page.close()
+        assert wrong == []
