@@ -1,6 +1,6 @@
 """Can people win? Three players of different care play the puzzles of every level, again and again.
 
-python -m bench.balance     # some minutes; writes docs/balance.md and codemojex/game/difficulty.py
+python -m bench.balance     # takes minutes; writes docs/design/balance.md and codemojex/game/difficulty.py
 """
 
 from __future__ import annotations
@@ -154,29 +154,29 @@ def measure(puzzle: Puzzle, games: int) -> Measured:
 OF = 1_000
 # Large keyboards take long, and nobody needs the tenth of a percent.
 _GAMES = {6: 4_000, 8: 2_000, 12: 300, 18: 150}
+_TITLES = {Mode.PEGS: "Marks", Mode.CLASSIC: "Points"}
 _ROOT = Path(__file__).parents[1]
-_PAGE = """# Balance
+_PAGE = """# Game balance
 
-How often does somebody win who knows only what the bot says? Three simulated players guess, each time, any code that
-would have given the last answers, and none twice: one keeps the last two answers in mind, one the last three, as a
-careful person does without pen and paper, and one has noted all. Written by `python -m bench.balance`.
+These tables show how often a player wins on each level. Three simulated players guess a random new code that fits the
+answers they remember: the last two, the last three, or all. The one who remembers three is the *careful player* that
+ratings compare with. The last column is the median number of guesses that this player needs.
+
+`python -m bench.balance` writes this page, from 150 to 4,000 games per level, and the table that ratings use.
 
 {tables}
 
-## The aims
+## Targets
 
-`tests/bench/test_balance.py` holds them.
+A test checks that:
 
-* `first` is won by 85 % or more of those who keep two answers in mind: a first game is a won one.
-* The puzzle of the day, `easy`, is cracked by 80 to 92 % of those who keep three.
-* Each level is clearly harder than the one before.
-
-Ratings compare people with the careful player; `codemojex/game/difficulty.py` has what those needed, from the same
-games.
+- players who remember two answers win at least 85% of `first` games;
+- careful players win 80 to 92% of `easy` games, the level of the weekday daily;
+- each level is clearly harder than the one before.
 """
 _MODULE = '''"""How hard the puzzles are: what simulated players needed. Written by `python -m bench.balance`.
 
-docs/balance.md shows them.
+docs/design/balance.md shows them.
 """
 
 from __future__ import annotations
@@ -203,13 +203,9 @@ First by a careful player, who keeps the last three answers in mind, then by one
 
 def _table(mode: Mode, measured: Mapping[Puzzle, Measured]) -> Iterator[str]:
     """What is won on each level in a mode, as lines of the page."""
-    yield f"## In {mode}"
+    yield f"## {_TITLES[mode]} mode"
     yield ""
-    yield (
-        "| level | code | guesses | "
-        + " | ".join(player.name for player in PLAYERS)
-        + " | half of the careful need |"
-    )
+    yield ("| Level | Code | Guesses | " + " | ".join(player.name for player in PLAYERS) + " | Median |")
     yield "|---|---|---:|" + "---:|" * (len(PLAYERS) + 1)
     for level in Level:
         found = measured[Puzzle(level.places, level.size, mode)]
@@ -238,7 +234,7 @@ def main() -> None:
             measured[puzzle] = measure(puzzle, _GAMES[level.size])
             print(_row(measured[puzzle]), flush=True)
     tables = "\n".join(line for mode in TOLD for line in _table(mode, measured)).rstrip()
-    (_ROOT / "docs/balance.md").write_text(_PAGE.format(tables=tables), encoding="utf-8")
+    (_ROOT / "docs/design/balance.md").write_text(_PAGE.format(tables=tables), encoding="utf-8")
     rows = "\n".join(map(_row, measured.values()))
     module = _ROOT / "codemojex/game/difficulty.py"
     module.write_text(_MODULE.format(of=OF, rows=rows), encoding="utf-8")

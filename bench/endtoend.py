@@ -75,8 +75,7 @@ async def _on(name: str) -> Section:
         f"At most {most.rate_answered:,.0f} guesses a second were answered. Then a guess took {whole:,.0f} µs of "
         f"processor time: {used}. "
         f"{(os.cpu_count() or 1) * 1e6 / whole:,.0f} guesses a second is what that leaves room for; "
-        "what waits for whom, [operations.md](../docs/operations.md#what-ends-the-rate) says. "
-        + _sound(reports),
+        "see [Throughput limits](../docs/operating/scale.md#throughput-limits). " + _sound(reports),
     )
 
 

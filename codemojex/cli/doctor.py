@@ -102,7 +102,7 @@ async def _database(settings: Settings) -> list[Finding]:
             "audit",
             Level.FAILED,
             f"{bad.name}: {bad.count}",
-            "run `codemojex audit` for examples, and see docs/operations.md for the fix",
+            "run `codemojex audit` for examples, and see docs/reference/audit.md for the fix",
         )
         for bad in report.violations
     ]
@@ -113,7 +113,7 @@ def connections_finding(free: int) -> Finding:
     """Check that PostgreSQL has enough free connections for another process."""
     if free >= CONNECTIONS:
         return Finding("connections", Level.OK, f"PostgreSQL has {free} free connections")
-    cure = "raise max_connections or use PgBouncer; see docs/operations.md"
+    cure = "raise max_connections or use PgBouncer; see docs/operating/scale.md"
     seen = f"PostgreSQL has {free} free connections, and a process uses up to {CONNECTIONS}"
     return Finding("connections", Level.NOTE, seen, cure)
 

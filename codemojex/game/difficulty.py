@@ -1,6 +1,6 @@
 """How hard the puzzles are: what simulated players needed. Written by `python -m bench.balance`.
 
-docs/balance.md shows them.
+docs/design/balance.md shows them.
 """
 
 from __future__ import annotations

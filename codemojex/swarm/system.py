@@ -104,7 +104,7 @@ class System:
     async def renew(self, every_s: float) -> None:
         """Replace one process after the other while everything goes on.
 
-        With processes of the version before it is the upgrade of docs/operations.md, and comes to an end.
+        With processes of an older version, this performs one rolling upgrade and then stops.
         """
         if not self.outdated:
             while True:

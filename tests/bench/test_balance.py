@@ -1,4 +1,4 @@
-"""People can win: what docs/balance.md promises of the levels, played by simulated players with known dice."""
+"""The levels meet the targets in docs/design/balance.md, played by seeded simulated players."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The two monitoring pages list exactly the metrics that a process exports."""
+"""The metrics reference lists exactly the metrics that a running process exports."""
 
 from __future__ import annotations
 
@@ -14,30 +14,9 @@ from tests.databases import sqlite_url  # noqa: F401  a fixture by import
 from tests.system.deployment import Deployment
 from tests.system.operator import operator
 
-DOCS = Path(__file__).parents[2] / "docs"
-
-
-def _section(page: str, heading: str) -> str:
-    text = (DOCS / page).read_text()
-    return text.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-
-
-FIGURES = _section("operating/monitor.md", "Metrics")
-EMQ = _section("emq/monitoring.md", "Metrics")
-
-ROW = re.compile(r"^\| (`(?:codemojex|process|emq)_[^|]+) \|([^|]*)\|([^|]*)\|$", re.MULTILINE)
+PAGE = (Path(__file__).parents[2] / "docs/reference/metrics.md").read_text("utf-8")
+ROW = re.compile(r"^\| `(\w+)` \| (\w+) \|([^|]*)\|([^|]*)\|$", re.MULTILINE)
 CODE = re.compile(r"`([^`]+)`")
-
-Rows = dict[str, tuple[set[str], str]]
-
-
-def rows(page: str) -> Rows:
-    """The tables' figures: name -> (its labels, what the page says)."""
-    return {
-        name: (set(CODE.findall(labels)), said.strip())
-        for names, labels, said in ROW.findall(page)
-        for name in CODE.findall(names)
-    }
 
 
 @pytest.fixture
@@ -48,7 +27,7 @@ async def families(
     valkey_url,
     queue,
 ) -> AsyncIterator[list[Metric]]:
-    """What a process with a bot and a worker tells."""
+    """The metrics of a process that runs every role."""
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify", "OPS_LISTEN": "127.0.0.1:0"}
     deployment = Deployment(short_folder, sqlite_url, valkey_url, names)
     try:
@@ -60,27 +39,21 @@ async def families(
         await deployment.close()
 
 
-async def test_every_figure_has_a_help_text_and_a_row_and_every_row_a_figure(families):
-    # given
-    told = {_name(family): family for family in families}
-    written = rows(FIGURES) | {_full(name, said): (of, said) for name, (of, said) in rows(EMQ).items()}
+async def test_exported_metrics_match_the_reference(families):
+    exported = {_name(family): family for family in families}
+    rows = {name: rest for name, *rest in ROW.findall(PAGE)}
 
-    # then
-    assert set(told) == set(written)
-    for name, family in told.items():
-        assert family.documentation.strip(), name
+    assert set(exported) == set(rows) | set(re.findall(r"`(process_\w+)`", PAGE))
+    for name, (kind, label, description) in rows.items():
+        family = exported[name]
         labels = {label for sample in family.samples for label in sample.labels} - {"queue", "le"}
-        assert labels <= written[name][0], name
-        values = {sample.labels[label] for sample in family.samples for label in labels}
-        if labels - {"part", "version"} and not name.startswith("process_"):
-            assert values <= set(CODE.findall(written[name][1])), name
+        values = {sample.labels[label] for sample in family.samples for label in labels - {"part", "version"}}
+        assert family.documentation.strip(), name
+        assert family.type == kind, name
+        assert labels <= set(CODE.findall(label)), name
+        assert values <= set(CODE.findall(description)), name
 
 
 def _name(family: Metric) -> str:
-    """As it is asked for; the parser takes the end of a counter's name off."""
+    """Return the exported name; the parser strips `_total` from counters."""
     return f"{family.name}_total" if family.type == "counter" else family.name
-
-
-def _full(name: str, said: str) -> str:
-    """emq names counters without their end, and says that they are counters."""
-    return f"{name}_total" if said.startswith("counter") else name

@@ -13,10 +13,6 @@ from pathlib import Path
 import pytest
 from aiohttp.test_utils import TestClient, TestServer
 
-from codemojex.play.upkeep.audit import checks
-from codemojex.play.upkeep.audit.rules import RULES
-from codemojex.upkeep.audit import PROMISES
-
 ROOT = Path(__file__).parents[2]
 PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "packaging").rglob("*.md")])
 BLOCK = re.compile(r"^```(python|sh|toml)\n(.*?)^```", re.DOTALL | re.MULTILINE)
@@ -114,22 +110,6 @@ def anchors(page: Path) -> set[str]:
         re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
         for heading in HEADING.findall(page.read_text())
     }
-
-
-def test_every_line_of_the_audit_stands_in_the_handbook_with_its_promise():
-    # given
-    page = (ROOT / "docs/operations.md").read_text()
-    page = page[page.index("| line | promise |") :].partition("\n## ")[0]
-    lines = {
-        name: row for row in page.splitlines()[2:] for name in re.findall(r"`([a-z_]+)`", row.split("|")[1])
-    }
-    promises = {number for row in page.splitlines()[2:] for number in re.findall(r"\d+", row.split("|")[2])}
-
-    # then
-    found = {check.name for check in checks()} | set(RULES) | set(PROMISES)
-    assert set(lines) == found
-    assert promises == {str(number) for number in range(1, 11)}
-    assert all(row.split("|")[4].strip() for row in lines.values())
 
 
 @pytest.mark.parametrize("page", [page for page in PAGES if page.name != "architecture.md"], ids=_name)

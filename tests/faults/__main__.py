@@ -3,7 +3,7 @@
 Each round plays the whole matrix on each database with each queue server, side by side; then people play for
 so many minutes while things go wrong at random; then the queue is compared with its twin, and the intake is given
 odd updates. What is not asked for is left out. Seeds are printed; with the same seed the same is tried. With
-``--write`` the figures of a part go into docs/reliability.md once it is through, unless it broke a promise.
+``--write`` each part that keeps the guarantees updates its summary in docs/design/guarantees.md.
 """
 
 from __future__ import annotations
@@ -80,7 +80,7 @@ async def matrix(asked: argparse.Namespace, notes: Notes) -> str:
 
     rounds = range(asked.seed, asked.seed + asked.rounds)
     await asyncio.gather(*(play(*pair, seed) for seed in rounds for pair in PAIRS))
-    return report.of_matrix(outcomes, notes.broken, asked.rounds)
+    return report.of_matrix(outcomes, notes.broken)
 
 
 async def soak(asked: argparse.Namespace, notes: Notes) -> str:
@@ -112,7 +112,7 @@ async def soak(asked: argparse.Namespace, notes: Notes) -> str:
 
 async def walk(asked: argparse.Namespace, notes: Notes) -> str:
     """Ask a queue and its twin the same, so many times on each server, each in a process of its own."""
-    began, steps, servers = time.monotonic(), dict[str, int](), (Kind.VALKEY, Kind.REDIS7)
+    steps, servers = dict[str, int](), (Kind.VALKEY, Kind.REDIS7)
     loop, spawning = asyncio.get_running_loop(), multiprocessing.get_context("spawn")
     with concurrent.futures.ProcessPoolExecutor(len(servers), spawning) as pool:
         walks = [
@@ -122,12 +122,12 @@ async def walk(asked: argparse.Namespace, notes: Notes) -> str:
             if wrong:
                 notes.note(f"walk {server} seed {asked.seed} step {count}: {wrong}")
             steps[str(server)] = count
-    return report.of_steps(steps, asked.seed, time.monotonic() - began)
+    return report.of_steps(steps, asked.seed)
 
 
 async def fuzz(asked: argparse.Namespace, notes: Notes) -> str:
     """Give an intake so many odd updates on each database; every guess of a neighbour must be dealt with, and go on."""
-    began, guesses = time.monotonic(), 0
+    guesses = 0
     for database in ("sqlite", "postgres"):
         async with (
             places.store(database) as store,
@@ -145,7 +145,7 @@ async def fuzz(asked: argparse.Namespace, notes: Notes) -> str:
                 notes.note(f"fuzzing {database} seed {asked.seed}: {traceback.format_exc()}")
                 continue
             guesses += len(sent)
-    return report.of_updates(2 * asked.updates, guesses, asked.seed, time.monotonic() - began)
+    return report.of_updates(2 * asked.updates, guesses, asked.seed)
 
 
 async def run(asked: argparse.Namespace) -> int:
@@ -156,9 +156,9 @@ async def run(asked: argparse.Namespace) -> int:
     def keep(part: Part, text: str, notes: Notes) -> None:
         nonlocal broken
         broken += len(notes.promises)
-        print(text, flush=True)
+        print(f"{part} FAILED; its summary does not hold: {text}" if notes.promises else text, flush=True)
         if asked.write and not notes.promises:
-            report.write(part, text)
+            report.write(part, text, report.current_commit())
 
     if asked.rounds:
         notes = Notes()
@@ -190,7 +190,9 @@ def main() -> int:
     parser.add_argument("--lanes", type=int, default=2, help="deployments side by side")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--pair", type=int, default=0, help="0-3: which pair of servers the soak begins with")
-    parser.add_argument("--write", action="store_true", help="put the figures into docs/reliability.md")
+    parser.add_argument(
+        "--write", action="store_true", help="update the results in docs/design/guarantees.md"
+    )
     asked = parser.parse_args()
     if not (asked.rounds or asked.minutes or asked.steps or asked.updates):
         parser.error("nothing is asked for: see --rounds, --minutes, --steps and --updates")

@@ -1,8 +1,9 @@
-"""The figures of long runs as tables of docs/reliability.md: each part of a run writes its own, and no other."""
+"""Reports of long fault runs. A report's first paragraph is its summary for docs/design/guarantees.md."""
 
 from __future__ import annotations
 
 import statistics
+import subprocess
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -14,12 +15,12 @@ from tests.faults.soak import Blow, Soaked, blows
 from tests.faults.steps import SEAMS
 from tests.faults.storm import TROUBLES
 
-PAGE = Path(__file__).parents[2] / "docs" / "reliability.md"
+PAGE = Path(__file__).parents[2] / "docs" / "design" / "guarantees.md"
 NONE = "-"
 
 
 class Part(StrEnum):
-    """What a run may consist of; each has its place on the page."""
+    """A kind of run. Each has its own markers on the page."""
 
     MATRIX = "matrix"
     SOAK = "soak"
@@ -37,6 +38,13 @@ class Tally:
     doubled: int = 0
     repeated: int = 0
     recovery_s: list[float] = field(default_factory=list)
+
+    @property
+    def sentence(self) -> str:
+        return (
+            f"Of {self.guesses:,} guesses, {self.lost:,} were lost and {self.doubled:,} counted twice; "
+            f"{self.repeated:,} messages were repeated."
+        )
 
     def cells(self) -> list[str]:
         counts = (self.tried, self.guesses, self.lost, self.doubled, self.repeated)
@@ -60,8 +68,8 @@ class Broken:
         )
 
 
-def of_matrix(outcomes: Sequence[Outcome], broken: Broken, rounds: int) -> str:
-    """The matrix, by what went wrong and by where."""
+def of_matrix(outcomes: Sequence[Outcome], broken: Broken) -> str:
+    """Report the matrix in total, by fault and by step."""
     by_harm = [
         [harm.says, *_of_cases(each for each in outcomes if each.case.harm is harm).cells()] for harm in HARMS
     ]
@@ -69,15 +77,15 @@ def of_matrix(outcomes: Sequence[Outcome], broken: Broken, rounds: int) -> str:
         [f"{seam.who}: {seam.says}", *_of_cases(each for each in outcomes if each.case.seam is seam).cells()]
         for seam in SEAMS
     ]
-    said = (
-        f"{len(outcomes):,} cases: every step with every fault, {_times(rounds)} on SQLite and on PostgreSQL, each "
-        f"with Valkey and with Redis 7. {broken.sentence}"
+    summary = (
+        f"{len(outcomes):,} cases on SQLite and PostgreSQL, each with Valkey and Redis 7. "
+        f"{_of_cases(outcomes).sentence}"
     )
-    return f"{said}\n\n{_table('fault', by_harm)}\n\n{_table('step', by_step)}"
+    return "\n\n".join([summary, broken.sentence, _table("fault", by_harm), _table("step", by_step)])
 
 
 def of_soak(soaks: Sequence[Soaked], broken: Broken, seconds: float) -> str:
-    """The soak, by what went wrong."""
+    """Report the soak in total and by fault. Faults overlap, so recovery times are upper bounds."""
     met: dict[str, list[Blow]] = {name: [] for name in TROUBLES}
     for soak in soaks:
         for name, times in blows(soak).items():
@@ -91,40 +99,44 @@ def of_soak(soaks: Sequence[Soaked], broken: Broken, seconds: float) -> str:
         doubled=sum(len(each.doubled) for each in found),
         repeated=sum(len(each.repeated) for each in found),
     )
-    said = (
-        f"{seconds / 60:.0f} minutes in {len(soaks)} deployments. {broken.sentence} Faults came one upon the other, so "
-        f"the times are upper bounds. {sum(len(each.unheard) for each in found)} results were sent twice without an "
-        "answer and were not heard either time."
+    summary = (
+        f"{whole.tried:,} faults in {seconds / 60:.0f} minutes. {whole.sentence} "
+        f"For {sum(len(each.unheard) for each in found)} results, both delivery attempts were lost."
     )
-    return f"{said}\n\n{_table('fault', [*rows, ['all of them; guesses sent in all', *whole.cells()]])}"
+    return "\n\n".join([summary, broken.sentence, _table("fault", rows)])
 
 
-def of_steps(steps: dict[str, int], seed: int, seconds: float) -> str:
-    """The walk through the queue's states, on each server."""
-    said = f"each answer compared with a model's (seed {seed}, {seconds / 60:.0f} minutes for all)"
-    rows = [[f"a random step on {server}, {said}", f"{count:,}", "0"] for server, count in steps.items()]
-    return grid([["what was tried", "tried", "other answers"], *rows])
+def of_steps(steps: dict[str, int], seed: int) -> str:
+    """Report the comparison of each server with the model."""
+    counts = " and ".join(f"{count:,} operations on {server}" for server, count in steps.items())
+    return f"every reply matched the model in {counts} (seed {seed})."
 
 
-def of_updates(updates: int, neighbours: int, seed: int, seconds: float) -> str:
-    """Odd updates for the intake, and the guesses of a neighbour between them."""
-    said = f"an update made odd at random (seed {seed}, {seconds / 60:.0f} minutes)"
-    head = ["what was tried", "tried", "stopped the intake", "a neighbour's guesses", "lost"]
-    return grid([head, [said, f"{updates:,}", "0", f"{neighbours:,}", "0"]])
+def of_updates(updates: int, valid: int, seed: int) -> str:
+    """Report the malformed updates and the valid guesses between them."""
+    return f"{updates:,} malformed updates did not stop intake or lose any of {valid:,} valid guesses (seed {seed})."
 
 
-def write(part: Part, text: str, page: Path = PAGE) -> None:
-    """Put the figures of a part into the page, in place of those of its last run.
+def current_commit() -> str:
+    """Return the short hash of the checked-out commit."""
+    return subprocess.check_output(
+        ["git", "rev-parse", "--short", "HEAD"], cwd=PAGE.parent, text=True
+    ).strip()
+
+
+def write(part: Part, text: str, commit: str, page: Path = PAGE) -> None:
+    """Replace a part's results on the page with the first paragraph of ``text``.
 
     Raises:
-        ValueError: the page has no place for them.
+        ValueError: the page has no markers for this part.
     """
     begin, end = f"<!-- figures of the {part} -->", f"<!-- end of the {part} -->"
     before, found, rest = page.read_text(encoding="utf-8").partition(begin)
     _, ended, after = rest.partition(end)
     if not (found and ended):
         raise ValueError(f"{page} has no place between {begin} and {end}")
-    page.write_text(f"{before}{begin}\n\n{text}\n\n{end}{after}", encoding="utf-8")
+    summary = text.partition("\n\n")[0]
+    page.write_text(f"{before}{begin}\n\nAt {commit}: {summary}\n\n{end}{after}", encoding="utf-8")
 
 
 def _of_cases(outcomes: Iterable[Outcome]) -> Tally:
@@ -150,13 +162,9 @@ def _of_blows(times: Sequence[Blow]) -> Tally:
     )
 
 
-def _times(rounds: int) -> str:
-    return "once" if rounds == 1 else f"{rounds} times"
-
-
 def _table(first: str, rows: Sequence[Sequence[str]]) -> str:
     head = [first, "tried", "guesses in flight", "lost", "doubled", "repeated messages"]
-    return grid([[*head, "told again after (median, s)", "(longest, s)"], *rows])
+    return grid([[*head, "recovery (median, s)", "(longest, s)"], *rows])
 
 
 def grid(rows: Sequence[Sequence[str]]) -> str:

@@ -19,18 +19,18 @@ from tests.faults.storm import Struck
 
 @pytest.fixture
 def page(tmp_path):
-    return shutil.copy(report.PAGE, tmp_path / "reliability.md")
+    return shutil.copy(report.PAGE, tmp_path / "guarantees.md")
 
 
 @pytest.mark.parametrize("part", Part)
 def test_a_part_of_a_run_refreshes_its_own_figures_alone(page, part):
     # given
     for each in Part:
-        write(each, f"the figures of {each}, before", page)
+        write(each, f"the figures of {each}, before", "abc1234", page)
     before = page.read_text()
 
     # when
-    write(part, f"the figures of {part}, now", page)
+    write(part, f"the figures of {part}, now\n\n| details |", "abc1234", page)
 
     # then
     assert page.read_text() == before.replace(f"{part}, before", f"{part}, now")
@@ -39,7 +39,7 @@ def test_a_part_of_a_run_refreshes_its_own_figures_alone(page, part):
 def test_a_page_without_a_place_for_them_is_left_alone(page):
     page.write_text("nothing here")
     with pytest.raises(ValueError, match="no place"):
-        write(Part.SOAK, "figures", page)
+        write(Part.SOAK, "figures", "abc1234", page)
     assert page.read_text() == "nothing here"
 
 
@@ -48,11 +48,12 @@ def test_the_matrix_counts_each_case_once_by_fault_and_once_by_step():
     outcomes = [Outcome(Case(seam, HARMS[0]), Findings(7), 1.5) for seam in SEAMS[:3]]
 
     # when
-    text = report.of_matrix(outcomes, Broken(3, 4), 1)
+    text = report.of_matrix(outcomes, Broken(3, 4))
 
     # then
     assert f"| {HARMS[0].says} | 3 | 21 | 0 | 0 | 0 | 1.5 | 1.5 |" in text
     assert f"| {SEAMS[0].who}: {SEAMS[0].says} | 1 | 7 | 0 | 0 | 0 | 1.5 | 1.5 |" in text
+    assert "Of 21 guesses, 0 were lost" in text.partition("\n\n")[0]
     assert "killed 3 times and connections cut 4 times" in text
 
 

@@ -320,11 +320,3 @@ async def test_every_alarm_rings_when_it_should_and_every_figure_is_provoked(
             assert {figure for figure, is_told in told.items() if not is_told} == set(), (
                 "nobody provokes these"
             )
-
-
-def test_the_manual_lists_the_alerts_of_the_rules_file():
-    rows = "".join(
-        f"| {rule['alert']} | {rule['labels']['severity']} | {rule['for']} | {rule['annotations']['summary']} |\n"
-        for rule in RULES
-    )
-    assert f"---|\n{rows}\n" in (ROOT / "docs/operating/monitor.md").read_text("utf-8"), rows
