@@ -24,11 +24,11 @@ from codemojex.game.candidates import (
     table_of,
 )
 from codemojex.game.keyboards import Level
-from codemojex.game.modes import Mode
+from codemojex.game.modes import MODES, Mode
 from codemojex.game.scoring import distances, points
 
 MOST = 16  # guesses: more than any level gives
-TOLD: dict[Mode, type[Answer]] = {Mode.PEGS: Pegs, Mode.CLASSIC: Total}
+TOLD: dict[Mode, type[Answer]] = {mode: spec.coach for mode, spec in MODES.items() if spec.coach}
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +42,7 @@ class Puzzle:
     def answer(self, secret: Code, guess: Code) -> Answer:
         """What a player is told."""
         off = distances(secret, guess)  # type: ignore[arg-type]  # it only compares them
-        if self.mode is Mode.CLASSIC:
+        if TOLD[self.mode] is Total:
             return Total(sum(points(each) for each in off))
         exact = off.count(0)
         return Pegs(exact, len(off) - off.count(None) - exact)

@@ -11,7 +11,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
-from codemojex.game.modes import Mode
+from codemojex.game.modes import Mode, feedback
 from codemojex.game.refusals import (
     AlreadySolved,
     AlreadyTried,
@@ -187,9 +187,6 @@ def judge(facts: Facts, guess: Guess) -> Decision:
 
 
 def _repeated(tried: Tried, mode: Mode) -> AlreadyTried:
-    """The refusal, with as much of what the same guess earned as the game's mode has shown."""
-    if mode is Mode.CLASSIC:
-        return AlreadyTried(tried.number, total=tried.points)
-    if mode is Mode.PEGS:
-        return AlreadyTried(tried.number, exact=tried.exact, misplaced=tried.misplaced)
-    return AlreadyTried(tried.number)
+    """Refuse a repeated guess, restating the feedback that it already received."""
+    shown = feedback(mode, tried.points, tried.exact, tried.misplaced)
+    return AlreadyTried(tried.number, shown.points, shown.exact, shown.misplaced)

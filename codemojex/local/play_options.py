@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, Level, keyboard, level_of
-from codemojex.game.modes import Mode
+from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import clusters, parse_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.local.terminal import Letters, lettered
@@ -37,7 +37,7 @@ class PlayOptions:
 
     secret: str = ""
     level: str = ""
-    mode: str = Mode.PEGS.value
+    mode: str = DEFAULT_MODE.value
     theme: str = DEFAULT_THEME
     ephemeral: bool = False
     web: bool = False

@@ -160,6 +160,6 @@ def reaction(result: Notice) -> Reaction | None:
     places = len(result.data["symbols"])
     if result.data["total"] == crack(places) or result.data.get("exact") == places:
         return Reaction(result.reply_to, "🎉")
-    if result.data["mode"] != Mode.CLASSIC:
+    if "points" not in Mode(result.data["mode"]).spec.reveals:
         return Reaction(result.reply_to, "👌")
     return Reaction(result.reply_to, "🔥" if result.data.get("new_best") else "👍")

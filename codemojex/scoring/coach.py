@@ -25,7 +25,6 @@ import emq
 from codemojex.background.retry import rest, worth_telling
 from codemojex.game.candidates import Answer, Pegs, Total, everything
 from codemojex.game.coaching import Fact, Placed, Turn, Verdict, consequence, review
-from codemojex.game.modes import Mode
 from codemojex.game.scoring import IN_PLACE
 from codemojex.logs import named
 from codemojex.play import coaching
@@ -112,7 +111,10 @@ def answered(asked: OpenQuestion, seed: str) -> Draft:
 
 
 def _turn(asked: OpenQuestion, told: Told) -> Turn:
-    answer: Answer = Pegs(told.exact, told.misplaced) if asked.mode is Mode.PEGS else Total(told.points)
+    kind = asked.mode.spec.coach
+    if kind is None:
+        raise ValueError(f"the coach is not available in {asked.mode} mode")
+    answer: Answer = Pegs(told.exact, told.misplaced) if kind is Pegs else Total(told.points)
     return Turn(tuple(asked.symbols.index(symbol) for symbol in told.symbols), answer)
 
 

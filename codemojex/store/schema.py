@@ -180,7 +180,7 @@ games = Table(
     metadata,
     Column("id", RowId, primary_key=True),
     Column("room_id", RowId, ForeignKey("rooms.id"), nullable=False),
-    Column("mode", String(16), nullable=False),  # pegs, classic, blind
+    Column("mode", String(16), nullable=False),  # see game/modes.py
     Column("level", String(16), nullable=False),  # first, easy, normal, hard, expert
     Column("theme", String(32), nullable=False),
     Column("keyboard", Text, nullable=False),

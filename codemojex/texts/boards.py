@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from codemojex.game.modes import Mode
 from codemojex.game.scoring import HINT_COST, crack
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import BoardRow, BoardView
+from codemojex.texts import marks
 from codemojex.texts.language import Language, Topic
 from codemojex.texts.markup import Html, messages
-from codemojex.texts.results import pegs
 
 _DOT = " · "
 
@@ -55,7 +54,7 @@ def row(
     rest = [] if not row.hints else [_hints(language, row.hints, game)]
     rest.append(language.say("board-guesses", row.guesses))
     # Marks end with dots, so nothing may follow them.
-    said = [*rest, *score] if short and game.mode is Mode.PEGS else [*score, *rest]
+    said = [*rest, *score] if short and row.exact is not None else [*score, *rest]
     return Html(_DOT.join([Html(f"{_mark(language, row, game)} {shown}"), *said]))
 
 
@@ -78,23 +77,23 @@ def _mark(language: Language, row: BoardRow, game: GameView) -> Html:
 
 
 def _hints(language: Language, hints: int, game: GameView) -> Html:
-    """What they cost; how many there were, where no points are told."""
-    if game.mode is Mode.PEGS:
-        return language.say("board-hinted", hints=hints)
-    return language.say("board-hints", cost=hints * HINT_COST)
+    """State the cost of a player's hints, or their number if the mode does not rank by points."""
+    if game.mode.spec.ranks_by_points:
+        return language.say("board-hints", cost=hints * HINT_COST)
+    return language.say("board-hinted", hints=hints)
 
 
 def _score(language: Language, row: BoardRow, game: GameView, *, short: bool) -> list[Html]:
-    if game.mode is Mode.PEGS and row.exact is not None and row.misplaced is not None:
+    if row.exact is not None:
         if short:
-            return [Html(pegs(row.exact, row.misplaced, game.places))]
-        return [language.say("board-pegs", exact=row.exact, misplaced=row.misplaced)]
+            return [Html(marks.pegs(row.exact, row.misplaced, game.places))]
+        return [marks.in_words(language, "board", row.exact, row.misplaced)]
     return [] if row.best is None else [language.say("board-points", best=row.best, most=crack(game.places))]
 
 
 def _foot_open(language: Language, view: BoardView, now: datetime) -> Html:
     said = [] if view.game.closes_at is None else [clock(language, view.game.closes_at - now)]
-    if view.game.mode is Mode.BLIND:
+    if not view.game.mode.spec.live_ranking:
         said.append(language.say("board-blind"))
     mine = view.mine
     if mine is not None:

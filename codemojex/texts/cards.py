@@ -11,7 +11,7 @@ from datetime import date, datetime, timedelta
 from typing import Any
 
 from codemojex.game.keyboards import Level
-from codemojex.game.modes import Mode
+from codemojex.game.modes import MARKS
 from codemojex.game.pins import no_pins
 from codemojex.game.scoring import crack, percent
 from codemojex.game.tutorial import Told
@@ -22,8 +22,9 @@ from codemojex.play.views.cards import CardView
 from codemojex.texts import boards, daily, symbols
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.marks import in_words, pegs
 from codemojex.texts.markup import Html, fits, folded, looks_blank, plain, short
-from codemojex.texts.results import bar, pegs
+from codemojex.texts.results import bar
 from codemojex.texts.tutorial import guide, skip
 
 PAGE = 12
@@ -145,7 +146,7 @@ def _marks(language: Language, guess: FeedLine, game: GameView) -> str:
         return language.say("card-late")
     if _cracks(guess):
         return "🎉"
-    if game.mode is Mode.PEGS and guess.exact is not None and guess.misplaced is not None:
+    if guess.exact is not None:
         return pegs(guess.exact, guess.misplaced, places)
     if guess.total is not None:
         return f"{bar(guess.total, places, _CELLS)} {guess.total}"
@@ -171,8 +172,8 @@ def answer(language: Language, view: CardView) -> Html:
         return language.say("result-late", symbols=newest.symbols)
     if _cracks(newest):
         return language.say("result-crack")
-    if game.mode is Mode.PEGS and newest.exact is not None:
-        return language.say("card-pegs", exact=newest.exact, misplaced=newest.misplaced)
+    if newest.exact is not None:
+        return in_words(language, "card", newest.exact, newest.misplaced)
     if newest.total is None:
         return language.say("card-blind")
     earned = {"most": crack(game.places), "percent": percent(newest.total, game.places)}
@@ -188,7 +189,7 @@ def answer(language: Language, view: CardView) -> Html:
 def _tip(language: Language, view: CardView) -> list[Html]:
     """What a newcomer may learn from their last answer, at the first level."""
     game = view.game
-    if not view.learning or not view.playing or (game.level, game.mode) != (Level.FIRST, Mode.PEGS):
+    if not view.learning or not view.playing or (game.level, game.mode.spec.reveals) != (Level.FIRST, MARKS):
         return []
     answers = [Told(each.symbols, each.exact or 0, each.misplaced or 0) for each in view.guesses]
     said = guide(language, game.keyboard.chars, game.places, answers)

@@ -8,6 +8,7 @@ from functools import lru_cache
 from codemojex.game.scoring import crack, percent
 from codemojex.play.people.languages import DEFAULT, language_for
 from codemojex.play.views.boards import FeedLine
+from codemojex.texts import marks
 from codemojex.texts.commands import commands_in
 from codemojex.texts.language import Language, language
 from codemojex.texts.markup import plain
@@ -169,8 +170,7 @@ class ConsoleTexts:
 
     def _guess(self, line: FeedLine) -> str:
         if line.exact is not None:
-            pegs = {"exact": line.exact, "misplaced": line.misplaced}
-            return self._say("result-pegs", symbols=line.symbols, **pegs)
+            return marks.in_words(self._language, "result", line.exact, line.misplaced, symbols=line.symbols)
         if line.total is None:
             return self._say("result-blind", symbols=line.symbols)
         total = {

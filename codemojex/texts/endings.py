@@ -7,10 +7,11 @@ from datetime import date
 from typing import Any
 
 from codemojex.game.keyboards import Level
-from codemojex.game.modes import Mode
+from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import crack
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.texts import marks
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html, folded
@@ -47,9 +48,10 @@ def _mine(language: Language, data: Mapping[str, Any]) -> list[Html]:
 
 
 def _best(language: Language, data: Mapping[str, Any]) -> Html:
-    """The best guess in the words of its mode; a notice of an earlier version knows points alone."""
-    if data["mode"] == Mode.PEGS and data.get("exact") is not None:
-        return language.say("ended-best-pegs", exact=data["exact"], misplaced=data["misplaced"])
+    """Describe the reader's best guess. Notices written by earlier releases contain only points."""
+    shown = feedback(Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True)
+    if shown.exact is not None:
+        return marks.in_words(language, "ended-best", shown.exact, shown.misplaced)
     return language.say("ended-best", best=data["best"], most=crack(len(data["secret"])))
 
 

@@ -69,10 +69,10 @@ class GameTexts(Topic):
     def hint(self, symbol: str, left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False) -> Html:
         """A symbol of the code, what it costs in a game of this mode, and how many hints are left."""
         named = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
-        if mode is Mode.PEGS:
-            cost = self._say("hint-cost-board" if in_group else "hint-cost-rating")
-        else:
+        if mode.spec.ranks_by_points:
             cost = self._say("hint-cost", cost=HINT_COST)
+        else:
+            cost = self._say("hint-cost-board" if in_group else "hint-cost-rating")
         return rows(named, f"{cost} {self._say('hint-left', left)}")
 
     def hint_in_private(self) -> Html:

@@ -10,6 +10,7 @@ from typing import Any
 from codemojex.game.keyboards import LENGTHS, Keyboard
 from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, Repeated, TooLong, Unknown
 from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT
+from codemojex.texts import marks
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html, typed
@@ -108,7 +109,7 @@ def _already_tried(language: Language, refusal: Any) -> Html:
     if refusal.total is not None:
         return language.say("refused-already-tried-points", total=refusal.total)
     if refusal.exact is not None:
-        return language.say("refused-already-tried-pegs", exact=refusal.exact, misplaced=refusal.misplaced)
+        return marks.in_words(language, "refused-already-tried", refusal.exact, refusal.misplaced)
     return language.say("refused-already-tried", number=refusal.number)
 
 

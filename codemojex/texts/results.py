@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from codemojex.game.modes import Mode
+from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import crack
+from codemojex.texts import marks
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html
 
@@ -19,8 +20,11 @@ _DOT = " · "
 
 
 def result(language: Language, data: Mapping[str, Any]) -> Html:
-    """One scored guess: what it earned, the same as a picture, and what is left to do."""
-    return _SAID[Mode(data["mode"])](language, data)
+    """Describe a scored guess: its feedback in words and as a picture, and the guesses that remain."""
+    shown = feedback(Mode(data["mode"]), data.get("total"), data.get("exact"), data.get("misplaced"))
+    if shown.exact is not None:
+        return _marks(language, data, shown.exact, shown.misplaced)
+    return _blind(language, data) if shown.points is None else _points(language, data)
 
 
 def late(language: Language, data: Mapping[str, Any]) -> Html:
@@ -34,12 +38,7 @@ def bar(total: int, places: int, cells: int = _CELLS) -> str:
     return "▰" * full + "▱" * (cells - full)
 
 
-def pegs(exact: int, misplaced: int, places: int) -> str:
-    """A peg for each place: in place, elsewhere, not in the code. Their order says nothing of the positions."""
-    return "●" * exact + "○" * misplaced + "·" * (places - exact - misplaced)
-
-
-def _classic(language: Language, data: Mapping[str, Any]) -> Html:
+def _points(language: Language, data: Mapping[str, Any]) -> Html:
     total, places = data["total"], len(data["symbols"])
     most = crack(places)
     earned = {"total": total, "most": most, "percent": data["percent"]}
@@ -54,19 +53,16 @@ def _classic(language: Language, data: Mapping[str, Any]) -> Html:
     return _told(said, bar(total, places), below)
 
 
-def _pegs(language: Language, data: Mapping[str, Any]) -> Html:
-    exact, misplaced, places = data["exact"], data["misplaced"], len(data["symbols"])
-    said = language.say("result-pegs", symbols="".join(data["symbols"]), exact=exact, misplaced=misplaced)
+def _marks(language: Language, data: Mapping[str, Any], exact: int, misplaced: int | None) -> Html:
+    places = len(data["symbols"])
+    said = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
     below = [language.say("result-crack")] if exact == places else _left(language, data)
-    return _told([said], pegs(exact, misplaced, places), below)
+    return _told([said], marks.pegs(exact, misplaced, places), below)
 
 
 def _blind(language: Language, data: Mapping[str, Any]) -> Html:
     said = language.say("result-blind", symbols="".join(data["symbols"]))
     return Html(_DOT.join([said, *_left(language, data)]))
-
-
-_SAID = {Mode.CLASSIC: _classic, Mode.PEGS: _pegs, Mode.BLIND: _blind}
 
 
 def _left(language: Language, data: Mapping[str, Any]) -> list[Html]:

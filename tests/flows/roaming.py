@@ -7,11 +7,12 @@ import re
 from dataclasses import dataclass, field
 from typing import Any
 
+from codemojex.game.modes import Mode
 from codemojex.testing.chats import Chat
 from codemojex.testing.game import Game
 from codemojex.testing.participants import Participant
 
-_LEVELS, _MODES = ("first", "easy", "normal", "hard", "expert"), ("classic", "pegs", "blind")
+_LEVELS, _MODES = ("first", "easy", "normal", "hard", "expert"), tuple(Mode)
 _THEMES = ("fruit", "animals", "food", "nature", "travel", "things")
 _QUESTIONS = (
     "/board", "/verify", "/rules", "/stats", "/top global all", "/share", "/settings", "/help", "/ping", "/privacy",

@@ -9,6 +9,7 @@ import pytest
 import structlog
 
 import emq
+from codemojex.game.modes import Mode
 from codemojex.testing.leaks import LeakScan
 from codemojex.texts import language, symbols, texts_in
 from tests.flows.roaming import Roamers
@@ -41,7 +42,7 @@ async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed)
     # then
     assert leaks == []
     assert {each.kind for each in game.games} == {"private", "group", "topic", "link", "daily"}
-    assert {each.mode for each in game.games} == {"classic", "pegs", "blind"}
+    assert {each.mode for each in game.games} == set(Mode)
     assert scan.searched > 20 * STEPS
     assert sum(not each.open for each in game.games) >= 3
 

@@ -7,6 +7,7 @@ import re
 import pytest
 
 from codemojex.game.keyboards import THEMES, Level, keyboard
+from codemojex.game.modes import Mode
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # four in place, two elsewhere; 560
 
@@ -100,7 +101,7 @@ async def test_blind_says_nothing_until_the_end(game):
     assert "560/600" in ada.last
 
 
-@pytest.mark.parametrize("mode", ["classic", "pegs", "blind"])
+@pytest.mark.parametrize("mode", list(Mode))
 async def test_a_crack_wins_in_every_mode(game, mode):
     # given
     ada = await game.person("Ada")

@@ -44,6 +44,12 @@ MADE = {
     *(f"new-{mode}" for mode in Mode),
     *(f"card-legend-{mode}" for mode in Mode),
     *(
+        f"{prefix}-{'pegs' if 'misplaced' in shown else 'exact'}"
+        for prefix in ("result", "card", "board", "ended-best", "refused-already-tried")
+        for shown in (mode.spec.reveals | mode.spec.final for mode in Mode)
+        if "exact" in shown
+    ),
+    *(
         f"ended-{cause}".replace("_", "-")
         for cause in set(EndReason) - {EndReason.CRACKED, EndReason.DAY_OVER, EndReason.REPLACED}
     ),

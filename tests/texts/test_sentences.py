@@ -15,9 +15,10 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.boards import Standing
 from codemojex.texts import Texts, commands
 from codemojex.texts.greetings import HelpTab
+from codemojex.texts.marks import pegs
 from codemojex.texts.markup import messages
 from codemojex.texts.proof import by_hand
-from codemojex.texts.results import bar, pegs
+from codemojex.texts.results import bar
 from tests.texts import makers
 
 TEXTS = Texts()

@@ -16,7 +16,7 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Integer, bindparam, case, func, select, update
 
-from codemojex.game.modes import Mode
+from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import Score, percent
 from codemojex.game.scoring import score as score_guess
 from codemojex.play.daily import posts, puzzles
@@ -80,20 +80,21 @@ def result_drafts(results: Sequence[Result], standings: Mapping[int, Standings])
 
 
 def result_data(result: Result, standings: Standings) -> dict[str, Any]:
-    """``data`` of a result notice: every key always there, None where the mode keeps a value back.
+    """Build the ``data`` of a result notice. Every key is present; values that the mode hides are None.
 
-    ``new_best`` is a total above everything the player had before.
-    ``best`` is the total itself; ``rank`` has the ``hints`` paid.
+    ``new_best`` is true if the total beats all of the player's earlier ones. ``best`` is before the cost of
+    ``hints``, and ``rank`` after it.
     """
+    shown = feedback(result.mode, result.score.total, result.score.exact, result.score.misplaced)
     before = standings.before.get(result.id)
     data: dict[str, Any] = {
         "name": result.name,
         "player_id": result.player_id,
         "symbols": list(result.symbols),
-        "total": None,
-        "percent": None,
-        "exact": None,
-        "misplaced": None,
+        "total": shown.points,
+        "percent": None if shown.points is None else result.score.percent,
+        "exact": shown.exact,
+        "misplaced": shown.misplaced,
         "best": None,
         "new_best": None,
         "hints": None,
@@ -104,15 +105,16 @@ def result_data(result: Result, standings: Standings) -> dict[str, Any]:
         "mode": str(result.mode),
         "late": result.late,
     }
-    if result.mode is Mode.PEGS:
-        data |= {"exact": result.score.exact, "misplaced": result.score.misplaced}
-    elif result.mode is Mode.CLASSIC:
-        data |= {"total": result.score.total, "percent": result.score.percent}
-        place = standings.of(result.player_id)
-        if place is not None:
-            data |= {"best": place.best, "hints": place.hints, "rank": place.rank, "of": standings.placed}
-            data["new_best"] = before is not None and result.score.total > before
+    place = standings.of(result.player_id) if _reports_standing(result.mode) else None
+    if place is not None:
+        data |= {"best": place.best, "hints": place.hints, "rank": place.rank, "of": standings.placed}
+        data["new_best"] = before is not None and result.score.total > before
     return data
+
+
+def _reports_standing(mode: Mode) -> bool:
+    """Return whether result notices include the player's best points and rank."""
+    return mode.spec.live_ranking and mode.spec.ranks_by_points
 
 
 def _told_in(row: AnyRow) -> tuple[int, int]:
@@ -170,8 +172,8 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     rows += [row for row in others if row.state == GameState.OPEN]
     rows = [row for row in rows if row.kind != RoomKind.DAILY]
     touched = {row.game_id for row in rows}
-    # Only points are told with the best before them; whatever else there is to know, a card reads by itself.
-    pointed = {row.game_id for row in rows if row.mode == Mode.CLASSIC}
+    # Other modes need no standings here: their cards read them when they are rendered.
+    pointed = {row.game_id for row in rows if _reports_standing(Mode(row.mode))}
     tables = standings(tx, pointed, scored) if pointed else {}
     reached = {row.game_id: row for row in tx.execute(_REACHED, {"games": touched})} if touched else {}
     cracks = {id: row.crack for id, row in reached.items() if row.crack is not None}
@@ -229,7 +231,7 @@ def _tell(
 
 
 def _unscored(condition: ColumnElement[bool]) -> AnySelect:
-    """Guesses without a score and what scoring needs, locked in the order of their ids (see `store.statements`)."""
+    """Guesses without a score and what scoring needs, locked in the order of their ids (see `store.locks`)."""
     return (
         RESULTS.add_columns(games.c.secret)
         .where(guesses.c.scored_at.is_(None), condition)

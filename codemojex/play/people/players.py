@@ -31,7 +31,7 @@ class Player:
     """Somebody the game knows. The name is shown literally, so escape it.
 
     Attributes:
-        mode: the default mode they have chosen in /settings; None: classic.
+        mode: the mode they chose in /settings, or None for `DEFAULT_MODE`.
         daily: the day whose puzzle their plain guesses go to; None for none.
     """
 

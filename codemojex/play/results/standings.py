@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from functools import cache
+from functools import cache, reduce
 from itertools import groupby
+from operator import add
 from typing import Any, NamedTuple
 
 from sqlalchemy import (
@@ -24,8 +25,8 @@ from sqlalchemy import (
     select,
 )
 
-from codemojex.game.modes import Mode
-from codemojex.game.scoring import ELSEWHERE, IN_PLACE, net
+from codemojex.game.modes import MODES, ModeSpec
+from codemojex.game.scoring import IN_PLACE, net
 from codemojex.play.people.players import full_name
 from codemojex.store.predicates import is_crack
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses, hints, players
@@ -123,11 +124,15 @@ def _read(
 _MANY = 2**32
 
 
-# Of a guess, beside the row of its game. What the mode hides decides nothing: the order would tell it.
-WORTH: ColumnElement[int] = case(
-    (games.c.mode == Mode.PEGS, guesses.c.exact * IN_PLACE + guesses.c.misplaced * ELSEWHERE),
-    else_=guesses.c.points,
-)
+def _worth(spec: ModeSpec) -> ColumnElement[int]:
+    terms = (
+        guesses.c[name] if weight == 1 else guesses.c[name] * weight for name, weight in spec.rank.items()
+    )
+    return reduce(add, terms)
+
+
+# The value of a guess for ranking. The query must join the guess to its game.
+WORTH: ColumnElement[int] = case(*((games.c.mode == mode, _worth(spec)) for mode, spec in MODES.items()))
 
 
 @cache

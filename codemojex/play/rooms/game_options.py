@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from sqlalchemy import Connection, bindparam, exists, select
 
 from codemojex.game.keyboards import DEFAULT_THEME, Level
-from codemojex.game.modes import Mode
+from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.preferences import Chosen, chosen
@@ -59,7 +59,7 @@ def complete_wishes(tx: Connection, wishes: Wishes, room: Room, player: Player, 
         said = {} if player.mode is None else {"mode": player.mode}
     wished = wishes.before(_read(said)).before(usual)
     level = wished.level or (played_in(tx, room.id) if together else standing_level(tx, player.id))
-    return GameOptions(level, wished.mode or Mode.PEGS, wished.theme or DEFAULT_THEME, wished.minutes)
+    return GameOptions(level, wished.mode or DEFAULT_MODE, wished.theme or DEFAULT_THEME, wished.minutes)
 
 
 def _read(chosen: Chosen) -> Wishes:

@@ -11,7 +11,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, case, exists, select, update
 
 from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, keyboard, keyboard_of
-from codemojex.game.modes import Mode
+from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRefused
 from codemojex.game.secret import Dice, commitment, draw
@@ -87,7 +87,7 @@ class GameOptions:
     """
 
     level: Level = Level.NORMAL
-    mode: Mode = Mode.PEGS
+    mode: Mode = DEFAULT_MODE
     theme: str = DEFAULT_THEME
     minutes: int | None = None
     fixed_secret: tuple[str, ...] | None = None

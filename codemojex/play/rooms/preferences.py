@@ -17,7 +17,7 @@ from sqlalchemy import Connection, Table, bindparam, select, update
 
 from codemojex.game.calendar import clock, read_clock
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level
-from codemojex.game.modes import Mode
+from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES
 from codemojex.store.schema import AnyRow, chats, players
@@ -86,7 +86,7 @@ def _table_of(*settings: Setting) -> Mapping[str, Setting]:
 
 PERSONAL = _table_of(
     Setting("language", {**_words(LANGUAGES), "auto": None}, "auto", column="locale"),
-    Setting("mode", _words(Mode), Mode.PEGS, column="mode"),
+    Setting("mode", _words(Mode), DEFAULT_MODE, column="mode"),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
     Setting("reader", _words(["off", "on"]), "off"),
     Setting("news", _words(["on", "off"]), "on"),
@@ -95,7 +95,7 @@ PERSONAL = _table_of(
 
 SHARED = _table_of(
     Setting("level", _words(Level), Level.FIRST, of_topic=True),
-    Setting("mode", _words(Mode), Mode.PEGS, column="mode", of_topic=True),
+    Setting("mode", _words(Mode), DEFAULT_MODE, column="mode", of_topic=True),
     Setting("clock", _words(["5", "10", "15", "30", "60"]), "15", of_topic=True, other=_minutes),
     Setting("theme", _words(THEMES), DEFAULT_THEME, of_topic=True),
     Setting("start", _words(["everybody", "admins"]), "everybody"),

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, bindparam, func, or_, select
 
-from codemojex.game.modes import Mode
+from codemojex.game.modes import Feedback, feedback
 from codemojex.play.admission import hints
 from codemojex.play.people.players import full_name
 from codemojex.play.results.standings import Place, Standings, among, standings
@@ -29,7 +29,7 @@ class BoardRow(NamedTuple):
         rank: from 1; None without points, and while a blind game is open.
         name: as Telegram tells it, uncut; escape it.
         best: what their best guess is worth, hints not paid; None before a score and where the mode keeps it back.
-        exact, misplaced: of the best guess, in a pegs game only.
+        exact, misplaced: of the best guess; None if the mode hides them.
         guesses: how many count so far.
         hints: how many they were given; the rank has them paid.
     """
@@ -131,11 +131,8 @@ def boards(tx: Connection, these: Collection[GameView]) -> dict[int, BoardView]:
 
 
 def _hidden(view: GameView) -> bool:
-    return view.open and view.mode is Mode.BLIND
-
-
-def _shows_total(view: GameView) -> bool:
-    return not view.open or view.mode is Mode.CLASSIC
+    """Return whether the ranking, and with it each player's best guess, is still secret."""
+    return view.open and not view.mode.spec.live_ranking
 
 
 def _rows(view: GameView, table: Standings) -> tuple[BoardRow, ...]:
@@ -146,14 +143,16 @@ def _rows(view: GameView, table: Standings) -> tuple[BoardRow, ...]:
 
 
 def _row(place: Place, view: GameView) -> BoardRow:
-    pegs = view.mode is Mode.PEGS
+    best = Feedback()
+    if not _hidden(view):
+        best = feedback(view.mode, place.best, place.exact, place.misplaced, over=not view.open)
     return BoardRow(
         rank=None if _hidden(view) else place.rank,
         player_id=place.player_id,
         name=place.name,
-        best=place.best if _shows_total(view) else None,
-        exact=place.exact if pegs else None,
-        misplaced=place.misplaced if pegs else None,
+        best=best.points,
+        exact=best.exact,
+        misplaced=best.misplaced,
         guesses=place.guesses,
         hints=place.hints,
     )
@@ -174,7 +173,7 @@ class FeedLine(NamedTuple):
         name: as Telegram tells it, uncut; escape it.
         symbols: its emojis, one after another.
         total: None where the mode keeps it back.
-        exact, misplaced: in a pegs game only.
+        exact, misplaced: None if the mode hides them.
         late: admitted after the winning guess; does not count.
         ordinal: nth of the game.
     """
@@ -274,14 +273,14 @@ _PAGE = _page()
 
 
 def _line(row: AnyRow, game: GameView) -> FeedLine:
-    pegs = game.mode is Mode.PEGS
+    shown = feedback(game.mode, row.points, row.exact, row.misplaced, over=not game.open)
     return FeedLine(
         name=full_name(row.first_name, row.last_name),
         player_id=row.player_id,
         symbols=row.symbols,
-        total=row.points if game.mode is Mode.CLASSIC or not game.open else None,
-        exact=row.exact if pegs else None,
-        misplaced=row.misplaced if pegs else None,
+        total=shown.points,
+        exact=shown.exact,
+        misplaced=shown.misplaced,
         late=row.late,
         ordinal=row.ordinal,
     )
