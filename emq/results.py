@@ -47,9 +47,10 @@ class Admission(Enum):
 
 
 class Settlement(Enum):
-    """How a completion ended: done, the job had no row any more, or the token was no longer its fence."""
+    """The result of completing or releasing a job. ``GONE``: it has no row. ``STALE``: the token is outdated."""
 
     COMPLETED = "completed"
+    RELEASED = "released"
     GONE = "gone"
     STALE = "stale"
 
@@ -85,7 +86,7 @@ class Claim(NamedTuple):
         payload: the bytes it was enqueued with.
         token: its fencing token, the number of this claim (1 for the first).
         group: the lane it belongs to, if any.
-        uncounted: how many of its claims are no attempts, because they ended in a delay or before a requeue.
+        uncounted: how many of its claims do not count as attempts: delayed, released, excused, or before a requeue.
     """
 
     id: str
@@ -101,6 +102,12 @@ class Claim(NamedTuple):
     def attempt(self) -> int:
         """Which attempt this is, from 1; what ``max_attempts`` is compared with."""
         return self.token - self.uncounted
+
+
+class Suspect(Claim):
+    """The claim of a job that may be crashing workers. ``strikes`` is the number of its leases that expired."""
+
+    strikes: int = 0
 
 
 class Held(Protocol):

@@ -13,7 +13,8 @@ KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
 ARGV   1 lease      int     ms from now
        2 size       int     at most this many jobs, 1 to 1000
        3 source     string  'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'
-BUILT  job:<id>     hash    state, and attempts, which is the token
+       4 review     int     1 if the caller runs suspects alone, so that expired leases can be excused; else 0
+BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields
        meta         hash    `paused` stops claims; `rate`, and `lane_rates` where a lane has one
        g:<group>:pending zset the lane
        paused       set     parked groups
@@ -31,14 +32,14 @@ BUILT  job:<id>     hash    state, and attempts, which is the token
        flow:outbox  list    asked whether a parent is to hear something
        wake:emq     list    one token when work is left and nobody was told, none when there is no work
        wake         list    none when no lane can be served
-REPLY  {{id, payload, attempts, group, uncounted} ...}  served, lanes first; without the last two where both are ''
+REPLY  {{id, payload, attempts, group, uncounted, strikes} ...}  served, lanes first; 3 or 5 fields if the rest are empty
        {}                   paused
        {ms}                 none served: rates hold jobs back, and let the next through in ms
        n                    none served after n looks in vain (0: nothing waits; 1000 or more: ask again)
        EMQARG               lease, size or source is malformed
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local lease, size, source = ARGV[1], ARGV[2], ARGV[3]
+local lease, size, source, review = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
 -- include: branded
@@ -119,7 +120,13 @@ else
   redis.pcall('DEL', base .. 'wake')
 end
 if gate and #served > 0 then
-  gate.pass(#served)
+  gate.pass(served, 'permit')
+end
+for at = 1, review == '1' and #served or 0 do
+  if served[at][3] ~= '1' then
+    -- include: review
+    pcall(review_claim, base, served[at]) -- the job is claimed by now, and must be reported
+  end
 end
 if #served == 0 then
   local first = rates and vain < 1000 and redis.call('ZRANGE', base .. 'resting', 0, 0, 'WITHSCORES')[2]

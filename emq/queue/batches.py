@@ -23,6 +23,7 @@ from ..results import (
     KeyVerdict,
     Refused,
     Settlement,
+    Suspect,
     Verdict,
 )
 from ..scripts import Script, script
@@ -209,7 +210,7 @@ _claim = tuple.__new__  # a named tuple's own constructor takes twice as long, a
 
 
 async def claim_from(
-    conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int
+    conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool = False
 ) -> tuple[list[Claim], int | None]:
     """Up to ``size`` jobs, by slices; trouble after the first slice is not raised: what is in hand is returned.
 
@@ -226,7 +227,7 @@ async def claim_from(
     while len(claims) < size:
         wanted = min(size - len(claims), CLAIM_SLICE[source])
         try:
-            got, wait_ms = await _claim_slice(conn, keys, source, wanted, lease_ms)
+            got, wait_ms = await _claim_slice(conn, keys, source, wanted, lease_ms, review)
         except EmqError:
             if not claims:
                 raise
@@ -238,10 +239,10 @@ async def claim_from(
 
 
 async def _claim_slice(
-    conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int
+    conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool
 ) -> tuple[list[Claim], int | None]:
     """The jobs of one call, which is repeated while it only cleared away what is no job."""
-    declared, args = (keys.pending, keys.ring, keys.active, keys.base), (lease_ms, size, source)
+    declared, args = (keys.pending, keys.ring, keys.active, keys.base), (lease_ms, size, source, int(review))
     while True:
         # Callers count a lease from before the claim, so a longer wait would hand them jobs that seem expired.
         reply = await conn.run(script("claim"), declared, args, migration_timeout_s=lease_ms / 4_000)
@@ -257,8 +258,13 @@ def _read_claim(served: Sequence[bytes]) -> Claim:
     if len(served) == 3:
         id, payload, token = served
         return _claim(Claim, (id.decode(), payload, int(token), None, 0))
-    id, payload, token, group, uncounted = served
-    return _claim(Claim, (id.decode(), payload, int(token), group.decode() or None, int(uncounted or 0)))
+    id, payload, token, group, uncounted, *strikes = served
+    fields = (id.decode(), payload, int(token), group.decode() or None, int(uncounted or 0))
+    if not strikes:
+        return _claim(Claim, fields)
+    suspect = Suspect(*fields)
+    suspect.strikes = int(strikes[0])
+    return suspect
 
 
 EXTEND_SLICE = 350

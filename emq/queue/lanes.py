@@ -286,18 +286,26 @@ class Lanes(QueueVerbs):
         return claims
 
     async def claim_any_and_look(
-        self, size: int, *, lease_ms: int = 30_000, first: Literal["lanes", "pending"] = "lanes"
+        self,
+        size: int,
+        *,
+        lease_ms: int = 30_000,
+        first: Literal["lanes", "pending"] = "lanes",
+        review: bool = False,
     ) -> tuple[list[Claim], int | None]:
-        """As :meth:`claim_any`; says too in how many milliseconds to ask again, where rates hold back all that waits.
+        """As :meth:`claim_any`, but also return the milliseconds until a rate limit admits a job, or ``None``.
 
-        ``None`` where they do not.
+        Args:
+            review: do not count an expired lease as an attempt unless the job ran alone, and return such a job as an
+                :class:`emq.results.Suspect`. The caller must :meth:`isolate` suspects, or a job that crashes its
+                workers is retried forever.
 
         Source: lua/claim.lua
         """
         if first not in ("lanes", "pending"):
             raise MalformedArgument(f"first is 'lanes' or 'pending', not {first!r:.40}")
         source: Source = "lanes+pending" if first == "lanes" else "pending+lanes"
-        return await claim_from(self._conn, self._keys, source, size, lease_ms)
+        return await claim_from(self._conn, self._keys, source, size, lease_ms, review)
 
     async def pause(self, group: str) -> bool:
         """Park a lane: its jobs wait, those in flight go on. False when it was parked already.

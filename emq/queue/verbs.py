@@ -86,6 +86,11 @@ class QueueVerbs:
         return self._conn
 
     @property
+    def remember_ms(self) -> int:
+        """How long the id of a completed job stays taken."""
+        return self._remember_ms
+
+    @property
     def queue(self) -> str:
         """Alias of :attr:`name`."""
         return self.name
@@ -133,16 +138,7 @@ class QueueVerbs:
 
         Source: lua/complete.lua
         """
-        pairs = _pairs(held)
-        if not pairs:
-            raise EmptyPipeline("there is nothing to complete")
-        ids = [id for id, _ in pairs]
-        outcomes: list[Settlement | Refused | None] = [None] * len(pairs)
-        if not surely_valid(ids):
-            outcomes = [None if is_valid(id) else NOT_AN_ID for id in ids]
-        tokens = [
-            "" if refused else _digits(token) for (_, token), refused in zip(pairs, outcomes, strict=True)
-        ]
+        ids, tokens, outcomes = _columns(held, "complete")
         keys, first = (self._keys.active, self._keys.base), (self._remember_ms,)
         if not results:
             return await self._flush("complete", keys, (ids, tokens), outcomes, read_settlement, first=first)
@@ -207,6 +203,46 @@ class QueueVerbs:
         args = (id, _digits(token), delay_ms)
         with about(id):
             if await self._conn.run(script("delay"), (k.active, k.schedule, k.job(id), k.base), args) == 0:
+                raise Gone(_GONE)
+
+    async def release_many(
+        self, held: Iterable[tuple[str, int] | Held], *, started: bool = False
+    ) -> list[Settlement | Refused]:
+        """Return claimed jobs to their original places in the queue or their lanes, without using an attempt.
+
+        Each token is spent, so the caller can no longer settle or extend that job.
+
+        Args:
+            held: claims, or (job id, fencing token) pairs.
+            started: whether work on the jobs began. If not, their rate limit permits are refunded.
+
+        Returns:
+            For each job, in input order: ``RELEASED``, ``GONE``, ``STALE``, or :class:`Refused` for a server error.
+
+        Raises:
+            EmptyPipeline, NotSent, Uncertain: as for :meth:`complete_many`. Repeating is safe.
+
+        Source: lua/release.lua
+        """
+        ids, tokens, outcomes = _columns(held, "release")
+        keys, first = (self._keys.active, self._keys.pending, self._keys.base), (int(bool(started)),)
+        return await self._flush("release", keys, (ids, tokens), outcomes, _read_release, first=first)
+
+    async def isolate(self, id: str, token: int) -> None:
+        """Record that a claimed job will run alone in its process, so that an expired lease counts as its failure.
+
+        Raises:
+            Gone, Stale, NotActive, MalformedId, ServerRefused, NotSent, Uncertain: as for :meth:`extend_lock`.
+                Repeating is safe.
+
+        Source: lua/isolate.lua
+        """
+        k = self._keys
+        with about(id):
+            if (
+                await self._conn.run(script("isolate"), (k.active, k.job(id), k.base), (id, _digits(token)))
+                == 0
+            ):
                 raise Gone(_GONE)
 
     async def extend_lock(self, id: str, token: int, lease_ms: int) -> None:
@@ -417,6 +453,25 @@ def about(id: str) -> Iterator[None]:
         if error.code.startswith("EMQ"):
             raise type(error)(error.code, f"{id}: {error.message}") from None
         raise
+
+
+def _columns(
+    held: Iterable[tuple[str, int] | Held], action: str
+) -> tuple[list[str], list[str], list[Settlement | Refused | None]]:
+    """Return the ids, the tokens, and a refusal for each malformed id."""
+    pairs = _pairs(held)
+    if not pairs:
+        raise EmptyPipeline(f"there is nothing to {action}")
+    ids = [id for id, _ in pairs]
+    outcomes: list[Settlement | Refused | None] = [None] * len(pairs)
+    if not surely_valid(ids):
+        outcomes = [None if is_valid(id) else NOT_AN_ID for id in ids]
+    tokens = ["" if refused else _digits(token) for (_, token), refused in zip(pairs, outcomes, strict=True)]
+    return ids, tokens, outcomes
+
+
+def _read_release(reply: Reply) -> Settlement | Refused:
+    return Settlement.RELEASED if reply == 1 else read_settlement(reply)
 
 
 def _pairs(held: Iterable[tuple[str, int] | Held]) -> list[tuple[str, int]]:

@@ -14,7 +14,9 @@ local function gate_of(key, rate)
   end
   gate.free_at = tills[1]
 
-  function gate.pass(count)
+  -- Count jobs that were handed out. Each row notes its token and bucket in `field`, so that a release can refund it.
+  function gate.pass(passed, field)
+    local count = #passed
     local step = math.ceil(period / 50)
     local till, noted = (math.floor(now / step) + 1) * step + period, {}
     if tills[#tills] ~= till then
@@ -26,6 +28,10 @@ local function gate_of(key, rate)
     end
     gate.room, gate.free_at = gate.room - count, tills[1]
     redis.pcall('SET', key, table.concat(noted, ' '), 'PX', digits(till - now))
+    for at = 1, count do
+      local id, token = passed[at][1], passed[at][3]
+      redis.pcall('HSET', base .. 'job:' .. id, field, token .. ' ' .. digits(till))
+    end
   end
   return gate
 end
@@ -63,7 +69,7 @@ end
 -- What a lane gave is counted; when that is all for now, and it has more, it rests.
 function lane_rates.keep(lane, has_more)
   if #lane.jobs > 0 then
-    lane.gate.pass(#lane.jobs)
+    lane.gate.pass(lane.jobs, 'lane_permit')
   end
   if lane.gate.room <= 0 and has_more then
     local is_new = redis.call('ZADD', base .. 'resting', digits(lane.gate.free_at), lane.group) == 1

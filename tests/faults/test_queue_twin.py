@@ -73,9 +73,17 @@ def machine(url: str) -> type[RuleBasedStateMachine]:
         def enqueue_flow(self, ids, fatal):
             self.run(self.walk.enqueue_flow(ids[0], b"", [(id, fatal) for id in ids[1:]]))
 
-        @rule(size=st.integers(1, 4))
-        def claim(self, size):
-            self.run(self.walk.claim(size))
+        @rule(size=st.integers(1, 4), review=st.booleans())
+        def claim(self, size, review):
+            self.run(self.walk.claim(size, review))
+
+        @rule(places=several)
+        def release(self, places):
+            self.run(self.walk.release([self.pair(place) for place in places]))
+
+        @rule(place=held)
+        def isolate(self, place):
+            self.run(self.walk.isolate(*self.pair(place)))
 
         @rule(places=several)
         def complete(self, places):

@@ -28,6 +28,8 @@ class Job:
     attempts: int = 0
     uncounted: int = 0
     spent: int = 0
+    isolated: int = 0  # the token that ran alone
+    excused: int = 0  # expired leases that did not count
     ripe: bool = False  # its lease has lapsed, or its time has come
     key: str = ""
     parent: str = ""
@@ -110,14 +112,24 @@ class Twin:
         if self.keys.get(key) == id:
             del self.keys[key]
 
-    def claim(self, size: int) -> list[tuple[str, int, bytes]]:
+    def claim(self, size: int, review: bool = False) -> list[tuple[str, int, int, bytes]]:
         if self.paused:
             return []
         taken = self.ids("pending")[:size]
         for id in taken:
             job = self.jobs[id]
+            if review and job.attempts:
+                self.review(job)
             job.state, job.ripe, job.attempts = "active", False, job.attempts + 1
-        return [(id, self.jobs[id].attempts, self.jobs[id].payload) for id in taken]
+        return [(id, self.jobs[id].attempts, self.jobs[id].uncounted, self.jobs[id].payload) for id in taken]
+
+    def review(self, job: Job) -> None:
+        """Excuse an expired lease, unless the job ran alone."""
+        expired = job.spent != job.attempts
+        if job.isolated == job.attempts:
+            job.uncounted, job.excused = max(0, job.uncounted - job.excused * expired), 0
+        elif expired and job.uncounted < job.attempts:
+            job.uncounted, job.excused = job.uncounted + 1, job.excused + 1
 
     def holds(self, id: str, token: int) -> str:
         """``gone`` or ``stale``, or nothing when this token may settle the job."""
@@ -193,16 +205,34 @@ class Twin:
         job.spent, job.ripe, job.state, job.uncounted = token, False, "scheduled", job.uncounted + 1
         return "scheduled"
 
+    def release(self, id: str, token: int) -> str:
+        wrong = self.holds(id, token)
+        if wrong:
+            return wrong
+        job = self.jobs[id]
+        job.spent, job.ripe, job.state, job.uncounted = token, False, "pending", job.uncounted + 1
+        return "released"
+
+    def isolate(self, id: str, token: int) -> str:
+        wrong = self.in_flight(id, token)
+        if not wrong:
+            self.jobs[id].isolated = token
+        return wrong
+
     def extend(self, id: str, token: int) -> str:
+        wrong = self.in_flight(id, token)
+        if not wrong:
+            self.jobs[id].ripe = False
+        return wrong
+
+    def in_flight(self, id: str, token: int) -> str:
+        """Return why this token does not hold an active job, or nothing if it does."""
         job = self.jobs.get(id)
         if job is None:
             return "gone"
         if job.attempts != token:
             return "stale"
-        if job.state != "active":
-            return "not active"
-        job.ripe = False
-        return ""
+        return "" if job.state == "active" else "not active"
 
     def move(self, state: str, limit: int) -> int:
         """What reaping (active) and promoting (scheduled) do."""
@@ -259,20 +289,32 @@ class Walk:
         (real,) = await self._jobs.flows.enqueue_many([emq.Flow((parent, payload), below)])
         assert str(real) == self.twin.enqueue_flow(parent, payload, children)
 
-    async def claim(self, size: int) -> None:
+    async def claim(self, size: int, review: bool = False) -> None:
         self.steps += 1
-        if size == 1:
+        if review:
+            claims, _ = await self._jobs.lanes.claim_any_and_look(size, lease_ms=LEASE_MS, review=True)
+        elif size == 1:
             claim = await self._jobs.claim(lease_ms=LEASE_MS)
             claims = [] if claim is None else [claim]
         else:
             claims = await self._jobs.claim_batch(size, lease_ms=LEASE_MS)
-        assert [(each.id, each.token, each.payload) for each in claims] == self.twin.claim(size)
+        real = [(each.id, each.token, each.uncounted, each.payload) for each in claims]
+        assert real == self.twin.claim(size, review)
         self.held += [(each.id, each.token) for each in claims]
 
     async def complete(self, pairs: Sequence[tuple[str, int]]) -> None:
         self.steps += 1
         real = await self._jobs.complete_many(pairs)
         assert [str(each) for each in real] == [self.twin.complete(id, token) for id, token in pairs]
+
+    async def release(self, pairs: Sequence[tuple[str, int]]) -> None:
+        self.steps += 1
+        real = await self._jobs.release_many(pairs)
+        assert [str(each) for each in real] == [self.twin.release(id, token) for id, token in pairs]
+
+    async def isolate(self, id: str, token: int) -> None:
+        self.steps += 1
+        assert await _said(self._jobs.isolate(id, token)) == self.twin.isolate(id, token)
 
     async def cancel(self, id: str) -> None:
         self.steps += 1
@@ -377,12 +419,12 @@ class Walk:
             return
         held = [dice.choice(self.held) if self.held else (known[0], 1) for _ in range(dice.choice((1, 1, 3)))]
         state = dice.choice(("active", "scheduled"))
-        match dice.randrange(23):
+        match dice.randrange(25):
             case 0 | 1 | 2:
                 ids = dice.sample(known, dice.choice((1, 1, 4)))
                 await self.enqueue([(id, dice.randbytes(4)) for id in ids])
             case 3 | 4:
-                await self.claim(dice.choice((1, 1, 3)))
+                await self.claim(dice.choice((1, 1, 3)), review=dice.random() < 0.5)
             case 5:
                 await self.complete(held)
             case 6:
@@ -401,6 +443,11 @@ class Walk:
                 await self.remove(dice.choice(known))
             case 20 | 21 if dead := self.twin.ids("dead"):
                 await (self.requeue if dice.random() < 0.7 else self.remove)(dice.choice(dead))
+            case 23:
+                await self.release(held)
+            case 24 if ids := self.twin.ids("active"):
+                id = dice.choice(ids)
+                await self.isolate(*dice.choice((held[0], (id, self.twin.jobs[id].attempts))))
             case 22:
                 await self.repeat(dice.randbytes(4))
             case 17 | 18:

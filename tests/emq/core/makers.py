@@ -156,6 +156,9 @@ async def live_through(url: str, queue: str) -> None:
         await jobs.checkpoint(one, 1, "half", 5_000)
         assert await jobs.restore(one) == b"half"
         assert await jobs.complete_many([(one, 1), (two, second.token)]) == [emq.Settlement.COMPLETED] * 2
+        await jobs.isolate(three, third.token)
+        assert await jobs.release_many([third]) == [emq.Settlement.RELEASED]
+        (third,) = await jobs.claim_batch(5)
         assert await jobs.retry(three, third.token, max_attempts=1) == "dead"
         assert ((await admin.job(three)) or {})["state"] == b"dead"
         await admin.pause()

@@ -127,7 +127,8 @@ class Stroll:
         elif how == 2:
             claims = await self.lanes.claim_batch(size)
         else:
-            claims = await self.lanes.claim_any(size, first=self._dice.choice(["lanes", "pending"]))
+            first = self._dice.choice(["lanes", "pending"])
+            claims, _ = await self.lanes.claim_any_and_look(size, first=first, review=how == 3)
         self._held += [(claim.id, claim.token) for claim in claims]
         self._held = self._held[-60:]
 
@@ -141,13 +142,15 @@ class Stroll:
         await self._settle_one(*self._one_held())
 
     async def _settle_one(self, id: str, token: int) -> None:
-        how = self._dice.randrange(6)
+        how = self._dice.randrange(7)
         if how == 0:
             await self.lanes.retry(id, token, delay_ms=self._dice.choice([0, 60_000]), error="no luck")
         elif how == 1:
             await self.lanes.retry(id, token, max_attempts=1, error="no hope")
         elif how == 2:
             await self.jobs.delay(id, token, delay_ms=self._dice.choice([0, 60_000]))
+        elif how == 3:
+            await self.lanes.release_many([(id, token), self._one_held()], started=self._dice.random() < 0.5)
         else:
             await self.lanes.complete_many([(id, token), self._one_held()])
 
@@ -216,6 +219,7 @@ class Stroll:
     async def _extend(self) -> None:
         await self.lanes.extend_locks([self._one_held() for _ in range(5)], 60_000)
         await self.lanes.checkpoint(*self._one_held(), "half", 60_000)
+        await self.lanes.isolate(*self._one_held())
 
     async def _lapse_all(self) -> None:
         for id in await self._conn.command("ZRANGE", self._keys.active, 0, -1):

@@ -21,7 +21,7 @@ SEED = int(os.environ.get("EMQ_SEED", "6"))
 
 OURS = {
     "metrics:dropped", "turn", "groups", "wake:emq", "grate", "resting", "taken", "taken:<group>", "parents",
-    "row dedup", "row untold",
+    "row dedup", "row untold", "row permit", "row lane_permit", "row strikes", "row excused", "row isolated",
     "row checkpoint", "row traceback", "row history", "row dead_at", "row uncounted", "row spent", "row lapses",
 }  # fmt: skip
 

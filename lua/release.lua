@@ -1,0 +1,125 @@
+--[[
+release: return claimed jobs to the set they were claimed from, without counting the attempt.
+
+Waiting jobs are ordered by id, so each job takes its original place. Its token is spent, and the next claim gets a larger
+one. A job that has been reaped is already waiting; only its attempt is uncounted. An error on one job does not affect
+the others.
+
+KEYS   1 active     zset    job id -> lease deadline, server ms
+       2 pending    zset    waiting jobs without a lane, all at score 0
+       3 base       string  emq:{q}:
+ARGV   1 started    int     1 if work on the jobs began; 0 if not, which also refunds their rate limit permits
+       2.. id, token        pairs: the job, and the fencing token of its claim
+BUILT  job:<id>     hash    state, uncounted, spent, and the permits that the claim took
+       g:<group>:pending zset where a job with a group waits
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       taken        string  permits in use, if the queue has a rate limit
+       taken:<group> string the same for a lane
+       resting      zset    lanes that are waiting for a permit
+       wake:emq     list    one token if a job became ready
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+REPLY  {settlement ...}     one for each pair, in input order; a server error on a pair is its settlement
+       1                    released
+       0                    no such job
+       EMQSTALE             a later claim holds the job, or this claim was already settled
+       EMQARG               started is malformed; nothing was written
+]]
+local active, pending, base = KEYS[1], KEYS[2], KEYS[3]
+local started = ARGV[1]
+
+-- include: number
+-- include: branded
+-- include: trouble
+-- include: each
+-- include: place
+-- include: lane
+-- include: lane_books
+
+if started ~= '0' and started ~= '1' then
+  return redis.error_reply('EMQARG started must be 0 or 1')
+end
+
+-- Return the reply for a job that cannot be released, or else false, its place and its row.
+local function check(id, token)
+  local row = base .. 'job:' .. id
+  local job = redis.call('HMGET', row, 'attempts', 'spent', 'group', 'uncounted', 'permit', 'lane_permit')
+  if not job[1] then
+    return 0
+  end
+  local group = job[3] and branded(job[3]) and job[3]
+  local place = job[1] == token and token ~= '0' and token ~= job[2] and place_of(base, id, group)
+  if not place then
+    return redis.error_reply('EMQSTALE a later claim holds the job, or this one was settled')
+  end
+  return false, place, { group = group, uncounted = whole(job[4]) or 0, permit = job[5], lane_permit = job[6] }
+end
+
+-- Take one job off the rate limit bucket that counted this claim. Return whether that bucket still exists.
+local function refund(key, permit, token)
+  local bucket = string.match(permit or '', '^' .. token .. ' (%d+)$')
+  if not bucket then
+    return false
+  end
+  local head, jobs, tail = string.match(' ' .. (redis.call('GET', key) or ''), '^(.-) ' .. bucket .. ' (%d+)(.*)$')
+  if not jobs or jobs == '0' then
+    return false
+  end
+  redis.call('SET', key, string.sub(head .. ' ' .. bucket .. ' ' .. digits(jobs - 1) .. tail, 2), 'KEEPTTL')
+  return true
+end
+
+local function refund_permits(job, token)
+  local group = job.group
+  if job.permit and refund(base .. 'taken', job.permit, token) then
+    wake(base)
+  end
+  if group and job.lane_permit and refund(base .. 'taken:' .. group, job.lane_permit, token) then
+    redis.call('ZADD', base .. 'resting', 'XX', 0, group) -- the next claim ends the rest
+    wake(base)
+  end
+end
+
+local plain = false
+
+-- The job enters its waiting set before it leaves `active`: if a missing permission stops the step, it is still in a set.
+local function release(at)
+  local id, token = ARGV[at * 2], ARGV[at * 2 + 1]
+  local refused, place, job = check(id, token)
+  if refused then
+    return refused
+  end
+  local row, group = base .. 'job:' .. id, job.group
+  local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
+  local waiting = redis.call('ZCARD', waits_in) -- not a zset: refused before anything is written
+  -- A server that is out of memory rejects a script's first write only if that write can allocate.
+  redis.call('PERSIST', row)
+  if place == 'active' then
+    if group then
+      local in_flight = in_flight_of(base, group) - 1
+      ring_back(base, group, in_flight, waiting == 0 or in_flight == limit_of(base, group) - 1)
+    end
+    redis.call('ZADD', waits_in, 0, id)
+  end
+  redis.call('HSET', row, 'state', 'pending', 'uncounted', digits(job.uncounted + 1), 'spent', token)
+  if place == 'active' then
+    redis.call('ZREM', active, id)
+    if group then
+      pcall(leave_flight, base, group) -- the job is released by now, so this must not report it as refused
+    end
+    plain = plain or not group
+  end
+  if started == '0' then
+    pcall(refund_permits, job, token)
+  end
+  return 1
+end
+
+local settlements = each((#ARGV - 1) / 2, release)
+if plain then
+  wake(base)
+end
+return settlements

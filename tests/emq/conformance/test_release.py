@@ -1,0 +1,150 @@
+"""Releasing jobs without using an attempt, and deciding which expired leases count."""
+
+from __future__ import annotations
+
+import pytest
+
+import emq
+from emq.results import Suspect
+from emq.scripts import script
+from tests.emq.core.makers import Maker, pairs, said
+from tests.emq.lanes.books import A, B, fill
+
+HOUR_MS = 3_600_000
+
+
+async def test_released_jobs_keep_their_place_and_attempt_and_get_a_larger_token(make: Maker) -> None:
+    jobs = make.jobs
+    await jobs.enqueue_many(pairs(4))
+    claims = await jobs.claim_batch(2)
+    await make.unwake()
+
+    assert said(await jobs.release_many(claims[::-1])) == ["released"] * 2
+
+    assert await make.wakes() == 1
+    again = await jobs.claim_batch(2)
+    assert [(one.id, one.token, one.attempt) for one in again] == [(one.id, 2, 1) for one in claims]
+
+
+async def test_a_released_token_is_fenced_before_the_next_claim(make: Maker) -> None:
+    claim = await make.active()
+
+    assert said(await make.jobs.release_many([claim, claim])) == ["released", "stale"]
+
+    assert said(await make.jobs.complete_many([claim])) == ["stale"]
+    assert await make.jobs.extend_locks([claim], 5_000) == [claim.id]
+    assert await make.field(claim.id, "uncounted") == b"1"
+
+
+async def test_release_answers_for_each_job(make: Maker) -> None:
+    held = [
+        await make.gone(),
+        await make.stale(),
+        await make.scheduled(),
+        await make.dead(),
+        await make.reaped(),
+    ]
+
+    answers = await make.jobs.release_many([*held, ("nonsense", 1)])
+
+    assert said(answers) == ["gone", "stale", "stale", "stale", "released", "refused:kind"]
+    assert await make.members(make.keys.pending) == [held[-1].id]
+    with pytest.raises(emq.EmptyPipeline):
+        await make.jobs.release_many([])
+    with pytest.raises(emq.ServerRefused, match="EMQARG"):
+        await make.conn.run(
+            script("release"), (make.keys.active, make.keys.pending, make.keys.base), ("yes",)
+        )
+
+
+@pytest.mark.parametrize("queued", [2, 3])
+async def test_release_reopens_a_lane_once(make: Maker, lanes: emq.Lanes, queued: int) -> None:
+    await fill(lanes, A, queued)
+    await lanes.limit(A, 2)
+    claims = await lanes.claim_batch(9)
+
+    await lanes.release_many(claims)
+
+    assert (await make.ring(), await make.in_flight(A)) == ([A], None)
+    assert [one.id for one in await lanes.claim_batch(9)] == [one.id for one in claims]
+
+
+@pytest.mark.parametrize("started", [False, True])
+@pytest.mark.parametrize("limited", ["queue", "lane"])
+async def test_only_unstarted_jobs_get_their_rate_permits_back(
+    make: Maker, lanes: emq.Lanes, limited: str, started: bool
+) -> None:
+    await fill(lanes, A, 9)
+    await (
+        make.jobs.admin.rate(3, per_ms=HOUR_MS) if limited == "queue" else lanes.rate(A, 3, per_ms=HOUR_MS)
+    )
+    claims = await lanes.claim_batch(9)
+
+    await lanes.release_many(claims[:2], started=started)
+
+    assert len(await lanes.claim_batch(9)) == (0 if started else 2)
+
+
+async def test_a_job_claimed_without_a_permit_refunds_none(make: Maker, lanes: emq.Lanes) -> None:
+    await fill(lanes, B, 9)
+    early = await lanes.claim_batch(2)
+    await make.jobs.admin.rate(3, per_ms=HOUR_MS)
+    assert len(await lanes.claim_batch(9)) == 3
+
+    await lanes.release_many(early)
+
+    assert await lanes.claim_batch(9) == []
+
+
+async def test_isolate_needs_the_current_lease(make: Maker) -> None:
+    cases = [
+        (emq.Gone, await make.gone()),
+        (emq.Stale, await make.stale()),
+        (emq.NotActive, await make.reaped()),
+    ]
+
+    for error, claim in cases:
+        with pytest.raises(error):
+            await make.jobs.isolate(claim.id, claim.token)
+
+
+async def reviewed(make: Maker) -> emq.Claim:
+    await make.jobs.reap()
+    await make.jobs.promote()
+    (claim,), _ = await make.jobs.lanes.claim_any_and_look(1, review=True)
+    return claim
+
+
+async def test_expired_leases_count_only_after_the_job_has_crashed_alone(make: Maker) -> None:
+    await make.lapsed()
+    await make.lapse((await reviewed(make)).id)
+    await make.jobs.release_many([await reviewed(make)])
+    claim = await reviewed(make)
+    assert isinstance(claim, Suspect)
+    assert (claim.token, claim.attempt, claim.strikes) == (4, 1, 2)
+
+    await make.jobs.isolate(claim.id, claim.token)
+    await make.lapse(claim.id)
+
+    claim = await reviewed(make)
+    assert isinstance(claim, Suspect)
+    assert (claim.token, claim.attempt, claim.strikes) == (5, 4, 3)
+
+
+async def test_a_job_that_fails_alone_without_crashing_is_no_longer_a_suspect(make: Maker) -> None:
+    await make.lapsed()
+    claim = await reviewed(make)
+    await make.jobs.isolate(claim.id, claim.token)
+
+    await make.jobs.retry(claim.id, claim.token, delay_ms=0)
+
+    claim = await reviewed(make)
+    assert (type(claim), claim.attempt) == (emq.Claim, 2)
+
+
+async def test_a_claim_without_review_counts_an_expired_lease(make: Maker) -> None:
+    await make.reaped()
+
+    (claim,) = await make.jobs.claim_batch(1)
+
+    assert (type(claim), claim.attempt) == (emq.Claim, 2)
