@@ -1,4 +1,4 @@
-"""How long to wait before trying again, and how long a server has been away."""
+"""Retry delay strategies, and reconnecting during a server outage."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from .results import Refused
 T = TypeVar("T")
 
 Backoff: TypeAlias = Callable[[int], int]
-"""From the number of attempts made so far (1 or more) to milliseconds until the next."""
+"""Maps the number of attempts so far (at least 1) to the delay before the next, in milliseconds."""
 
 _DOUBLINGS = 40
 
 
 class _Named:
-    """A backoff that says what made it: options with one in them are printed."""
+    """A backoff with a readable repr, for printing the options that contain it."""
 
     def __init__(self, name: str, delay_ms: Backoff) -> None:
         self._name = name
@@ -35,50 +35,50 @@ class _Named:
 
 
 def fixed(ms: int) -> Backoff:
-    """The same wait each time, whole milliseconds, 0 or more.
+    """Return a backoff that always waits ``ms`` milliseconds.
 
     Raises:
-        ValueError: it is negative.
+        ValueError: ``ms`` is negative.
     """
     if ms < 0:
-        raise ValueError(f"a backoff of {ms} ms makes no sense: give 0 or more")
+        raise ValueError(f"a backoff must be at least 0 ms, not {ms}")
     return _Named(f"fixed({ms})", lambda _attempts: ms)
 
 
 def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) -> Backoff:
-    """Anything from 0 up to what ``inner`` says: spreads a crowd as widely as can be.
+    """Return a backoff that waits a random time between 0 and the delay of ``inner``.
 
     Args:
-        inner: the longest wait after each attempt.
-        dice: a number from 0 to 1.
+        inner: gives the maximum delay after each attempt.
+        dice: returns a random number from 0 to 1.
     """
     return _Named(f"full_jitter({inner!r})", lambda attempts: round(inner(attempts) * dice()))
 
 
 def doubling(first_ms: int, cap_ms: int) -> Backoff:
-    """Double from ``first_ms`` up to ``cap_ms``, without any chance in it.
+    """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, without jitter.
 
     Raises:
-        ValueError: the bounds make no sense.
+        ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
     """
     return _Named(f"doubling({first_ms}, {cap_ms})", exponential(first_ms, cap_ms, dice=lambda: 1.0))
 
 
 def exponential(first_ms: int, cap_ms: int, *, dice: Callable[[], float] = random.random) -> Backoff:
-    """Double from ``first_ms`` up to ``cap_ms``, each time somewhere in the upper half of that.
+    """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, with jitter.
 
-    The chance in it keeps those that failed together from coming back together.
+    Each delay is a random 50 to 100% of that value, so jobs that failed together do not retry together.
 
     Args:
-        first_ms: the longest wait after the first attempt, 0 or more.
-        cap_ms: the longest wait of all, ``first_ms`` or more.
-        dice: a number from 0 to 1.
+        first_ms: the maximum delay after the first attempt, at least 0.
+        cap_ms: the maximum delay of any attempt, at least ``first_ms``.
+        dice: returns a random number from 0 to 1.
 
     Raises:
-        ValueError: the bounds make no sense.
+        ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
     """
     if not 0 <= first_ms <= cap_ms:
-        raise ValueError(f"backoff goes from {first_ms} ms up to {cap_ms} ms: give 0 <= first_ms <= cap_ms")
+        raise ValueError(f"a backoff must have 0 <= first_ms <= cap_ms, not {first_ms} and {cap_ms}")
 
     def delay_ms(attempts: int) -> int:
         longest = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _DOUBLINGS))
@@ -92,11 +92,11 @@ CAP_MS = 2_000
 
 
 class Outage:
-    """What one worker knows about the server not doing what it is asked, over all of its verbs.
+    """Tracks a server outage across all of one worker's operations.
 
     Args:
-        who: the worker, for the log.
-        log: where its beginning and its end are told, once each.
+        who: the worker's name in log messages.
+        log: receives one message when an outage begins and one when it ends.
     """
 
     def __init__(self, who: str, log: logging.Logger) -> None:
@@ -107,32 +107,40 @@ class Outage:
 
     @property
     def lasts(self) -> bool:
-        """Whether some verb failed and has not worked since."""
+        """Whether any operation has failed and not succeeded since."""
         return bool(self._failures)
 
     def failed(self, verb: str, error: Exception) -> float:
-        """Note that ``verb`` failed; returns how many seconds to wait before it is tried again."""
+        """Record that the operation ``verb`` failed, and return the seconds to wait before retrying."""
         if not self._failures:
-            # An error that emq does not raise on purpose is a fault of the program: show where it is.
+            # An unexpected error is a bug, so log its traceback.
             fault = not isinstance(error, EmqError | OSError)
-            told = reason_of(error)
-            self._log.warning("%s: %s failed, trying again: %s", self._who, verb, told, exc_info=fault)
+            self._log.warning(
+                "%s: %s failed; retrying: %s",
+                self._who,
+                verb,
+                reason_of(error),
+                exc_info=fault,
+                extra={"event_key": "emq.server.unavailable"},
+            )
         self._failures[verb] = self._failures.get(verb, 0) + 1
         return self._backoff(self._failures[verb]) / 1000
 
     def succeeded(self, verb: str) -> None:
-        """Note that ``verb`` did what it should."""
+        """Record that the operation ``verb`` succeeded."""
         if self._failures.pop(verb, 0) and not self._failures:
-            self._log.info("%s: the server answers again", self._who)
+            self._log.info(
+                "%s: the server is available again", self._who, extra={"event_key": "emq.server.recovered"}
+            )
 
 
 async def until_reached(
     connect: Callable[[], Awaitable[T]], who: str, log: logging.Logger, within_s: float | None
 ) -> T:
-    """What ``connect`` answers, called again while no server can be reached; a wrong password is an answer.
+    """Call ``connect`` until a server is reachable. Permanent errors, like a wrong password, are not retried.
 
     Args:
-        within_s: seconds after which the error of the last call is raised; 0 calls it once, ``None`` never gives up.
+        within_s: seconds after which the last error is raised. 0 tries once; ``None`` retries forever.
     """
     ends = None if within_s is None else time.monotonic() + within_s
     outage = Outage(who, log)

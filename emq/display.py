@@ -61,6 +61,8 @@ def rate_words(rate: Rate | None) -> str:
     return f"{rate.jobs:,} jobs in {f'{seconds:g} s' if seconds < 120 else age(rate.per_ms)}"
 
 
+NO_WORKER = "Is a worker running?"
+
 _IDLE_MS = 5_000
 """A running worker reacts within two seconds, so a longer delay suggests that there is none."""
 
@@ -70,16 +72,14 @@ def notes(queue: str, counts: Counts, ages: Ages, *, paused: bool, rated: bool) 
     waited = max(ages.pending or 0, ages.in_lanes or 0)
     notes = []
     if paused:
-        notes.append(f"The queue is paused. Resume it with `emq resume {queue}`.")
+        notes.append(f"The queue is paused. To resume it, use `emq resume {queue}`.")
     elif counts.waiting and not counts.active and waited > _IDLE_MS and not rated:
-        held = "" if counts.pending else f" Are the lanes paused (`emq lanes {queue}`)?"
-        notes.append(f"Jobs are waiting, but none is active. Is a worker running?{held}")
+        held = "" if counts.pending else f" Are the lanes paused or limited (`emq lanes {queue}`)?"
+        notes.append(f"Jobs are waiting, but none is active. {NO_WORKER}{held}")
     if (ages.overdue or 0) > _IDLE_MS:
-        notes.append(f"A scheduled job was due {age(ages.overdue)} ago. Is a worker running?")
+        notes.append(f"A scheduled job was due {age(ages.overdue)} ago. {NO_WORKER}")
     if (ages.lapsed or 0) > _IDLE_MS:
-        notes.append(
-            f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. Is a worker running?"
-        )
+        notes.append(f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER}")
     if counts.dead:
-        notes.append(f"The queue has dead letters. List them with `emq dead {queue}`.")
+        notes.append(f"The queue has dead letters. See `emq dead {queue}`.")
     return notes

@@ -1,12 +1,11 @@
-"""Every error emq raises on purpose, each an :class:`EmqError`, each saying what to do next.
+"""The exceptions that emq raises. All derive from :class:`EmqError`.
 
-Two of them decide whether a caller may assume anything about the queue:
+Two of them say what a caller may assume after a connection failure:
 
-* :class:`NotSent`: no byte of the command left this process. Nothing happened.
-* :class:`Uncertain`: bytes left, and not every reply came back. Anything may have happened.
+* :class:`NotSent`: no part of the command left this process, so nothing happened.
+* :class:`Uncertain`: the command was sent but a reply is missing, so it may or may not have run.
 
-Both have the same cure for an enqueue, because an enqueue of a known id changes nothing: send the same ids
-again. Neither is ever raised for the other.
+Enqueueing is idempotent, so after either one it is safe to send the same ids again.
 """
 
 from __future__ import annotations
@@ -21,10 +20,10 @@ if TYPE_CHECKING:
 
 
 class Picklable(Exception):
-    """An exception that travels between processes, whatever its class is made of."""
+    """An exception that can be pickled, whatever arguments its constructor takes."""
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """Pickle would call the class with the sentence alone."""
+        """Bypass the constructor, which pickle would call with only the message."""
         return _revived, (type(self), self.args, dict(self.__dict__))
 
 
@@ -35,69 +34,70 @@ def _revived(kind: type[Picklable], args: tuple[Any, ...], attributes: dict[str,
 
 
 def reason_of(error: BaseException) -> str:
-    """What happened, without the advice for whoever called."""
+    """Return an error's message without the advice for the caller."""
     return (error.reason if isinstance(error, Uncertain) else str(error)) or type(error).__name__
 
 
 class EmqError(Picklable):
-    """The root of everything emq raises on purpose."""
+    """The base class of emq's exceptions."""
 
 
 class MalformedId(EmqError, ValueError):
-    """An id is not three capital letters and eleven base62 digits of a 63-bit number; nothing was sent."""
+    """An id is not three capital letters followed by a 63-bit number in 11 base62 digits. Nothing was sent."""
 
 
 class MalformedQueue(EmqError, ValueError):
-    """A queue name is not 1-128 of ``A-Za-z0-9._-``, or it is the reserved name ``emq``; nothing was sent."""
+    """A queue name is not 1-128 characters from ``A-Za-z0-9._-``, or is the reserved name ``emq``."""
 
 
 class MalformedPayload(EmqError, TypeError):
-    """A payload is not ``bytes`` or text; nothing was sent."""
+    """A payload is not ``bytes`` or ``str``. Nothing was sent."""
 
 
 class MalformedArgument(EmqError, ValueError):
-    """An argument cannot be used: a number out of its range, a handler that is no async function, an item that is
-    no pair. The sentence says which and what to do; nothing was sent."""
+    """An argument is invalid, such as a number out of range. The message names it. Nothing was sent."""
 
 
 class MalformedUrl(EmqError, ValueError):
-    """A server URL cannot be used; the message names the cure and never repeats a password."""
+    """A server URL is invalid. The message gives the fix and never includes a password."""
 
 
 class EmptyPipeline(EmqError, ValueError):
-    """A batch verb was given nothing to send."""
+    """A batch method was called with no items."""
 
 
 class NotSent(EmqError):
-    """No byte of the command left this process: nothing happened. Send the same again when you like."""
+    """No part of the command left this process, so nothing happened. It is safe to retry."""
 
 
 class Closed(NotSent):
-    """The connector was closed before this call, or is of another event loop; open a new one with ``emq.connect``."""
+    """The connector is closed or belongs to another event loop. Open a new one with ``emq.connect``."""
 
 
 class Unreachable(NotSent):
-    """No usable connection to the server could be made, so nothing was sent."""
+    """The server could not be reached, so nothing was sent."""
 
 
-_SEND_AGAIN = "Send an enqueue again with the same ids; jobs of a lost claim return when their lease lapses."
+_SEND_AGAIN = (
+    "An enqueue is safe to retry with the same ids; jobs from a lost claim return when their leases expire."
+)
 
 
 class Uncertain(EmqError):
-    """The connection failed after bytes were sent and before every reply was read.
+    """The connection failed after the command was sent and before all replies were read.
 
-    Sending the same ids again is safe and tells what happened: an enqueue that landed answers ``duplicate``.
-    A claim whose reply was lost is not repeated by sending it again: its jobs return when their lease lapses.
+    Retrying an enqueue with the same ids is safe: jobs that were already added return ``duplicate``.
+    If the reply to a claim is lost, its jobs return to the queue when their leases expire.
 
     Args:
-        cause: what broke.
+        cause: what failed.
         reason: a short form of ``cause``, which is then used as the whole message.
 
     Attributes:
-        verdicts: what an enqueue learned of each item, in input order, ``None`` where that is unknown.
-        settlements: the same for a completion.
-        replies: the same as raw replies, for callers of :meth:`emq.Connector.flush`.
-        reason: what happened, without the advice.
+        verdicts: the result of each enqueued item, in input order; ``None`` where it is unknown.
+        settlements: the same for completions.
+        replies: the raw replies, for callers of :meth:`emq.Connector.flush`.
+        reason: the message without the advice.
     """
 
     @argument_aliases(message="cause")
@@ -117,12 +117,12 @@ class Uncertain(EmqError):
 
 
 class ServerRefused(EmqError):
-    """The server answered with an error of its own, or would have: a malformed id or payload is not even sent.
+    """The server replied with an error, or emq rejected a malformed id or payload before sending it.
 
     Attributes:
-        code: the first word of the error reply, such as ``OOM`` or ``NOPERM``; ``kind``, ``payload`` or ``size``
-            for what was not sent.
-        message: the rest of it.
+        code: the first word of the error reply, such as ``OOM`` or ``NOPERM``. It is ``kind``, ``payload`` or
+            ``size`` for an item that was not sent.
+        message: the rest of the reply.
     """
 
     def __init__(self, code: str, message: str) -> None:
@@ -136,37 +136,37 @@ class HandshakeRefused(ServerRefused, Unreachable):
 
 
 class WrongKind(ServerRefused):
-    """A script refused an id that is not JOB-namespaced (``EMQKIND``)."""
+    """A script rejected an id outside the JOB namespace (``EMQKIND``)."""
 
 
 class VersionMismatch(EmqError):
-    """The server holds queues of another wire version; talking to them would break them.
+    """The server's queues use another protocol version, and writing to them would corrupt them.
 
     Attributes:
-        got: what ``{emq}:version`` holds.
+        got: the value of ``{emq}:version``.
     """
 
     def __init__(self, got: str, expected: str) -> None:
         super().__init__(
-            f"this server's queues are {got!r} and this emq speaks {expected!r}: "
-            "use an emq that speaks their version, or another server or database number"
+            f"this server's queues use protocol {got!r}, but this emq uses {expected!r}: "
+            "use a matching emq version, or another server or database number"
         )
         self.got = got
 
 
 class Gone(EmqError):
-    """The job has no row: it was completed or removed. Drop it."""
+    """The job no longer exists because it was completed or removed."""
 
 
 class Cancelled(Gone):
-    """The job whose result was asked for was cancelled."""
+    """The job whose result was requested has been cancelled."""
 
 
 class Died(EmqError):
-    """The job whose result was asked for is dead: it failed for good, and is a dead letter.
+    """The job whose result was requested failed permanently and is a dead letter.
 
     Attributes:
-        reason: what its last attempt said.
+        reason: the error of its last attempt.
     """
 
     def __init__(self, id: str, reason: str) -> None:
@@ -183,23 +183,23 @@ class ProcessDied(EmqError):
 
 
 class Stale(EmqError):
-    """The fencing token is no longer the job's: someone else claimed it, or it was settled. Drop it."""
+    """The fencing token is out of date: the job was claimed again or settled. Stop working on it."""
 
 
 class NotActive(EmqError):
-    """The job is not in flight: its lease was reaped, or it is scheduled or dead. Stop working on it."""
+    """The job is not active: its lease was reaped, or it is scheduled or dead. Stop working on it."""
 
 
 class WrongState(EmqError):
-    """The job or the queue is not in the state that this verb is for; the message says which. Nothing was done."""
+    """The job or queue is in the wrong state for this operation. Nothing was changed."""
 
 
 class Locked(EmqError):
-    """A worker of another client has put its lock on the job: it cannot be removed now."""
+    """The job cannot be removed now, because another client's worker has locked it."""
 
 
 class LeaseLost(EmqError):
-    """The lease of a job lapsed or could not be extended: stop working on it and write nothing for it."""
+    """The job's lease expired or could not be extended. Stop working on it and write nothing for it."""
 
 
 class NodeLapsed(EmqError):
@@ -211,7 +211,7 @@ class NoNode(EmqError):
 
 
 class NoNative(EmqError):
-    """Native commands were asked for and are not there, or the module could not be built or loaded."""
+    """Native commands were required but are missing, or the module could not be built or loaded."""
 
 
 class NoServer(EmqError):

@@ -1,18 +1,16 @@
-"""Branded ids: three capital letters and eleven base62 digits of a 63-bit snowflake; and ids for the groups of lanes.
+"""Job and group ids: three capital letters followed by a 63-bit snowflake in 11 base62 digits.
 
 The snowflake is ``ms << 22 | node << 12 | seq``, with ``ms`` counted from 2024-01-01T00:00:00Z. The digits are in
-ASCII order and padded with ``0``, so the byte order of two ids of one namespace is the order in which they were
-minted.
+ASCII order and padded with ``0``, so ids in one namespace sort by creation time.
 
-Minting: ids that never repeat in a process and never go back, whatever the clock does.
+Within a process, ids increase strictly, whatever the clock does. A minter remembers ``ms << 12 | seq`` of its last id,
+and uses that plus one if the clock has not advanced. The 4,097th id of a millisecond therefore borrows from the next
+millisecond, and minting never blocks.
 
-A minter remembers ``ms << 12 | seq`` of its last id. The next is the clock's, or the last plus one where the clock
-stands still or stepped back. So the 4097th id of a millisecond borrows from the next one, and nothing ever waits.
-
-Two processes differ by their node id (0 to 1023), which `emq.connect` leases for each. Before the first connection,
-after the last, and where a server gives none out, a process may share its number with another. Then it begins each
-millisecond at a place of its own as well: with 21 bits of chance, two of them hardly ever meet. So does who has a
-lease: a server that was restarted without its data gives the same number to another, until the first renews it.
+Processes are distinguished by their node id (0 to 1023), which `emq.connect` leases. Without a lease, two processes may
+share a node id, so each also starts every millisecond at a random sequence number. These 21 random bits make a
+collision very unlikely. Lease holders randomize their start too, because a server that restarts without its data can
+lease the same node id to another process until the first one renews it.
 """
 
 from __future__ import annotations
@@ -38,7 +36,7 @@ EPOCH_MS = 1_704_067_200_000
 """2024-01-01T00:00:00Z in unix milliseconds."""
 
 LENGTH = 14
-"""Characters of an id, each one byte."""
+"""The length of an id, in characters and in bytes."""
 
 MAX_NODE = 1023
 MAX_SEQ = 4095
@@ -60,7 +58,7 @@ _namespace = re.compile(r"[A-Z]{3}").fullmatch
 
 @dataclass(frozen=True, slots=True)
 class BrandedId:
-    """What a branded id says: its namespace, its number, and when, where and in which turn it was minted."""
+    """The parts of an id: its namespace, snowflake, creation time, node id and sequence number."""
 
     namespace: str
     snowflake: int
@@ -73,7 +71,7 @@ class BrandedId:
 
 
 def is_valid(id: object, namespace: str | None = None) -> bool:
-    """Whether ``id`` is a well-formed branded id, of ``namespace`` when one is given."""
+    """Return whether ``id`` is well formed and, if ``namespace`` is given, belongs to it."""
     return (
         isinstance(id, str)
         and _well_formed(id) is not None
@@ -83,9 +81,9 @@ def is_valid(id: object, namespace: str | None = None) -> bool:
 
 
 def surely_valid(ids: Sequence[str], namespace: Literal["JOB"] | None = None) -> bool:
-    """Whether all of ``ids`` are well-formed ids of ``namespace`` (``JOB``, or any), found out all at once.
+    """Quickly check that all ``ids`` are well formed and in ``namespace`` (``JOB``, or any).
 
-    False when one of them is not, or was minted so late (from the year 2087 on) that it must be looked at closely.
+    False is not conclusive: ids minted in 2087 or later need :func:`is_valid`.
     """
     matches = _all_jobs if namespace else _all_well_formed
     for at in range(0, len(ids), _AT_ONCE):
@@ -94,51 +92,51 @@ def surely_valid(ids: Sequence[str], namespace: Literal["JOB"] | None = None) ->
             text = "\n".join(some) + "\n"
         except TypeError:
             return False
-        # An id with a line of its own inside would be two matches, and make the text too long.
+        # An id containing a newline could match twice, but it also makes the text too long.
         if len(text) != (LENGTH + 1) * len(some) or matches(text) is None:
             return False
     return True
 
 
 def gate(id: str) -> str:
-    """Return ``id`` unchanged if it is well formed: the door every id passes before it becomes part of a key.
+    """Return ``id`` if it is well formed. Every id must pass this check before it becomes part of a key.
 
     Raises:
-        MalformedId: it is not.
+        MalformedId: the id is not well formed.
     """
     if is_valid(id):
         return id
     raise MalformedId(
-        f"{id!r:.60} is not a branded id: three capital letters and eleven of 0-9A-Za-z, "
-        f"at most {_HIGHEST}; emq.mint('JOB') makes one"
+        f"{id!r:.60} is not a valid id: it must be three capital letters and 11 characters from 0-9A-Za-z "
+        f"(at most {_HIGHEST}). Create one with emq.mint('JOB')"
     )
 
 
 def gate_group(group: str) -> str:
-    """As :func:`gate`, for the id of a group.
+    """Like :func:`gate`, for a group id.
 
     Raises:
-        MalformedId: it is not well formed.
+        MalformedId: the id is not well formed.
     """
     if is_valid(group):
         return group
-    raise MalformedId(f"{group!r:.60} is no group; emq.group('CUS', 7) makes one, of a number or of a text")
+    raise MalformedId(f"{group!r:.60} is not a valid group id. Create one with emq.group('CUS', 7)")
 
 
 def encode(namespace: str, snowflake: int) -> str:
-    """The id of ``snowflake`` (0 to 2**63 - 1) in ``namespace`` (three capital letters).
+    """Encode ``snowflake`` (0 to 2**63 - 1) as an id in ``namespace`` (three capital letters).
 
     Raises:
-        MalformedId: either is out of range.
+        MalformedId: the namespace or the snowflake is invalid.
     """
     if not 0 <= snowflake <= MAX_SNOWFLAKE:
-        raise MalformedId(f"a snowflake is a number from 0 to 2**63 - 1, not {snowflake}")
+        raise MalformedId(f"a snowflake must be from 0 to 2**63 - 1, not {snowflake}")
     first, last = divmod(snowflake, _LAST_FOUR)
     return _first_ten(namespace, first) + _PAIRS[last // 3844] + _PAIRS[last % 3844]
 
 
 def encode_run(namespace: str, first: int, count: int) -> list[str]:
-    """The ids of ``count`` snowflakes in a row, beginning with ``first``: all but their last two digits are made once.
+    """Encode ``count`` consecutive snowflakes starting at ``first``, computing their shared prefix once.
 
     Raises:
         MalformedId: as for :func:`encode`.
@@ -155,9 +153,9 @@ def encode_run(namespace: str, first: int, count: int) -> list[str]:
 
 @functools.lru_cache(maxsize=64)
 def _first_ten(namespace: str, rest: int) -> str:
-    """What ids of one namespace have in common for three milliseconds or so: all but their last four digits."""
+    """Return all but the last four digits of an id. This prefix changes about every three milliseconds."""
     if not _namespace(namespace):
-        raise MalformedId(f"a namespace is three capital letters, not {namespace!r:.60}")
+        raise MalformedId(f"a namespace must be three capital letters, not {namespace!r:.60}")
     rest, c = divmod(rest, 3844)
     rest, b = divmod(rest, 3844)
     first, a = divmod(rest, 3844)
@@ -165,7 +163,7 @@ def _first_ten(namespace: str, rest: int) -> str:
 
 
 def parse(id: str) -> BrandedId:
-    """Read an id back into its parts; ``unix_ms`` is the mint time in unix milliseconds.
+    """Split an id into its parts. ``unix_ms`` is its creation time in Unix milliseconds.
 
     Raises:
         MalformedId: ``id`` is not well formed.
@@ -189,28 +187,27 @@ _whole_number = re.compile(r"0|-?[1-9][0-9]{0,18}").fullmatch
 
 @argument_aliases(number="of")
 def group(namespace: str, of: int | str) -> str:
-    """The group of a number or a text in ``namespace``: the same one always has the same group.
+    """Return the group id for a number or a string. The same input always gives the same id.
 
-    No two numbers share a group. Negative ones have groups of their own, as Telegram's chats need: 0, -1, 1, -2, 2 ...
-    are numbered 0, 1, 2, 3, 4 ..., and that is what the id carries.
+    Different numbers never share a group. Negative numbers, such as Telegram's group chat ids, are supported:
+    0, -1, 1, -2, 2 ... are stored as 0, 1, 2, 3, 4 ...
 
-    Of a text, such as a UUID, the id carries a digest of 62 bits. That two of a million texts share a group has
-    a chance of one in nine million, and then they share a lane and its limit. A text that spells a number is that
-    number.
+    A string, such as a UUID, is stored as a 62-bit hash. Among a million strings, the chance of any collision is one in
+    nine million; colliding strings share a lane and its limit. A string that spells an integer is treated as one.
 
     Args:
         namespace: three capital letters.
-        of: a number from -2**62 to 2**62 - 1, or a text that is not empty.
+        of: an integer from -2**62 to 2**62 - 1, or a non-empty string.
 
     Raises:
         MalformedId: the namespace is not three capital letters.
-        MalformedArgument: the number is out of range, or it is neither.
+        MalformedArgument: ``of`` is out of range, empty or of another type.
     """
     number = _numbered(of) if isinstance(of, str) and of else of
     if type(number) is not int or not -_BOUND <= number < _BOUND:
         raise MalformedArgument(
-            f"a group is made of a whole number of at most 62 bits or of a text, not of {of!r:.40}; "
-            "of anything else, str(...) is a text"
+            f"a group key must be an integer of at most 62 bits or a non-empty string, not {of!r:.40}; "
+            "convert other values with str()"
         )
     return encode(namespace, 2 * number if number >= 0 else -2 * number - 1)
 
@@ -223,51 +220,49 @@ def _numbered(text: str) -> int:
 
 
 def group_number(group: str) -> int:
-    """The number that :func:`group` made ``group`` of; of a text, its digest.
+    """Return the number from which :func:`group` made ``group``, or the hash if it was a string.
 
     Raises:
-        MalformedId: ``group`` is not a branded id.
+        MalformedId: ``group`` is not well formed.
     """
     folded = parse(group).snowflake
     return folded >> 1 if folded % 2 == 0 else -(folded >> 1) - 1
 
 
 ECHOMQ_NODE = 68
-"""The number that every EchoMQ node mints with unless it is told another; emq neither leases nor draws it."""
+"""EchoMQ's default node id. emq never leases it or picks it at random."""
 
 NODES = tuple(node for node in range(MAX_NODE + 1) if node != ECHOMQ_NODE)
 
 MOST_AT_ONCE = 100_000
-"""Ids of one :func:`mint_many`: they run ahead of the clock, by a millisecond for each 4,096."""
+"""The limit for one :func:`mint_many` call. Ids run ahead of the clock by a millisecond per 4,096."""
 
 _UPPER_HALF = (MAX_SEQ + 1) // 2
-"""Where those who share a number begin: one who has it for itself begins below and rarely comes this far."""
+"""The lowest starting sequence number on a shared node id. A sole owner starts lower and rarely gets this far."""
 
 _EPOCH = EPOCH_MS << 12
 _NEVER = 1 << 80
 
 
 def unix_ms() -> int:
-    """The wall clock, unix milliseconds."""
+    """Return the wall clock time in Unix milliseconds."""
     return time.time_ns() // 1_000_000
 
 
 def _checked(node: int) -> int:
     if not 0 <= node <= MAX_NODE:
-        raise EmqError(f"a node id is a number from 0 to {MAX_NODE}, not {node}")
+        raise EmqError(f"a node id must be from 0 to {MAX_NODE}, not {node}")
     return node
 
 
 class Minter:
-    """Mints ids on one node; safe to share between threads, in signal handlers, and across a fork.
+    """Generates ids for one node. It is safe to use from several threads, in signal handlers and across a fork.
 
-    After a fork the child's minter moves to a node that neither its parent nor an earlier ancestor used,
-    drawn at random: a child never repeats an id of its parent.
+    After a fork, the child picks a random node id that none of its ancestors used, so it never repeats their ids.
 
     Args:
-        node: this minter's node id, 0 to 1023; drawn at random if none is given, and then `emq.connect` may
-            give it a better one.
-        clock: the wall clock, unix milliseconds.
+        node: the node id, 0 to 1023. By default it is random until `emq.connect` leases one.
+        clock: returns the wall clock time in Unix milliseconds.
     """
 
     def __init__(self, node: int | None = None, clock: Callable[[], int] = unix_ms) -> None:
@@ -278,7 +273,7 @@ class Minter:
         self._node = secrets.choice(NODES) if node is None else _checked(node)
         self._used = {self._node}
         self.chosen: bool = node is not None
-        """Whether somebody chose the node, so that none is to be leased."""
+        """Whether the node id was set explicitly, in which case none is leased."""
         if node is None:
             self._share()
         else:
@@ -294,7 +289,7 @@ class Minter:
         return self._node
 
     def set_node(self, node: int, until: float = math.inf) -> None:
-        """Mint on ``node`` from now on, whatever `emq.connect` finds.
+        """Use the node id ``node`` from now on, instead of one leased by `emq.connect`.
 
         Ids keep increasing across the change: the first id on another node is in a later millisecond.
         From ``until`` on, in seconds of `emq.clock.now`, minting raises ``NodeLapsed``.
@@ -307,31 +302,31 @@ class Minter:
             self._own(_NEVER if until == math.inf else -_NEVER)  # the latter has `_turn` check every id
 
     def lease(self, node: int, until_ms: int) -> None:
-        """Mint on ``node``, which is nobody else's up to ``until_ms``, unix milliseconds."""
+        """Use the node id ``node``, which is leased until ``until_ms`` (Unix milliseconds)."""
         with self._lock:
             if not self.chosen:
                 self._move(node)
                 self._own((until_ms << 12) - _EPOCH, first=secrets.randbelow(_UPPER_HALF // 2))
 
     def share(self) -> None:
-        """Others may mint on the same node from now on."""
+        """Assume from now on that other processes may use the same node id."""
         with self._lock:
             if not self.chosen:
                 self._share()
 
     @property
     def is_alone(self) -> bool:
-        """Whether nobody else mints on the node now, as far as can be known."""
+        """Whether this minter is known to be the only user of its node id."""
         return self._start > _EPOCH - _UPPER_HALF and (self._clock() << 12) - _EPOCH < self._alone_until
 
     def snowflake(self) -> int:
-        """The next number."""
+        """Return the next snowflake."""
         with self._lock:
             self._last = turn = self._turn()
             return (turn >> 12) << 22 | self._node << 12 | (turn & MAX_SEQ)
 
     def mint(self, namespace: str) -> str:
-        """A new id in ``namespace`` (three capital letters).
+        """Return a new id in ``namespace`` (three capital letters).
 
         Raises:
             MalformedId: the namespace is not three capital letters.
@@ -339,7 +334,7 @@ class Minter:
         return encode(namespace, self.snowflake())
 
     def mint_many(self, namespace: str, count: int) -> list[str]:
-        """``count`` new ids (0 to 100,000) in ``namespace``, in their order, under one reading of the clock.
+        """Return ``count`` new ids (0 to 100,000) in ascending order, reading the clock once.
 
         Raises:
             MalformedId: the namespace is not three capital letters.
@@ -347,7 +342,7 @@ class Minter:
         """
         if type(count) is not int or not 0 <= count <= MOST_AT_ONCE:
             raise MalformedArgument(
-                f"count is {count!r:.40}: give a whole number from 0 to {MOST_AT_ONCE:,}, and call again for more"
+                f"count must be an integer from 0 to {MOST_AT_ONCE:,}, not {count!r:.40}; call again for more"
             )
         with self._lock:
             turn, node = self._turn(), self._node
@@ -362,10 +357,10 @@ class Minter:
         return ids
 
     def _turn(self) -> int:
-        """The place of the next id: milliseconds since the epoch, and the sequence in its last 12 bits.
+        """Return ``ms << 12 | seq`` for the next id.
 
-        A signal handler may mint while this thread does. It runs where something is called, so between the reading of
-        ``_last`` here and its writing by whoever asked, nothing is.
+        A signal handler may mint while this thread does. Handlers run only at function calls, so there must be no call
+        between reading ``_last`` here and the caller's writing it.
         """
         now = self._clock() << 12
         turn = now - self._start
@@ -390,7 +385,7 @@ class Minter:
 
     def _move(self, node: int) -> None:
         if node != self._node:
-            self._last |= MAX_SEQ  # -1 as well stays what it is
+            self._last |= MAX_SEQ  # leaves the initial -1 unchanged
             self._node = node
             self._used.add(node)
 
@@ -412,7 +407,7 @@ def _configured_node() -> int | None:
         return None
     if text.isascii() and text.isdigit() and int(text) <= MAX_NODE:
         return int(text)
-    raise EmqError(f"EMQ_NODE is {text!r:.40}; set it to a number from 0 to {MAX_NODE}, or unset it")
+    raise EmqError(f"EMQ_NODE must be a number from 0 to {MAX_NODE} or unset, not {text!r:.40}")
 
 
 _process_minter: Minter | None = None
@@ -420,7 +415,7 @@ _process_lock = threading.RLock()
 
 
 def process_minter() -> Minter:
-    """The minter behind :func:`mint`: on the node of ``EMQ_NODE``, else on one that `emq.connect` leases."""
+    """Return the minter that :func:`mint` uses. Its node id is ``EMQ_NODE``, or one that `emq.connect` leases."""
     global _process_minter
     if _process_minter is None:
         with _process_lock:
@@ -431,9 +426,9 @@ def process_minter() -> Minter:
 
 
 def mint(namespace: str) -> str:
-    """A new id in ``namespace`` (three capital letters) that no other call in this process ever returns.
+    """Return a new, unique id in ``namespace`` (three capital letters).
 
-    Ids of one process increase strictly. Thread-safe; never blocks on the clock.
+    Ids increase strictly within a process. The function is thread-safe and never waits for the clock.
 
     Raises:
         MalformedId: the namespace is not three capital letters.
@@ -443,7 +438,7 @@ def mint(namespace: str) -> str:
 
 
 def mint_many(namespace: str, count: int) -> list[str]:
-    """``count`` new ids (0 to 100,000) in ``namespace``, in their order: as :func:`mint`, at a tenth of its price.
+    """Return ``count`` new ids (0 to 100,000) in ascending order, about ten times faster than :func:`mint`.
 
     Raises:
         MalformedId, EmqError: as for :func:`mint`.
@@ -453,7 +448,7 @@ def mint_many(namespace: str, count: int) -> list[str]:
 
 
 def set_node(node: int, until: float = math.inf) -> None:
-    """Mint on ``node`` in this process from now on, whatever :func:`emq.connect` finds; see :meth:`Minter.set_node`."""
+    """Set this process's node id, instead of leasing one in :func:`emq.connect`. See :meth:`Minter.set_node`."""
     process_minter().set_node(node, until)
 
 

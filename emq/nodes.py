@@ -1,7 +1,7 @@
-"""The node id of this process, leased in the queue server, so that no two processes mint the same id.
+"""Leases this process's node id from the queue server, so that no two processes mint the same id.
 
-A process has one number, whatever it is connected to, and each open connector keeps that leased on its server. Where
-somebody else has it, the process moves to another, which its other connectors lease with their next renewal.
+A process has one node id, and each open connector keeps it leased on its own server. If another process holds it there,
+this process switches to a free one, which its other connectors lease at their next renewal.
 """
 
 from __future__ import annotations
@@ -28,18 +28,18 @@ from .scripts import Script, script
 __all__ = ["NoNode", "NodeKeeper", "NodeLease", "lease_node"]
 
 TTL_MS = 600_000
-"""How long a number stays leased without a renewal: so long that of a process that was killed is not free."""
+"""How long a lease lasts without renewal, and so how long a killed process's node id stays taken."""
 
 RENEW_EVERY_S = 60.0
 
 REST_MS = 2_000
-"""How long a number that was given back stays unused: longer than clocks differ and mints run ahead of theirs."""
+"""How long a released node id stays unused. It must exceed clock skew plus the time that minting runs ahead."""
 
 FAREWELL_S = 0.5
-"""How long the server may take to hear of that, before whoever stops goes without."""
+"""How long shutdown waits for the server to confirm the release."""
 
 FEW = 8
-"""Numbers asked for at first beside the process's own: one of them is free unless hundreds of processes run."""
+"""Alternatives offered in the first request. One is free unless hundreds of processes are running."""
 
 Run: TypeAlias = Callable[[Script, Sequence[str], Sequence[Word]], Awaitable[Reply]]
 
@@ -47,11 +47,11 @@ log: logging.Logger = logging.getLogger("emq.nodes")
 
 
 class _Process:
-    """This process as queue servers know it, over all its connectors.
+    """This process's identity on queue servers, shared by all its connectors.
 
     Attributes:
-        leases: how many of them keep its number.
-        told: whether the log knows that it has none.
+        leases: the number of connectors that keep its node id leased.
+        told: whether the warning about a missing lease has been logged.
     """
 
     def __init__(self) -> None:
@@ -62,7 +62,7 @@ class _Process:
         self._lock = threading.Lock()
 
     def count(self, more: int) -> int:
-        """So many more connectors keep the number; returns how many do."""
+        """Add ``more`` to the number of connectors and return the total."""
         with self._lock:
             self.leases += more
             return self.leases
@@ -79,10 +79,10 @@ def _this_process() -> _Process:
 
 
 class NodeKeeper:
-    """Keeps this process's number leased on the server of one connector.
+    """Keeps this process's node id leased on one connector's server.
 
     Args:
-        run: runs a script there.
+        run: runs a script on that server.
     """
 
     def __init__(self, run: Run) -> None:
@@ -97,10 +97,10 @@ class NodeKeeper:
         return f"<NodeKeeper of node {self._minter.node}>"
 
     async def keep(self) -> None:
-        """Lease the process's number now and each minute, or any other where somebody has that one; never fails.
+        """Lease the process's node id, or another if it is taken, and renew it every minute. Never raises.
 
-        Without a lease ids are minted all the same, on a number that others may have as well, and the log says so
-        once. A number that was chosen, by ``node=`` or EMQ_NODE, is not leased.
+        Without a lease, ids use a random node id and a warning is logged once. A node id set with ``node=`` or
+        EMQ_NODE is not leased.
 
         Source: lua/lease_node.lua
         """
@@ -112,21 +112,22 @@ class NodeKeeper:
             if not self._minter.is_alone and not self._process.told:
                 self._process.told = True
                 log.warning(
-                    "no node id could be leased (%s): ids are minted on a number drawn at random, which another "
-                    "process may have, too. EMQ_NODE or emq.connect(node=) sets one of your own",
+                    "cannot lease a node id (%s); using a random one, which another process may share. "
+                    "Set EMQ_NODE or emq.connect(node=) to choose one",
                     reason_of(error),
+                    extra={"event_key": "emq.node.lease_failed"},
                 )
             if isinstance(error, ServerRefused) and not Refused(error.code).transient:
-                return  # and will refuse it in a minute
+                return  # retrying would fail the same way
         else:
             self._process.told = False
-        # A timer and no task that sleeps: nobody has to end it where a program leaves without closing.
+        # A timer, unlike a sleeping task, needs no cleanup if the program exits without closing.
         self._timer = asyncio.get_running_loop().call_later(RENEW_EVERY_S, self._keep_on)
 
     async def release(self) -> None:
-        """Keep it no longer; the last connector of the process gives the number back. Never fails.
+        """Stop renewing. The process's last connector also releases the node id. Never raises.
 
-        Where the server cannot be told, the number stays leased until its time is over.
+        If the server is unreachable, the lease simply expires.
 
         Source: lua/lease_node.lua
         """
@@ -144,7 +145,7 @@ class NodeKeeper:
         with contextlib.suppress(EmqError, TimeoutError):
             async with asyncio.timeout(FAREWELL_S):
                 await self._lease([number], REST_MS)
-                if self._process.leases:  # somebody has connected meanwhile, and may mint with it
+                if self._process.leases:  # a connector opened meanwhile and may be using it
                     await self._lease([number], TTL_MS)
 
     def _keep_on(self) -> None:
@@ -157,9 +158,9 @@ class NodeKeeper:
             if number is not None:
                 self._minter.lease(number, leased_at + TTL_MS)
                 return
-        raise EmqError(f"all {len(NODES):,} are leased by other processes")
+        raise EmqError(f"all {len(NODES):,} node ids are leased by other processes")
 
     async def _lease(self, numbers: Sequence[int], ttl_ms: int) -> int | None:
-        """The first of ``numbers`` that is free, or this process's already, for so many ms from now."""
+        """Lease the first of ``numbers`` that is free or already ours, for ``ttl_ms``, and return it."""
         place = await self._run(script("lease_node"), NODE_KEYS, (self._process.name, ttl_ms, *numbers))
         return numbers[place - 1] if place else None

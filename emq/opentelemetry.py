@@ -1,7 +1,7 @@
-"""Traces of jobs, with OpenTelemetry: ``pip install opentelemetry-api``. Nothing else of emq imports this.
+"""OpenTelemetry tracing for jobs. Needs ``opentelemetry-api``.
 
-A worker tells its spans with ``WorkerOptions(middleware=[trace_jobs])``. A producer that wants them in its own trace
-sends ``enveloped(payload)``.
+Add ``WorkerOptions(middleware=[trace_jobs])`` to record a span per handler call. To make those spans part of the
+producer's trace, enqueue ``enveloped(payload)``.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ _MARK = b"emq:trace "
 
 
 def enveloped(payload: str | bytes) -> bytes:
-    """``payload`` after a line that holds the current trace context; as it is where there is none.
+    """Return ``payload`` prefixed with a line that holds the current trace context, if there is one.
 
-    :func:`trace_jobs` takes that line away. Any other worker, EchoMQ's too, finds it in its payload.
+    :func:`trace_jobs` removes that line. Any other worker, including EchoMQ's, sees it in the payload.
 
     Raises:
-        MalformedPayload: it is no payload.
+        MalformedPayload: the payload is not text or bytes.
     """
     carrier: dict[str, str] = {}
     propagate.inject(carrier)
@@ -37,11 +37,11 @@ def enveloped(payload: str | bytes) -> bytes:
 
 
 async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
-    """Middleware: a span for each call of the handler, from the enqueue of its job to the end of the call.
+    """Middleware that records a span for each handler call, from the job's enqueue to the end of the call.
 
-    The event ``claimed`` is where the handler begins. One job's span is in the trace of its envelope, if it has one;
-    that of a batch begins with its first job, and is linked to all of theirs. A failed attempt is an error, also one
-    that took too long; to wait is none.
+    The ``claimed`` event marks the start of the handler. A single job's span joins the trace in its envelope, if any.
+    A batch's span starts at its first job and links to every job's trace. A failed or timed-out attempt sets the error
+    status; postponing a job does not.
     """
     jobs = [given] if isinstance(given, HeldJob) else list(given)
     contexts, opened = zip(*map(_open, jobs), strict=True)
@@ -67,9 +67,7 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
         except Later as later:
             answer = later
         except asyncio.CancelledError:
-            span.set_status(
-                trace.StatusCode.ERROR, "cancelled: its time was up, its lease lost, or its worker stopped"
-            )
+            span.set_status(trace.StatusCode.ERROR, "cancelled by a timeout, a lost lease or worker shutdown")
             raise
         for outcome in answer.values() if isinstance(answer, Mapping) else [answer]:
             if isinstance(outcome, Again | Dead):
@@ -78,7 +76,7 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
 
 
 def _open(job: HeldJob) -> tuple[Context, HeldJob]:
-    """The trace that a job belongs to, and the job as it was before it was enveloped."""
+    """Return a job's trace context, and the job with its original payload."""
     if not job.payload.startswith(_MARK):
         return Context(), job
     line, _, payload = job.payload.partition(b"\n")

@@ -1,4 +1,4 @@
-"""Figures as Prometheus reads them, and a port where it finds them. Needs ``prometheus-client``."""
+"""A Prometheus exporter for emq's metrics. Needs ``prometheus-client``."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ ANSWER_WITHIN_S = 5.0
 async def serving(
     port: int, figures: Callable[[], Coroutine[Any, Any, Iterable[Metric]]], *, host: str = "127.0.0.1"
 ) -> AsyncIterator[int]:
-    """Answer Prometheus on ``port`` while the block lasts.
+    """Serve Prometheus metrics on ``port`` for the duration of the ``async with`` block.
 
     Args:
-        port: 0 takes any that is free; the block is given the one it is.
-        figures: asked for at each scrape, on this event loop: a loop that is blocked fails the scrape.
-        host: where to listen; ``0.0.0.0`` for everybody who can reach this machine.
+        port: 0 picks a free port. The context manager yields the port in use.
+        figures: returns the metrics. It runs on this event loop at each scrape, so a blocked loop fails the scrape.
+        host: the address to listen on; ``0.0.0.0`` means all interfaces.
 
     Raises:
-        MalformedArgument: nothing can listen there.
+        MalformedArgument: the address is in use or unavailable.
     """
     loop = asyncio.get_running_loop()
 
@@ -40,7 +40,7 @@ async def serving(
         server, _ = start_http_server(port, host, registry(ask))
     except OSError as error:
         raise MalformedArgument(
-            f"nothing can listen on {host}:{port} ({error.strerror}): name a port that is free"
+            f"cannot listen on {host}:{port} ({error.strerror}): choose a free port"
         ) from error
     try:
         yield server.server_port
@@ -50,7 +50,7 @@ async def serving(
 
 
 def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:
-    """What ``ask`` answers whenever it is read, with the memory and the processor time of this process."""
+    """Return a registry with the metrics from ``ask`` and this process's memory and CPU time."""
     made = CollectorRegistry()
     ProcessCollector(registry=made)
     made.register(_Asking(ask))
@@ -58,13 +58,13 @@ def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:
 
 
 class _Asking(Collector):
-    """Asks for figures whenever somebody reads them."""
+    """Calls a function for the metrics at each scrape."""
 
     def __init__(self, ask: Callable[[], Iterable[Metric]]) -> None:
         self._ask = ask
 
     def collect(self) -> Iterator[CounterMetricFamily | GaugeMetricFamily]:
-        """Each name once, however many queues and workers tell it."""
+        """Yield one family per name, merging the samples of all queues and workers."""
         found: dict[str, CounterMetricFamily | GaugeMetricFamily] = {}
         for figure in self._ask():
             family = found.get(figure.name)

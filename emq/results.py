@@ -1,6 +1,7 @@
-"""What batch verbs answer for each item, and what a handler answers for a job.
+"""Result types: per-item results of batch methods, and the outcomes that a handler returns.
 
-Verdicts belong to an enqueue, settlements to a completion; done, again, later and dead are a handler's.
+An enqueue returns verdicts and a completion returns settlements. A handler's outcome is ``DONE``, ``Result``,
+``Again``, ``Later`` or ``Dead``.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
 from .errors import MalformedPayload, Picklable
 from .limits import VALUE_BYTES, ellipsized
 
-# Codes after which the very same command may succeed later: a server full, starting, failing over or busy.
+# Errors that a retry may fix: the server is full, starting, failing over or busy.
 _TRANSIENT = frozenset(
     [
         "OOM",
@@ -37,7 +38,7 @@ _BRIEF = 60
 
 
 class Admission(Enum):
-    """How an enqueue ended when the server did not refuse it; both mean that the job is in the queue."""
+    """The result of a successful enqueue. Both values mean that the queue has accepted the job."""
 
     ENQUEUED = "enqueued"
     DUPLICATE = "duplicate"
@@ -59,7 +60,7 @@ class Settlement(Enum):
 
 
 class Requeued(Enum):
-    """How the requeue of one dead job ended."""
+    """The result of requeuing one dead letter."""
 
     REQUEUED = "requeued"
     GONE = "gone"
@@ -70,21 +71,21 @@ class Requeued(Enum):
 
 
 def brief(payload: bytes) -> str:
-    """The beginning of a payload, as a repr shows it."""
+    """Return the repr of a payload, truncated to 60 bytes."""
     return (
         repr(payload)
         if len(payload) <= _BRIEF
-        else f"{payload[:_BRIEF]!r} and {len(payload) - _BRIEF:,} bytes more"
+        else f"{payload[:_BRIEF]!r} and {len(payload) - _BRIEF:,} more bytes"
     )
 
 
 class Claim(NamedTuple):
-    """A job handed out under a lease.
+    """A job that a worker has claimed under a lease.
 
     Attributes:
         id: the JOB id.
-        payload: the bytes it was enqueued with.
-        token: its fencing token, the number of this claim (1 for the first).
+        payload: the enqueued bytes.
+        token: the fencing token, which is the number of this claim (1 for the first).
         group: the lane it belongs to, if any.
         uncounted: how many of its claims do not count as attempts: delayed, released, excused, or before a requeue.
     """
@@ -100,7 +101,7 @@ class Claim(NamedTuple):
 
     @property
     def attempt(self) -> int:
-        """Which attempt this is, from 1; what ``max_attempts`` is compared with."""
+        """The attempt number, starting at 1. It is compared with ``max_attempts``."""
         return self.token - self.uncounted
 
 
@@ -111,7 +112,7 @@ class Suspect(Claim):
 
 
 class Held(Protocol):
-    """A job in somebody's hands: :class:`Claim`, and :class:`emq.HeldJob`."""
+    """A claimed job: either a :class:`Claim` or a :class:`emq.HeldJob`."""
 
     @property
     def id(self) -> str: ...
@@ -122,11 +123,11 @@ class Held(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Children:
-    """What the children of a job came to, in the order of their ids.
+    """The results of a job's children, ordered by id.
 
     Attributes:
-        results: JOB id -> what its handler returned as :class:`emq.Result`, empty where it did not.
-        failures: JOB id -> why it died, of those without which their parent goes on.
+        results: maps each child's id to the :class:`emq.Result` value it returned, or to empty bytes.
+        failures: maps each failed child's id to its error, for children whose failure the parent tolerates.
     """
 
     results: Mapping[str, bytes]
@@ -135,13 +136,13 @@ class Children:
 
 @dataclass(frozen=True, slots=True)
 class Counts:
-    """How many jobs of a queue are in each state, and what became of the others.
+    """The number of jobs in each state, and totals of finished jobs.
 
     Attributes:
-        pending: that wait outside of lanes.
-        dropped: members that claims, promotions and reaps found without a row, and took out.
-        in_lanes: that wait in lanes.
-        parents: that wait for their children.
+        pending: jobs waiting outside lanes.
+        dropped: ids that a claim, promotion or reap discarded because the job's data was missing.
+        in_lanes: jobs waiting in lanes.
+        parents: jobs waiting for their children.
     """
 
     pending: int
@@ -156,19 +157,18 @@ class Counts:
 
     @property
     def waiting(self) -> int:
-        """That can be claimed now, or once their lane lets them."""
+        """The number of jobs that can be claimed now, or as soon as their lane allows."""
         return self.pending + self.in_lanes
 
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """This item was refused and changed nothing; the others of its batch are not touched by that.
+    """The item was rejected and changed nothing. Other items in the batch are unaffected.
 
     Attributes:
-        code: ``kind`` for an id that is not a well-formed JOB id, ``payload`` for a payload that is no text or bytes,
-            ``size`` for one that is too long, ``children`` for a flow whose children cannot be, else the server's code
-            (``OOM`` ...).
-        message: a sentence, or the server's own words.
+        code: ``kind`` for an invalid JOB id, ``payload`` for a payload that is not text or bytes, ``size`` for one
+            that is too large, ``children`` for a flow with invalid children, or the server's code, such as ``OOM``.
+        message: an explanation, or the server's error text.
     """
 
     code: str
@@ -176,7 +176,7 @@ class Refused:
 
     @property
     def transient(self) -> bool:
-        """Whether sending the same item again may succeed; ``False`` means that it never will by itself."""
+        """Whether retrying the same item may succeed."""
         return self.code in _TRANSIENT
 
     def __str__(self) -> str:
@@ -184,21 +184,21 @@ class Refused:
 
 
 ENQUEUED: Final = Admission.ENQUEUED
-"""The job's row was written and the job waits."""
+"""The job was added to the queue."""
 
 DUPLICATE: Final = Admission.DUPLICATE
-"""The row already existed, in whatever state; nothing was written."""
+"""A job with this id already exists, in any state. Nothing was written."""
 
 Verdict: TypeAlias = Admission | Refused
 
 
 class KeyVerdict(NamedTuple):
-    """What became of a job with a natural key, and whose key it is: ``verdict, holder = await queue.enqueue(…)``.
+    """The result of enqueueing with a deduplication key: ``verdict, holder = await queue.enqueue(…)``.
 
     Attributes:
-        verdict: ``ENQUEUED``, or ``DUPLICATE`` where another job has the key, or this one was enqueued before; in a
-            burst also ``Refused``.
-        holder: the JOB id of the job that has the key; empty where it was refused.
+        verdict: ``ENQUEUED``, or ``DUPLICATE`` if another job holds the key or this job was already enqueued.
+            In a batch it can also be ``Refused``.
+        holder: the id of the job that holds the key; empty if the item was refused.
     """
 
     verdict: Verdict
@@ -209,7 +209,7 @@ ERROR_CHARS = 1_000
 
 
 class Done(Enum):
-    """The one value that says: the job is finished."""
+    """The type of :data:`DONE`."""
 
     DONE = "done"
 
@@ -222,20 +222,20 @@ DONE: Literal[Done.DONE] = Done.DONE
 
 
 class Result:
-    """The job is finished, and this came of it: a handler returns it for whoever asks, see :meth:`emq.Queue.result`.
+    """Complete the job with a return value, which callers can read with :meth:`emq.Queue.result`.
 
     Args:
         value: text or bytes.
 
     Raises:
-        MalformedPayload: it is neither, or longer than a server takes.
+        MalformedPayload: the value is not text or bytes, or is too large.
     """
 
     __slots__ = ("value",)
 
     def __init__(self, value: str | bytes) -> None:
         if not isinstance(value, str | bytes):
-            raise MalformedPayload(f"a result is text or bytes, not {type(value).__name__}")
+            raise MalformedPayload(f"a result must be text or bytes, not {type(value).__name__}")
         if (
             len(value) > VALUE_BYTES
             or len(body := value.encode() if isinstance(value, str) else value) > VALUE_BYTES
@@ -250,21 +250,21 @@ class Result:
 
 
 def _checked(delay_ms: int) -> int:
-    """``delay_ms``, unless no server would take it: its job could not be settled."""
+    """Validate ``delay_ms`` early: a value that the server rejects would leave the job unsettled."""
     if type(delay_ms) is not int or not 0 <= delay_ms < 10**15:
-        raise ValueError(f"delay_ms is {delay_ms!r:.40}: give whole milliseconds, 0 or more")
+        raise ValueError(f"delay_ms must be an integer of at least 0 and below 10**15, not {delay_ms!r:.40}")
     return delay_ms
 
 
 class Again(Picklable):
-    """Try the job again later: raised by a handler of one job, or a value in a ``batch`` handler's answer.
+    """Retry the job later. A handler raises it; a ``batch`` handler returns it for individual jobs.
 
     Args:
-        delay_ms: milliseconds until then, 0 or more; by default the worker's backoff decides.
-        error: kept on the job as ``last_error``.
-        traceback: kept beside it; what an exception says of itself if a handler raised this because of one.
+        delay_ms: milliseconds until the retry, at least 0. The default is the worker's backoff.
+        error: stored on the job as ``last_error``.
+        traceback: stored with the error. If this was raised because of another exception, it defaults to that one's.
 
-    The worker's ``max_attempts`` holds all the same: the last attempt goes to the dead.
+    The worker's ``max_attempts`` still applies: after the last attempt, the job becomes a dead letter.
     """
 
     def __init__(
@@ -277,13 +277,13 @@ class Again(Picklable):
 
 
 class Later(Picklable):
-    """Give the job back for a while: nothing failed, it only must wait, and this attempt does not count.
+    """Postpone the job without using up an attempt.
 
-    Its token is spent and its lane serves the next job at once. Raised by a handler of one job, or a value in a
-    ``batch`` handler's answer, as the other outcomes.
+    The job's token becomes invalid, and its lane serves the next job immediately. A handler raises it; a ``batch``
+    handler returns it for individual jobs.
 
     Args:
-        delay_ms: milliseconds until it can be claimed again, 0 or more.
+        delay_ms: milliseconds until the job can be claimed again, at least 0.
     """
 
     def __init__(self, delay_ms: int) -> None:
@@ -292,7 +292,7 @@ class Later(Picklable):
 
 
 class Dead(Picklable):
-    """Never try the job again: it goes to the dead, where an operator finds it with ``error`` and ``traceback``."""
+    """Fail the job permanently. It becomes a dead letter that keeps ``error`` and ``traceback``."""
 
     def __init__(self, error: str, *, traceback: str = "") -> None:
         super().__init__(error)
@@ -304,7 +304,7 @@ Outcome: TypeAlias = Literal[Done.DONE] | Result | Again | Later | Dead
 
 
 def described(error: BaseException) -> str:
-    """One line that tells ``error``, short enough to keep on a job."""
+    """Describe ``error`` in one line that is short enough to store on a job."""
     try:
         words = " ".join(str(error).split(maxsplit=ERROR_CHARS)[:ERROR_CHARS])
     except Exception:  # its own __str__ fails

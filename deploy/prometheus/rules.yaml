@@ -1,5 +1,5 @@
 # Prometheus alerting rules. Severity "page" means that players are affected; "ticket" can wait for working hours.
-# docs/operating/monitor.md lists each alert's severity, duration and summary.
+# docs/reference/alerts.md is generated from this file by `make docs`.
 groups:
   - name: codemojex
     rules:

@@ -243,7 +243,7 @@ def lanes(
             )
             for lane in found[offset:end]
         ]
-        show(f"{queue}: lanes", ("lane", "waiting", "in flight", "limit", "rate", "weight", "paused"), rows)
+        show(f"{queue}: lanes", ("lane", "waiting", "active", "limit", "rate", "weight", "paused"), rows)
     if len(found) > end:
         echo(f"emq: there are more: --offset {end}", err=True)
 

@@ -1,1 +1,1 @@
-"""The line to the server or cluster: what was sent, what came back, what is uncertain. It knows no job."""
+"""Connections to a server or cluster. This layer tracks what was sent and answered, and knows nothing of jobs."""

@@ -1,7 +1,7 @@
-"""The connection to the queue server as the rest of emq uses it: commands, scripts and batches of both.
+"""`connect` and `Connector`: commands, scripts and pipelines on the queue server.
 
-A :class:`Connector` belongs to the event loop it was opened on; several may live in one process, on loops and
-threads of their own.
+A :class:`Connector` belongs to the event loop on which it was opened. A process may have several, on different loops
+and threads.
 """
 
 from __future__ import annotations
@@ -41,11 +41,11 @@ log: logging.Logger = logging.getLogger("emq.connection")
 
 
 REMEMBER_MS = 300_000
-"""How long a completed job's id stays taken: a burst whose answer was lost is sent again within five minutes."""
+"""How long a completed job's id is remembered, and so how long a resent batch is deduplicated."""
 
 
 class Connecting(Coroutine[Any, Any, "Connector"]):
-    """A connector that is being opened: ``await`` it, or enter it with ``async with``, which closes it in the end."""
+    """The result of :func:`connect`. Await it, or use it in ``async with`` to close the connector on exit."""
 
     def __init__(self, opening: Coroutine[Any, Any, Connector]) -> None:
         self._opening = opening
@@ -64,18 +64,18 @@ class Connecting(Coroutine[Any, Any, "Connector"]):
         if self._conn is not None:
             await self._conn.close()
 
-    if not TYPE_CHECKING:  # type checkers say it themselves
+    if not TYPE_CHECKING:  # type checkers report this mistake themselves
 
         def __getattr__(self, name: str) -> object:
             if hasattr(Connector, name):
-                self._opening.close()  # or Python warns of it as well
+                self._opening.close()  # avoids a "never awaited" warning
                 raise AttributeError(
                     f"this connector is not open and has no {name!r}: write `async with emq.connect(url) as conn:`, "
                     "or `conn = await emq.connect(url)`"
                 )
             raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}")
 
-    # With these it is a coroutine, which `asyncio.create_task` asks for.
+    # These methods make it a coroutine, as `asyncio.create_task` requires.
 
     def send(self, value: Any) -> Any:
         return self._opening.send(value)
@@ -104,30 +104,30 @@ async def connect(
     remember_ms: int = REMEMBER_MS,
     within_s: float | None = 0,
 ) -> Connector:
-    """Open a connector to the server of ``url`` and check that its queues speak our wire version.
+    """Connect to the queue server at ``url`` and check its protocol version.
 
-    ``async with emq.connect(url) as conn:`` closes it in the end; ``conn = await emq.connect(url)`` leaves that to you.
+    ``async with emq.connect(url) as conn:`` closes the connector on exit. After ``await emq.connect(url)``, close it
+    yourself.
 
-    Ids that this process mints from now on carry a node id that it leases from the server, until its last connector is
-    closed. Where the server gives none out, they carry one drawn at random, and the log says so.
+    The process leases a node id for its job ids until its last connector closes. If that fails, it logs a warning and
+    uses a random node id.
 
     Logs a warning, once per process, if the server's ``maxmemory-policy`` lets it evict keys.
 
     Args:
         url: ``redis://``, ``rediss://``, ``unix://``, or their cluster and sentinel forms; see emq/connection/urls.py.
-        wire: 4 sends scripts, 6 native commands, "auto" native commands where every primary has them.
-        node: the node id (0-1023) that ids minted in this process carry from now on, as EMQ_NODE sets it; then
-            none is leased.
-        remember_ms: milliseconds that the id of a completed job stays taken, so that a burst that is sent again
-            converges however quick the workers were; 0 leaves nothing of it, as EchoMQ does.
-        within_s: seconds to go on trying while no server can be reached, for a program that may start before its
-            server does; 0 tries once, ``None`` never gives up.
+        wire: 4 uses Lua scripts, 6 requires native commands, and "auto" uses them if every primary has them.
+        node: this process's node id (0-1023), like EMQ_NODE. If it is given, none is leased.
+        remember_ms: how long a completed job's id is remembered, so that a resent job does not run twice.
+            0 forgets it immediately, as EchoMQ does.
+        within_s: seconds to keep retrying while the server is unreachable, for a program that may start before its
+            server. 0 tries once; ``None`` retries forever.
 
     Raises:
-        MalformedUrl: the URL cannot be used.
-        Unreachable: no server answered, or it refused the connection.
-        VersionMismatch: the server holds queues of another wire version.
-        NoNative: native commands were asked for and are not there.
+        MalformedUrl: the URL is invalid.
+        Unreachable: no server responded, or it refused the connection.
+        VersionMismatch: the server's queues use another protocol version.
+        NoNative: ``wire=6``, and a primary lacks the native commands.
     """
     if node is not None:
         set_node(node)
@@ -147,8 +147,8 @@ async def open_connector(
     """Like :func:`connect`, but lease no node id, and warn about eviction only if ``check_eviction`` is true."""
     endpoint = parse_url(url)
     if wire not in (4, 6, "auto"):
-        raise EmqError(f"wire is 4, 6 or 'auto', not {wire!r}")
-    from .topology import discover  # and with it redis-py, half of what there is to load
+        raise EmqError(f"wire must be 4, 6 or 'auto', not {wire!r}")
+    from .topology import discover  # deferred: it imports redis-py, which is slow to load
 
     topology = await discover(endpoint)
     executors = NativeSupport(topology, wire, endpoint.socket_timeout_s)
@@ -166,14 +166,14 @@ async def open_connector(
 
 
 class Connector:
-    """An open way to a queue server; made by :func:`connect`. ``conn.queue("mail")`` is the queue of that name.
+    """A connection pool for a queue server, created by :func:`connect`. ``conn.queue("mail")`` returns a queue.
 
     Args:
-        url: as it was given.
-        topology: where servers are found.
-        executors: what runs the transitions that are also native commands.
-        timeout_s: seconds without a byte after which an exchange is given up.
-        limit: exchanges in flight at once; more wait their turn.
+        url: the server URL, including any credentials.
+        topology: finds the server for each slot.
+        executors: chooses between scripts and native commands.
+        timeout_s: seconds without any data after which a request fails.
+        limit: the maximum number of concurrent requests; others wait.
         remember_ms: as for :func:`connect`.
     """
 
@@ -202,31 +202,31 @@ class Connector:
 
     @property
     def address(self) -> str:
-        """The URL as it may be shown: without user, password and options."""
+        """The URL without user name, password and options, safe to display."""
         return parse_url(self.url).shown
 
     def queue(self, name: str, *, chunk: int | None = None, remember_ms: int | None = None) -> Queue:
-        """The queue of that name; nothing is sent, and a queue exists by having jobs.
+        """Return the queue called ``name``. Nothing is sent; a queue is created by its first job.
 
         Args:
-            name: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
-            chunk, remember_ms: as for :class:`emq.Queue`; what is not given is as usual.
+            name: 1-128 characters from ``A-Za-z0-9._-``, other than ``emq``.
+            chunk, remember_ms: as for :class:`emq.Queue`.
 
         Raises:
-            MalformedQueue: the name cannot be used.
+            MalformedQueue: the name is invalid.
         """
-        from ..queue.jobs import Queue  # queues stand on connectors, so not when this file is imported
+        from ..queue.jobs import Queue  # deferred: queues import this module
 
         return Queue(self, name, chunk=chunk, remember_ms=remember_ms)
 
     async def queues(self) -> AsyncIterator[str]:
-        """The names of the queues that the server has, or all primaries of the cluster: each once, as they are found.
+        """Yield the name of each queue on the server or cluster, in no particular order.
 
-        A queue is there while it has jobs, or has counted some. This looks through all keys, by a thousand a step, so
-        that no other client waits; whoever has seen enough leaves the loop: ``async for name in conn.queues()``.
+        A queue exists while it has jobs or counters. This scans all keys, 1,000 at a time, so it does not block other
+        clients. You can leave the ``async for`` loop early.
 
         Raises:
-            ServerRefused, NotSent, Uncertain: as their names say.
+            ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
         """
         self._check()
         if self._topology.clustered:
@@ -240,57 +240,57 @@ class Connector:
 
     @property
     def wire(self) -> Wire:
-        """As it was asked for: 4, 6 or "auto"."""
+        """The ``wire`` argument of :func:`connect`: 4, 6 or "auto"."""
         return self._executors.wire
 
     @property
     def executor(self) -> Executor:
-        """What ran the last extension of leases: ``native`` or ``scripts``."""
+        """How leases were last extended: ``native`` or ``scripts``."""
         return self._executors.last
 
     async def command(self, *words: Word) -> Reply:
-        """One plain command; its second word is its key. Never sent twice.
+        """Send one command, whose second word must be its key, and return the reply. It is never executed twice.
 
         Raises:
             ServerRefused: the server answered with an error.
-            NotSent, Uncertain: as their names say.
+            NotSent, Uncertain: the connection failed.
         """
         (reply,) = await self.pipeline([words])
         return checked(reply)
 
     async def pipeline(self, commands: Sequence[Sequence[Word]]) -> list[Reply]:
-        """Plain commands of one queue in one flush; error replies are :class:`emq.connection.resp.ServerError` values.
+        """Pipeline commands for one queue. Errors are returned as :class:`emq.connection.resp.ServerError` values.
 
         Raises:
-            EmptyPipeline: there are none.
-            NotSent, Uncertain: as their names say.
+            EmptyPipeline: ``commands`` is empty.
+            NotSent, Uncertain: the connection failed.
         """
         frames = [pack(words) for words in commands]
         return await self._delivery(frames, _slot_of(commands), None).run()
 
     async def look_for_native(self) -> bool:
-        """Whether leases are extended natively, found out now; otherwise the first extension does that.
+        """Check now, rather than at the first lease extension, whether native commands will be used.
 
-        Primaries that do not answer mean scripts, for now; nothing is raised for them.
+        Returns False, without raising, if a primary does not respond.
         """
         self._check()
         return await self._executors.native()
 
     async def clock(self, key: str) -> int:
-        """The clock of the server that has ``key``, unix milliseconds.
+        """Return the time on the server that holds ``key``, in Unix milliseconds.
 
         Raises:
-            ServerRefused, NotSent, Uncertain: as their names say.
+            ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
         """
         (time,) = await self._delivery([pack(("TIME",))], slot(key), None).run()
         seconds, microseconds = checked(time)
         return int(seconds) * 1_000 + int(microseconds) // 1_000
 
     async def on_each_primary(self, *words: Word) -> list[tuple[str, Reply]]:
-        """One plain command on every server that takes writes: (its address, its reply), errors as values.
+        """Send one command to every primary and return (address, reply) pairs. Error replies are returned as values.
 
         Raises:
-            NotSent, Uncertain: as their names say; the first of them that happened.
+            NotSent, Uncertain: the first connection failure.
         """
         self._check()
         return await on_each_primary(self._topology, pack(words), self._timeout_s)
@@ -310,7 +310,7 @@ class Connector:
 
         Raises:
             Stale, NotActive, WrongKind, ServerRefused: the script or the server refused.
-            NotSent, Uncertain: as their names say.
+            NotSent, Uncertain: the connection failed.
         """
         if script.twin is None:
             frames = [pack_script(script.sha, keys, args)]
@@ -349,24 +349,24 @@ class Connector:
         calls: Sequence[Call],
         unanswered: int | None = None,
     ) -> list[Reply]:
-        """Many calls of one script on one queue in one flush: written once, each with a reply of its own.
+        """Pipeline several calls of one script on one queue.
 
-        It is a pipeline, not a transaction: nothing is undone, and other clients run in between. Items that
-        the server did not know the script for are sent again after loading it, and only they. A script with a
-        native twin is sent as that where every primary has it, and as itself where one turns out not to.
+        This is not a transaction: nothing is rolled back, and other clients' commands may run in between. Calls that
+        fail with NOSCRIPT are resent after loading the script. A script with a native equivalent uses it if every
+        primary has it, and otherwise falls back to the script.
 
         Args:
-            calls: (keys, arguments) of each call, and the columns of its items where it has any; all keys in one slot.
-            unanswered: how many of them the server may have at a time; by default all.
+            calls: each call's keys, arguments and any item columns. All keys must be in one slot.
+            unanswered: the maximum number of calls awaiting a reply; unlimited by default.
 
         Returns:
             The replies in the order of the calls; an error reply is a :class:`emq.connection.resp.ServerError` value.
 
         Raises:
-            EmptyPipeline: there are none.
-            NotSent: no byte left.
-            Uncertain: bytes left and not every reply came back; ``.replies`` has those that did.
-            NoNative: ``wire=6``, and a primary does not have the native twin any more.
+            EmptyPipeline: ``calls`` is empty.
+            NotSent: nothing was sent.
+            Uncertain: some replies were lost; ``.replies`` has the others.
+            NoNative: ``wire=6``, and a primary no longer has the native command.
         """
         if script.twin is None or not calls:
             return await self._flush_scripts(script, calls, unanswered)
@@ -397,12 +397,12 @@ class Connector:
         return await self.flush_frames(script, calls[0][0][0] if calls else "", frames)
 
     async def flush_frames(self, script: Script, key: str, frames: Frames) -> list[Reply]:
-        """As :meth:`flush`, for calls that are packed already, or will be while they are sent; never natively.
+        """Like :meth:`flush`, for calls that are already encoded or are encoded lazily. Never uses native commands.
 
         Args:
-            script: the one that all of them call by its SHA-1.
-            key: one of the queue's keys.
-            frames: a packed EVALSHA each.
+            script: the script that every call invokes.
+            key: any key of the queue.
+            frames: encoded EVALSHA commands.
 
         Raises:
             EmptyPipeline, NotSent, Uncertain: as for :meth:`flush`.
@@ -410,13 +410,13 @@ class Connector:
         return await self._delivery(frames, slot(key), script).run()
 
     async def block_pop(self, key: str, timeout_s: float, *more: str) -> bytes | None:
-        """Wait up to ``timeout_s`` seconds (0.01 or more) for an element of the list ``key`` or of ``more``; take it.
+        """Pop an element from the list ``key`` or from ``more``, waiting up to ``timeout_s`` seconds (at least 0.01).
 
-        It waits on a connection of its own, whose read timeout outlasts the wait; a cancelled wait drops it.
+        The wait uses a dedicated connection with a longer read timeout. Cancelling the wait closes that connection.
 
         Raises:
             ServerRefused: the server answered with an error.
-            NotSent, Uncertain: as their names say; an element may be lost with ``Uncertain``.
+            NotSent, Uncertain: the connection failed. With ``Uncertain``, an element may be lost.
         """
         self._check()
         frame = pack(("BLPOP", key, *more, f"{max(timeout_s, 0.01):.3f}"))
@@ -428,22 +428,22 @@ class Connector:
         return None if popped is None else bytes(popped[1])
 
     async def listen(self, channel: str) -> Subscription:
-        """A subscription to ``channel``, on a connection of its own.
+        """Subscribe to ``channel`` on a dedicated connection.
 
         Raises:
-            ServerRefused, NotSent: as their names say.
+            ServerRefused, NotSent: the server returned an error, or could not be reached.
         """
         self._check()
         return await subscribe(self._topology, channel, self._timeout_s)
 
     async def _keep_node(self) -> None:
-        """Have this process's ids carry a node id that is leased from the server until :meth:`close`."""
+        """Keep this process's node id leased until :meth:`close`."""
         if self._node is None:
             self._node = NodeKeeper(self._run_apart)
             await self._node.keep()
 
     async def close(self) -> None:
-        """Close every connection; calls in flight fail, later ones raise :class:`Closed`."""
+        """Close all connections. Calls in flight fail, and later calls raise :class:`Closed`."""
         self._check_loop()
         self._closed = True
         node, self._node = self._node, None
@@ -462,7 +462,7 @@ class Connector:
         await self.close()
 
     async def _run_apart(self, script: Script, keys: Sequence[str], args: Sequence[Word]) -> Reply:
-        """As :meth:`run`, without waiting for a turn, and also while this connector closes."""
+        """Like :meth:`run`, but ignore the connection limit and work while the connector is closing."""
         frames = [pack_script(script.sha, keys, args)]
         (reply,) = await Delivery(
             self._topology, slot(keys[0]), frames, _loading(script), self._timeout_s
@@ -493,15 +493,15 @@ class Connector:
 
     def _check_loop(self) -> None:
         if asyncio.get_running_loop() is not self._loop:
-            raise Closed(  # to those who would try again and again, too
-                "this connector was opened on another event loop and works there alone: call emq.connect on this one, "
-                "too. Each asyncio.run makes a loop, and so does each test of pytest-asyncio if nothing else is said"
+            raise Closed(  # Closed also stops callers that would retry forever
+                "this connector belongs to another event loop: call emq.connect on this one. "
+                "Each asyncio.run creates a new loop, and by default so does each pytest-asyncio test"
             )
 
 
 @functools.cache
 def _loading(script: Script) -> bytes:
-    """The packed command that makes a server know ``script``; kept, since every call of it may turn out to need it."""
+    """Return the encoded SCRIPT LOAD command for ``script``. It is cached because any call may need it."""
     return pack(("SCRIPT", "LOAD", script.text))
 
 

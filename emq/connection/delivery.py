@@ -1,8 +1,7 @@
-"""Sends packed commands to the server that holds their slot, and puts each reply back to its place.
+"""Sends encoded commands to the server that holds their slot, following redirections.
 
-What may be sent again is decided here and nowhere else: only commands that the server answered *without executing
-them* (``NOSCRIPT``, ``MOVED``, ``ASK``, ``TRYAGAIN``, ``CLUSTERDOWN``). A command whose reply was lost is never
-repeated.
+Only this module decides what is resent: commands that the server answered *without executing them* (``NOSCRIPT``,
+``MOVED``, ``ASK``, ``TRYAGAIN``, ``CLUSTERDOWN``). A command whose reply was lost is never repeated.
 """
 
 from __future__ import annotations
@@ -32,13 +31,13 @@ _GROWTH = 4
 
 
 class OnDemand(Sequence[T], Generic[T]):
-    """Things that are made each time they are asked for.
+    """A sequence whose items are computed on each access.
 
     Args:
-        count: how many there are.
-        make: the nth. What is sent must not fail here, because those before it may be on their way.
-        unanswered: how many of them a server may have at a time, where each keeps it busy: what it has, it works off
-            before it answers anybody else.
+        count: its length.
+        make: returns the nth item. It must not raise, because earlier items may already have been sent.
+        unanswered: the maximum number of items awaiting a reply. A server processes everything it has received
+            before it serves other clients, so this bounds their latency.
     """
 
     def __init__(self, count: int, make: Callable[[int], T], unanswered: int | None = None) -> None:
@@ -60,14 +59,14 @@ class OnDemand(Sequence[T], Generic[T]):
 
 
 def most_unanswered(frames: Frames) -> int | None:
-    """How many of ``frames`` a server may have at a time; ``None`` when there is no limit."""
+    """Return the maximum number of ``frames`` awaiting a reply, or ``None`` if there is no limit."""
     return frames.unanswered if isinstance(frames, OnDemand) else None
 
 
 def in_parts(frames: Frames) -> Iterator[bytes]:
-    """All of ``frames``: a few at first, so that the server has something to do, then more at a time.
+    """Yield ``frames`` in growing chunks, so that the server can start early.
 
-    Where a server may have few at a time, each is a part.
+    If unanswered frames are limited, each frame is its own chunk.
     """
     if most_unanswered(frames):
         yield from frames
@@ -109,11 +108,11 @@ class Delivery:
     """One batch of packed commands of one slot, from the first write to the last reply.
 
     Args:
-        topology: where servers are found.
+        topology: finds the server for each slot.
         slot: the slot of every command's keys.
         frames: the packed commands.
         load: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
-        timeout_s: seconds without a byte after which an exchange is given up.
+        timeout_s: seconds without any data after which a request fails.
         migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
         gate: entered for each exchange, and not held during the pauses between them.
 
@@ -145,12 +144,11 @@ class Delivery:
         self.server: Server | None = None
 
     async def run(self) -> list[Reply]:
-        """Every reply in the order of the commands; error replies are values.
+        """Return the replies in the order of the commands. Error replies are returned as values.
 
         Raises:
-            NotSent: no byte left.
-            Uncertain: bytes left and the connection failed; ``.replies`` has ``None`` where it is not known
-                what happened.
+            NotSent: nothing was sent.
+            Uncertain: the connection failed after sending; ``.replies`` has ``None`` for each unknown outcome.
         """
         attempts, pause_s = deque([_Attempt(range(len(self._frames)))]), 0.0
         while attempts:
@@ -175,14 +173,14 @@ class Delivery:
             got = await wire.exchange(parts, expected, self._timeout_s, most_unanswered(self._frames))
         except Broken as error:
             self._store(attempt, error.replies)
-            # What broke this wire, a firewall that forgot it for one, may have broken those that idle.
+            # Whatever broke this connection, such as a firewall timeout, may have broken the idle ones.
             await server.renounce()
             raise self._uncertain(error) from error
         finally:
             await server.give_back(wire)
         again = self._store(attempt, got)
         if self._demoted:
-            # Behind a sentinel, a proxy or a name, the next connection may lead to the server that takes writes.
+            # Behind Sentinel, a proxy or DNS, a new connection may reach the new primary.
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
         if attempt.held and not again:
@@ -211,7 +209,7 @@ class Delivery:
         return commands if most_unanswered(self._frames) else [b"".join(commands)], len(commands)
 
     def _store(self, attempt: _Attempt, got: list[Reply]) -> dict[ServerError, list[int]]:
-        """Put final replies in their place; return the places to serve again, by the error they answered."""
+        """Store the final replies, and return the indexes to resend, grouped by error."""
         if attempt.cause == "ASK":
             got = got[1::2]
         elif attempt.cause == "NOSCRIPT":
@@ -248,7 +246,7 @@ class Delivery:
     def _curable(self, error: ServerError) -> bool:
         if error.code == "NOSCRIPT":
             return self._load is not None
-        # A proxy in front of a cluster passes TRYAGAIN on; the rest makes sense only to those who know its nodes.
+        # A cluster proxy passes TRYAGAIN on. The other codes are useful only to a cluster-aware client.
         if error.code == "TRYAGAIN":
             return time.monotonic() < self._started_at + self._migration_timeout_s
         if error.code == "CLUSTERDOWN" and self._topology.clustered:
@@ -273,11 +271,11 @@ class Delivery:
         return _Attempt(places, attempt.turn + 1, error.code, server, attempt.held)
 
     def _uncertain(self, error: Exception) -> Uncertain:
-        return Uncertain(f"bytes were sent and the connection failed: {error}", replies=self._replies)
+        return Uncertain(f"the connection failed after the command was sent: {error}", replies=self._replies)
 
 
 def _of_a_replica(reply: Reply) -> bool:
-    """Whether a server that takes no writes gave this reply, or one of the many inside."""
+    """Return whether this reply, or any reply nested in it, is a READONLY error."""
     if type(reply) is list:
         return ServerError in map(type, reply) and any(map(_of_a_replica, reply))
     return type(reply) is ServerError and reply.code == "READONLY"

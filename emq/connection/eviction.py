@@ -44,6 +44,7 @@ async def _check(server: Server) -> None:
         server.shown,
         policy,
         risk,
+        extra={"event_key": "emq.server.eviction_enabled"},
     )
 
 

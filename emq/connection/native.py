@@ -1,4 +1,4 @@
-"""Chooses what runs a transition: its script, or the native command that does the same."""
+"""Chooses between a Lua script and its native equivalent (its twin) in the server module."""
 
 from __future__ import annotations
 
@@ -27,27 +27,27 @@ _ASK_WITHIN_S = 1.0
 _ASK_AGAIN_S = 5.0  # after a primary that did not answer
 
 _MISSING = (
-    "wire=6 asks for native commands, and {shown} does not have them: load the module there "
-    "(`emq native load` says how), or use wire=4 (scripts) or wire='auto'"
+    "wire=6 requires native commands, and {shown} does not have them: load the module there "
+    "(see `emq native load`), or use wire=4 (scripts) or wire='auto'"
 )
 
 log: logging.Logger = logging.getLogger("emq.native")
 
 
 class NativeSupport:
-    """Decides for one connector, and remembers what ran last.
+    """Tracks whether one connector can use native commands.
 
-    With ``auto`` every primary is asked once for the native commands, when they are first of use, and again
-    when a connection to one of them was lost, because another server may answer there since.
+    With ``auto``, every primary is checked on first use, and again after a lost connection, because another server
+    may have taken over the address.
 
     Args:
-        topology: where servers are found.
+        topology: finds the primaries.
         wire: 4 for scripts, 6 for native commands, "auto" for native commands where every primary has them.
-        timeout_s: seconds without a byte after which an exchange is given up.
+        timeout_s: seconds without any data after which a request fails.
 
     Attributes:
-        wire: as it was given.
-        last: what ran the last extension.
+        wire: the requested mode.
+        last: how leases were last extended.
     """
 
     def __init__(self, topology: Topology, wire: Wire, timeout_s: float) -> None:
@@ -64,8 +64,8 @@ class NativeSupport:
         """With ``wire=6``, make sure that every primary has the native commands.
 
         Raises:
-            NoNative: one does not.
-            NotSent, Uncertain: one did not answer.
+            NoNative: a primary lacks them.
+            NotSent, Uncertain: a primary did not respond.
         """
         if self.wire != 6:
             return
@@ -74,7 +74,7 @@ class NativeSupport:
                 raise NoNative(_MISSING.format(shown=shown))
 
     async def native(self) -> bool:
-        """Whether a transition with a twin is to run natively now; asks the primaries where that is not known."""
+        """Return whether to use native commands now, checking the primaries if that is not known."""
         if self.wire != "auto":
             return self._native
         async with self._lock:
@@ -83,21 +83,24 @@ class NativeSupport:
                     async with asyncio.timeout(_ASK_WITHIN_S):
                         await self._ask()
                 except (EmqError, OSError):
-                    # Not every primary could be asked; the transition itself may meet one that works.
+                    # A primary could not be checked, but the command itself may go to one that works.
                     self._native, self._asked = False, []
                     self._not_before = time.monotonic() + _ASK_AGAIN_S
             return self._native
 
     def give_up(self) -> None:
-        """A primary does not have a twin after all: scripts from now on, for as long as its connections live.
+        """Fall back to scripts, until the next reconnect, because a primary lacks a native command.
 
         Raises:
-            NoNative: with ``wire=6`` there is no other way.
+            NoNative: ``wire=6`` does not allow a fallback.
         """
         if self.wire == 6:
             raise NoNative(_MISSING.format(shown="a primary"))
         if self._native:
-            log.warning("a server does not run the native commands (any more): scripts do their work")
+            log.warning(
+                "native commands are unavailable on a server; using Lua scripts",
+                extra={"event_key": "emq.native.unavailable"},
+            )
         self._native, self.last = False, "scripts"
 
     async def _ask(self) -> None:
@@ -106,18 +109,18 @@ class NativeSupport:
             return
         replies = await on_each_primary(self._topology, _ASK, self._timeout_s)
         self._native = all(has_twins(reply) for _, reply in replies)
-        # After the answers: a wire that was found dead on the way has been replaced by the one that answered.
+        # Count after the replies: a dead connection found on the way has been replaced by now.
         self._asked = [(server, server.lost) for server in primaries]
 
 
 async def fill(
     replies: list[Reply], places: Sequence[int], send: Callable[[], Awaitable[list[Reply]]]
 ) -> None:
-    """Put the replies of ``send`` into the ``places`` of ``replies`` where no native command ran.
+    """Store the replies of ``send`` at ``places``, the indexes in ``replies`` where no native command ran.
 
     Raises:
-        NotSent: nothing of all this ran.
-        Uncertain: ``.replies`` has what is known of all.
+        NotSent: no call in the batch ran.
+        Uncertain: ``.replies`` has the known replies of the whole batch.
     """
     try:
         got = await send()
@@ -134,14 +137,14 @@ async def fill(
 
 
 def has_twins(reply: Reply) -> bool:
-    """Whether a server that answered COMMAND INFO for the twins so has all of them."""
+    """Return whether a COMMAND INFO reply lists all native commands."""
     return isinstance(reply, list) and len(reply) == len(TWINS) and all(reply)
 
 
 def is_missing(twin: str, reply: Reply) -> bool:
-    """Whether a reply says that the server does not have ``twin``, or not for this user: so nothing ran.
+    """Return whether a reply means that ``twin`` is missing or not permitted, so that nothing ran.
 
-    A module of an earlier version may not know what it was asked: then it answers EMQARG, which the script decides.
+    An older module replies EMQARG to arguments it does not know. The script then decides whether they are valid.
     """
     if not isinstance(reply, ServerError):
         return False
@@ -152,7 +155,7 @@ def is_missing(twin: str, reply: Reply) -> bool:
 
 
 async def on_each_primary(topology: Topology, frame: bytes, timeout_s: float) -> list[tuple[str, Reply]]:
-    """One packed command on every primary at once: (its address, its reply), error replies as values.
+    """Send one encoded command to all primaries concurrently, and return (address, reply) pairs.
 
     Raises:
         NotSent: a primary could not be reached.
@@ -164,10 +167,10 @@ async def on_each_primary(topology: Topology, frame: bytes, timeout_s: float) ->
 
 
 async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncIterator[list[bytes]]:
-    """The keys of every primary that match ``pattern``, by steps of about 1,000 looked at; one may come twice.
+    """Yield the keys that match ``pattern`` on every primary, scanning about 1,000 at a time. Keys may repeat.
 
     Raises:
-        ServerRefused, NotSent, Uncertain: as their names say.
+        ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
     """
     for server in await topology.primaries():
         cursor = b"0"
@@ -186,6 +189,6 @@ async def exchange(server: Server, frame: bytes, timeout_s: float) -> Reply:
         (reply,) = await wire.exchange([frame], 1, timeout_s)
         return reply
     except Broken as error:
-        raise Uncertain(f"{server.shown} was asked and did not answer: {error}") from error
+        raise Uncertain(f"{server.shown} did not reply: {error}") from error
     finally:
         await server.give_back(wire)

@@ -26,16 +26,16 @@ from .wire import Broken, Wire
 
 
 class Server:
-    """The wires to one address: idle ones are reused last in, first out; dead ones are replaced silently.
+    """A connection pool for one address. Idle connections are reused last in, first out; dead ones are replaced.
 
     Args:
         pool: used only to open connections. Its ``get_connection`` holds a lock while connecting in
             redis-py 6.4, so the timeouts of concurrent callers would add up.
-        shown: the address as messages print it.
-        timeout_s: seconds without a byte after which an exchange is given up.
+        shown: the address, for messages.
+        timeout_s: seconds without any data after which a request fails.
 
     Attributes:
-        lost: how many wires broke or were given up; another server may answer at this address since.
+        lost: the number of broken or discarded connections. After one, another server may have the address.
     """
 
     def __init__(self, pool: ConnectionPool, shown: str, timeout_s: float) -> None:
@@ -48,11 +48,11 @@ class Server:
         self.lost: int = 0
 
     async def take(self) -> Wire:
-        """An open, fenced wire that nobody else uses.
+        """Return an open, version-checked connection for exclusive use.
 
         Raises:
             Unreachable: none could be opened; nothing was sent.
-            VersionMismatch: the server's queues are of another wire version.
+            VersionMismatch: the server's queues use another protocol version.
         """
         while self._idle:
             wire = self._idle.pop()
@@ -72,7 +72,7 @@ class Server:
         return wire
 
     async def give_back(self, wire: Wire) -> None:
-        """Return a wire after its exchange, in whatever state it is."""
+        """Return a connection to the pool, or discard it if it is broken."""
         if wire.dead or self._closed:
             self.lost += 1
             await self._drop(wire.connection)
@@ -80,13 +80,13 @@ class Server:
             self._idle.append(wire)
 
     async def renounce(self) -> None:
-        """Close the idle wires: this address is no longer the one that takes writes."""
+        """Close the idle connections, because this address may no longer be the primary."""
         self.lost += 1
         while self._idle:
             await self._drop(self._idle.pop().connection)
 
     async def close(self) -> None:
-        """Close every wire, also those in use."""
+        """Close all connections, including those in use."""
         self._closed = True
         self._idle.clear()
         await asyncio.gather(*(connection.disconnect() for connection in self._connections))
@@ -113,10 +113,10 @@ class Server:
                 return HandshakeRefused(code, f"{message} (at {self.shown})")
         reason = str(error).rstrip(".")
         if isinstance(error, MasterNotFoundError):
-            reason = "no sentinel that answers knows a master of that name"  # its own text shows objects
+            reason = "no reachable sentinel knows a master of that name"  # redis-py's message contains reprs
         return Unreachable(
-            f"no connection to the queue server at {self.shown}: {reason}. "
-            "Is it running, and is the address right? Nothing was sent."
+            f"cannot connect to the queue server at {self.shown}: {reason}. "
+            "Check that it is running and that the address is correct. Nothing was sent."
         )
 
     async def _fence(self, wire: Wire) -> None:
@@ -143,7 +143,7 @@ def _settings(endpoint: Endpoint) -> dict[str, Any]:
 
 
 def one_server(endpoint: Endpoint) -> Server:
-    """The server of a ``redis://``, ``rediss://`` or ``unix://`` URL."""
+    """Return the server of a ``redis://``, ``rediss://`` or ``unix://`` URL."""
     settings = _settings(endpoint)
     if endpoint.kind is Kind.UNIX:
         pool: ConnectionPool = ConnectionPool(connection_class=UnixDomainSocketConnection, **settings)
@@ -153,7 +153,7 @@ def one_server(endpoint: Endpoint) -> Server:
 
 
 def at_address(endpoint: Endpoint, host: str, port: int) -> Server:
-    """A server at an address that a cluster named, reached with the credentials of ``endpoint``."""
+    """Return the cluster node at an address, using the credentials of ``endpoint``."""
     connection_class = SSLConnection if endpoint.tls else Connection
     pool: ConnectionPool = ConnectionPool(
         connection_class=connection_class, host=host, port=port, **_settings(endpoint)
@@ -163,7 +163,7 @@ def at_address(endpoint: Endpoint, host: str, port: int) -> Server:
 
 
 class SentinelServer(Server):
-    """The master that the sentinels name, asked again for every new wire."""
+    """The current master of a Sentinel service, looked up again for each new connection."""
 
     def __init__(self, endpoint: Endpoint) -> None:
         timeouts = {name: value for name, value in endpoint.options.items() if name.startswith("socket_")}
@@ -184,7 +184,7 @@ class SentinelServer(Server):
         super().__init__(pool, endpoint.shown, endpoint.socket_timeout_s)
 
     async def close(self) -> None:
-        """Close every wire and the connections to the sentinels."""
+        """Close the connections to the master and the sentinels."""
         await super().close()
         await asyncio.gather(*(sentinel.aclose() for sentinel in self._sentinels.sentinels))
 

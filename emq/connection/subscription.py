@@ -1,6 +1,4 @@
-"""A connection that listens to one channel. It holds a bounded number of messages, and says when it may have missed
-some.
-"""
+"""A pub/sub subscription that buffers a bounded number of messages and reports when some may have been missed."""
 
 from __future__ import annotations
 
@@ -28,14 +26,14 @@ OWNER_CHECK_S = 1.0
 
 
 class Subscription(asyncio.Protocol):
-    """One subscription on one open wire, which it keeps until it is closed.
+    """One subscription on a dedicated connection.
 
-    It asks the server for a sign of life on a beat: a line that is dead without a word is found out.
+    It pings the server periodically to detect a connection that has died silently.
 
     Args:
-        server: where the wire belongs.
-        wire: open and idle.
-        beat_s: seconds between signs of life; after two without any it is broken.
+        server: the pool that the connection belongs to.
+        wire: an open, idle connection.
+        beat_s: seconds between pings. After two intervals without data, the connection counts as broken.
         moved: on a cluster, returns whether the channel's slot has left ``server``. That ends the subscription,
             because workers publish only while the slot's owner has a subscriber.
     """
@@ -66,22 +64,22 @@ class Subscription(asyncio.Protocol):
         self._transport.set_protocol(self)
 
     async def subscribe(self, channel: str, timeout_s: float) -> None:
-        """Begin to listen.
+        """Subscribe and wait for the server's confirmation.
 
         Raises:
             Unreachable: the connection broke, or the server did not confirm in time.
-            ServerRefused: it refused.
+            ServerRefused: the server rejected the subscription.
         """
         self._transport.write(pack(("SUBSCRIBE", channel)))
         try:
             async with asyncio.timeout(timeout_s):
                 await self._subscribed
         except TimeoutError as error:
-            raise Unreachable(f"no subscription within {timeout_s:g} s") from error
+            raise Unreachable(f"the subscription was not confirmed within {timeout_s:g} s") from error
         self._timer = asyncio.get_running_loop().call_later(self._beat_s, self._look)
 
     async def next(self) -> bytes | None:
-        """The next message; ``None`` when the line is broken."""
+        """Return the next message, or ``None`` if the connection is broken."""
         while not self._messages:
             if self._broken:
                 return None
@@ -96,7 +94,7 @@ class Subscription(asyncio.Protocol):
         return self._messages.popleft()
 
     async def aclose(self) -> None:
-        """Listen no more."""
+        """Close the subscription."""
         self._break("closed")
         await self._server.give_back(self._wire)
 
@@ -115,7 +113,7 @@ class Subscription(asyncio.Protocol):
         self._break("the server closed the connection")
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """Called by the transport when the line is gone."""
+        """Called by the transport when the connection is lost."""
         self._wire.connection_lost(exc)
         self._break(f"the connection was lost ({exc or 'closed'})")
 
@@ -125,7 +123,7 @@ class Subscription(asyncio.Protocol):
                 self._subscribed.set_exception(refusal(reply))
             return
         if not isinstance(reply, list):
-            return  # the sign of life, under RESP3
+            return  # the reply to a ping, under RESP3
         kind = reply[0]
         if kind == b"message":
             self._messages.append(bytes(reply[2]))
@@ -135,7 +133,7 @@ class Subscription(asyncio.Protocol):
 
     def _look(self) -> None:
         if self._now() - self._heard > 2 * self._beat_s:
-            self._break(f"no sign of life within {2 * self._beat_s:g} s")
+            self._break(f"no reply to pings within {2 * self._beat_s:g} s")
             return
         self._transport.write(pack(("PING",)))
         self._timer = asyncio.get_running_loop().call_later(self._beat_s, self._look)
@@ -155,10 +153,10 @@ class Subscription(asyncio.Protocol):
 
 
 async def subscribe(topology: Topology, channel: str, timeout_s: float) -> Subscription:
-    """Listen to ``channel`` at the server that holds its slot.
+    """Subscribe to ``channel`` on the server that holds its slot.
 
     Raises:
-        Unreachable: no connection, or it broke before the subscription stood.
+        Unreachable: the connection failed before the subscription was confirmed.
         ServerRefused: the server refused it.
     """
     server = await topology.server(slot(channel))

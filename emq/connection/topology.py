@@ -1,4 +1,4 @@
-"""Which server holds a slot: always the same one, or the cluster node that owns it now."""
+"""Maps a hash slot to its server: a single server, or the cluster node that currently owns the slot."""
 
 from __future__ import annotations
 
@@ -26,22 +26,22 @@ class Topology(Protocol):
     clustered: bool
 
     async def server(self, slot: int) -> Server:
-        """The server that takes writes for ``slot``."""
+        """Return the primary for ``slot``."""
 
     def at(self, address: str, asked: Server) -> Server:
-        """The server a redirection names; an address without a host means the host that was asked."""
+        """Return the target of a redirection. An address without a host refers to the host of ``asked``."""
 
     def moved(self, slot: int, server: Server) -> None:
-        """Remember what a redirection said."""
+        """Record a MOVED redirection."""
 
     async def primaries(self) -> list[Server]:
-        """Every server that takes writes, as far as is known."""
+        """Return all known primaries."""
 
     async def refresh(self) -> None:
-        """Look again at who holds what."""
+        """Rediscover which server owns each slot."""
 
     async def close(self) -> None:
-        """Close every wire."""
+        """Close all connections."""
 
 
 class Single:
@@ -53,26 +53,26 @@ class Single:
         self._server = server
 
     async def server(self, slot: int) -> Server:
-        """The server."""
+        """Return the server."""
         return self._server
 
     def at(self, address: str, asked: Server) -> Server:
-        """A redirection from a server that is not in a cluster leads nowhere else."""
+        """Return the server; redirections are not followed outside a cluster."""
         return asked
 
     def moved(self, slot: int, server: Server) -> None:
-        """Nothing moves."""
+        """Do nothing; slots never move."""
 
     async def primaries(self) -> list[Server]:
-        """The server."""
+        """Return the server as the only primary."""
         return [self._server]
 
     async def refresh(self) -> None:
-        """Let go of idle wires: behind a sentinel the next one leads to the present master."""
+        """Close idle connections, so that with Sentinel the next one reaches the current master."""
         await self._server.renounce()
 
     async def close(self) -> None:
-        """Close every wire."""
+        """Close all connections."""
         await self._server.close()
 
 
@@ -84,7 +84,7 @@ class _Owner:
 
 
 class Cluster:
-    """The primaries of a cluster, by slot; learned from any node, corrected by redirections."""
+    """A cluster's slot map, read from any node and updated by redirections."""
 
     clustered = True
 
@@ -97,7 +97,7 @@ class Cluster:
         self._lock = asyncio.Lock()
 
     async def server(self, slot: int) -> Server:
-        """The primary that owns ``slot``.
+        """Return the primary that owns ``slot``.
 
         Raises:
             Unreachable: no node answered, or no node owns the slot.
@@ -118,14 +118,14 @@ class Cluster:
         return self._server_at(host or self._addresses[asked][0], int(port))
 
     def moved(self, slot: int, server: Server) -> None:
-        """Remember that ``slot`` lives there now."""
+        """Record that ``server`` now owns ``slot``."""
         self._moved[slot] = server
 
     async def primaries(self) -> list[Server]:
-        """Those that own slots, in the order of these, and those that redirections named.
+        """Return the slot owners in slot order, followed by the targets of redirections.
 
         Raises:
-            Unreachable: no node could say who they are.
+            Unreachable: no node returned the slot map.
         """
         if not self._owners:
             await self.refresh()
@@ -151,12 +151,12 @@ class Cluster:
                 if isinstance(reply, ServerError):
                     failure = Unreachable(f"{address[0]}:{address[1]} answered {reply.code} {reply.message}")
             raise Unreachable(
-                f"no node of the cluster at {self._endpoint.shown} could say who holds what ({failure}); "
-                "nothing was sent. Is it running, and is it a cluster?"
+                f"cannot get the slot map from any node of the cluster at {self._endpoint.shown} ({failure}); "
+                "nothing was sent. Check that it is running in cluster mode."
             ) from failure
 
     async def close(self) -> None:
-        """Close every wire to every node."""
+        """Close the connections to all nodes."""
         await asyncio.gather(*(server.close() for server in self._servers.values()))
 
     async def _ask(self, server: Server) -> Reply:
@@ -175,7 +175,7 @@ class Cluster:
     def _learn(self, ranges: list[Any], asked_host: str) -> None:
         owners = []
         for first, last, primary, *_replicas in ranges:
-            # No name, or "?", means: where you asked.
+            # An empty host or "?" means the node that was asked.
             host = primary[0].decode() if primary[0] not in (None, b"", b"?") else asked_host
             owners.append(_Owner(first, last, self._server_at(host, primary[1])))
         self._owners = sorted(owners, key=lambda owner: owner.first)
@@ -190,11 +190,11 @@ class Cluster:
 
 
 async def discover(endpoint: Endpoint) -> Topology:
-    """Find the server or servers of a URL, and check the version fence where it is kept.
+    """Find the server or servers of a URL and check their protocol version.
 
     Raises:
         Unreachable: nothing answered, or the server refused the connection.
-        VersionMismatch: the server's queues are of another wire version.
+        VersionMismatch: the server's queues use another protocol version.
     """
     _check_tls_files(endpoint)
     topology: Topology

@@ -1,4 +1,4 @@
-"""Server URLs: what they say, and one sentence with the cure for those that say nothing usable.
+"""Parses and validates server URLs.
 
 Forms::
 
@@ -8,7 +8,7 @@ Forms::
     redis+sentinel://[user:password@]host:port,host:port/service[/db]   rediss+sentinel://...
 
 Query options: ``db``, ``protocol`` (2 or 3), ``socket_timeout``, ``socket_connect_timeout`` (seconds),
-``max_connections``, ``client_name``, ``username``, ``password``, and for TLS ``ssl_ca_certs``,
+``migration_timeout``, ``max_connections``, ``client_name``, ``username``, ``password``, and for TLS ``ssl_ca_certs``,
 ``ssl_certfile``, ``ssl_keyfile``, ``ssl_cert_reqs``, ``ssl_check_hostname``; for sentinels also
 ``sentinel_username``, ``sentinel_password``.
 """
@@ -31,12 +31,12 @@ MAX_CONNECTIONS = 32
 
 _FORMS = (
     "redis://, rediss://, unix://, redis+cluster://, rediss+cluster://, redis+sentinel:// or rediss+sentinel://, "
-    "with valkey in place of redis where you like"
+    "or the same with valkey in place of redis"
 )
 
 
 class Kind(Enum):
-    """How the server is found."""
+    """The kind of deployment that a URL describes."""
 
     TCP = "tcp"
     UNIX = "unix"
@@ -49,7 +49,7 @@ class Endpoint:
     """A parsed URL.
 
     Attributes:
-        shown: the URL as messages may print it, without credentials.
+        shown: the URL without credentials, for messages.
         hosts: (host, port) of the server, of cluster seeds or of the sentinels; empty for a unix socket.
         options: keyword arguments for redis-py's connection.
         sentinel: keyword arguments for the connections to the sentinels.
@@ -68,7 +68,7 @@ class Endpoint:
 
     @property
     def socket_timeout_s(self) -> float:
-        """Seconds without a byte after which an exchange is given up."""
+        """Seconds without any data after which a request fails."""
         return float(self.options["socket_timeout"])
 
 
@@ -107,10 +107,10 @@ def _cert_reqs(text: str) -> str:
 _OPTIONS: Mapping[str, tuple[Callable[[str], Any], str]] = {
     "db": (_db, "a database number"),
     "protocol": (_protocol, "2 or 3"),
-    "socket_timeout": (_positive, "seconds above 0"),
-    "socket_connect_timeout": (_positive, "seconds above 0"),
-    "migration_timeout": (_positive, "seconds above 0"),
-    "max_connections": (_count, "a number above 0"),
+    "socket_timeout": (_positive, "a positive number of seconds, below 86400"),
+    "socket_connect_timeout": (_positive, "a positive number of seconds, below 86400"),
+    "migration_timeout": (_positive, "a positive number of seconds, below 86400"),
+    "max_connections": (_count, "a positive integer"),
     "client_name": (str, "a name"),
     "username": (str, "a name"),
     "password": (str, "a password"),
@@ -134,22 +134,22 @@ _SCHEMES: dict[str, tuple[Kind, bool]] = {
 }
 
 
-# Valkey's own names for the same.
+# Valkey's aliases.
 _SCHEMES |= {name.replace("redis", "valkey", 1): kind for name, kind in _SCHEMES.items() if name != "unix"}
 
 
 def parse_url(url: str) -> Endpoint:
-    """Read a server URL.
+    """Parse a server URL.
 
     Raises:
-        MalformedUrl: it cannot be used; the message says what to write and never repeats a password.
+        MalformedUrl: the URL is invalid. The message gives the fix and never includes a password.
     """
     if not isinstance(url, str) or "://" not in url:
-        raise MalformedUrl(f"a server URL starts with {_FORMS}")
+        raise MalformedUrl(f"a server URL must start with {_FORMS}")
     scheme, rest = url.split("://", 1)
     kind, tls = _SCHEMES.get(scheme.lower(), (None, False))
     if kind is None:
-        raise MalformedUrl(f"this scheme is not one emq knows: use {_FORMS}")
+        raise MalformedUrl(f"unknown URL scheme: use {_FORMS}")
     try:
         parts = urlsplit("x://" + rest)
     except ValueError:
@@ -175,8 +175,8 @@ def _read_options(query: str) -> dict[str, Any]:
     options: dict[str, Any] = {}
     for name, text in parse_qsl(query, keep_blank_values=True):
         if name not in _OPTIONS:
-            # Not repeated: a stray ? in a password makes the rest of it look like an option.
-            raise MalformedUrl(f"the URL has an option emq does not know; known are {', '.join(_OPTIONS)}")
+            # Do not quote it: a stray ? in a password makes the rest look like an option.
+            raise MalformedUrl(f"the URL has an unknown option; the valid ones are {', '.join(_OPTIONS)}")
         read, meaning = _OPTIONS[name]
         try:
             options[name] = read(text)
@@ -187,7 +187,9 @@ def _read_options(query: str) -> dict[str, Any]:
 
 def _unix(shown: str, path: str, place: str, options: dict[str, Any]) -> Endpoint:
     if place or not path.startswith("/") or path == "/":
-        raise MalformedUrl("a unix URL has three slashes and an absolute path: unix:///run/valkey.sock?db=0")
+        raise MalformedUrl(
+            "a unix URL must have three slashes and an absolute path: unix:///run/valkey.sock?db=0"
+        )
     if not hasattr(asyncio, "open_unix_connection"):
         raise MalformedUrl("asyncio has no unix sockets on this system: use redis://host:port")
     return _endpoint(Kind.UNIX, shown, options | {"path": unquote(path)})
@@ -199,18 +201,18 @@ def _networked(
     default_port = 26379 if kind is Kind.SENTINEL else 6379
     hosts = tuple(_host(text, default_port) for text in place.split(","))
     if kind is Kind.TCP and len(hosts) > 1:
-        raise MalformedUrl(f"{shown} names several hosts: use redis+cluster:// or redis+sentinel://")
+        raise MalformedUrl(f"{shown} has several hosts: use redis+cluster:// or redis+sentinel://")
     service = ""
     if kind is Kind.SENTINEL:
         if not path:
-            raise MalformedUrl(f"{shown} names no service: write redis+sentinel://host:port/service")
+            raise MalformedUrl(f"{shown} has no service name: write redis+sentinel://host:port/service")
         service, *path = path
     if path:
         if len(path) > 1 or not path[0].isdigit():
-            raise MalformedUrl(f"{shown} must end in a database number, such as /0, or in nothing")
+            raise MalformedUrl(f"the path of {shown} must be empty or a database number, such as /0")
         options.setdefault("db", int(path[0]))
     if kind is Kind.CLUSTER and options.pop("db", 0):
-        raise MalformedUrl(f"{shown} is a cluster, which has database 0 only: leave the number out")
+        raise MalformedUrl(f"{shown} is a cluster, which has only database 0: remove the number")
     return _endpoint(kind, shown, options, tls=tls, hosts=hosts, service=unquote(service))
 
 
@@ -222,7 +224,7 @@ def _host(text: str, default_port: int) -> tuple[str, int]:
     elif ":" in text:
         host, _, port = text.rpartition(":")
     if not host or (port and (not port.isascii() or not port.isdigit() or not 0 < int(port) < 65_536)):
-        # Not repeated: without its @host this may be "user:password".
+        # Do not quote it: without its @host, this may be "user:password".
         raise MalformedUrl(f"the URL needs a host and a port number, such as 127.0.0.1:{default_port}")
     return unquote(host), int(port) if port else default_port
 
@@ -244,7 +246,7 @@ def _endpoint(
         if name in options
     }
     if sentinel and kind is not Kind.SENTINEL:
-        raise MalformedUrl(f"{shown} has sentinel_ options: they belong to redis+sentinel://")
+        raise MalformedUrl(f"{shown} has sentinel_ options, which require redis+sentinel://")
     limit = options.pop("max_connections", MAX_CONNECTIONS)
     migration_timeout_s = options.pop("migration_timeout", MIGRATION_TIMEOUT_S)
     options.setdefault("protocol", 3)

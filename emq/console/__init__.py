@@ -1,4 +1,4 @@
-"""Pages for whoever runs queues: served by ``emq console``, or by a program of your own with :func:`serving`."""
+"""A web console for queues. Run it with ``emq console``, or from your own program with :func:`serving`."""
 
 from .server import serving
 from .site import Site

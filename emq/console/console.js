@@ -1,4 +1,4 @@
-// Pages are whole without this. It keeps the parts with `data-live` as they are by now, and ticks all boxes at once.
+// Progressive enhancement: keeps `data-live` elements up to date and implements "Select all". Pages work without it.
 
 const pulse = document.getElementById("pulse");
 const main = document.querySelector("main");
@@ -11,7 +11,7 @@ function say(state, words) {
 
 function listen() {
   stream = new EventSource(location.href);
-  stream.onerror = () => say("lost", "The console does not answer: these figures are old");
+  stream.onerror = () => say("lost", "The console is unreachable; this page is out of date");
   stream.onmessage = ({ data }) => {
     const page = JSON.parse(data);
     if (page.status !== Number(main.dataset.status)) return location.reload();
@@ -25,7 +25,7 @@ function listen() {
 
 if (pulse) {
   listen();
-  // A browser has six connections for a console, however many of its pages are open.
+  // Browsers allow six connections per server, so hidden tabs release theirs.
   document.addEventListener("visibilitychange", () => (document.hidden ? stream.close() : listen()));
 }
 

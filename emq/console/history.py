@@ -1,4 +1,4 @@
-"""What queues held in the last half hour, kept in memory: what charts are drawn from."""
+"""Samples queues and keeps the last half hour in memory, for the console's charts."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from .markup import Points
 BEAT_S = 2.0
 KEPT = 900
 MOST_QUEUES = 200
-_REST = 20  # times as long as a search for queues took, until the next
-_MEAN_OVER = 30  # looks
+_REST = 20  # pause between queue scans, as a multiple of the last scan's duration
+_MEAN_OVER = 30  # samples
 _GAP_S = 30.0
 
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """What one look at a queue saw.
+    """One sample of a queue.
 
     Attributes:
         at: unix seconds.
@@ -42,24 +42,24 @@ class Snapshot:
 
 
 class History:
-    """Looks at queues every two seconds, and remembers.
+    """Samples queues every two seconds.
 
     Args:
-        conn: how it reaches them; None while the server was never reached.
-        queues: their names; without any, those that the server has.
+        conn: the connector, or None until the server has been reached.
+        queues: the queue names; by default, all on the server.
 
     Attributes:
-        looks: of each queue, oldest first.
-        broken: queues that cannot be counted, and why.
-        trouble: why nothing is known just now; empty where all is well.
-        more: how many queues there are beside those that are looked at.
+        looks: each queue's samples, oldest first.
+        broken: the queues that cannot be counted, with the error.
+        trouble: why no data is available, or empty.
+        more: the number of queues beyond those being sampled.
     """
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = ()) -> None:
         self.conn = conn
         self.looks: dict[str, deque[Snapshot]] = {name: deque(maxlen=KEPT) for name in queues}
         self.broken: dict[str, str] = {}
-        self.trouble = "" if conn else "it was not reached yet"
+        self.trouble = "" if conn else "not connected yet"
         self.more = 0
         self._finds = not queues
         self._find_at = 0.0
@@ -69,14 +69,14 @@ class History:
         return self._finds or name in self.looks
 
     async def run(self) -> None:
-        """Look until cancelled."""
+        """Take samples until cancelled."""
         while True:
             began = time.monotonic()
             await self.look_at_all()
-            await asyncio.sleep(max(BEAT_S, 5 * (time.monotonic() - began)))  # many lanes take their time
+            await asyncio.sleep(max(BEAT_S, 5 * (time.monotonic() - began)))  # back off if sampling is slow
 
     async def look_at_all(self) -> None:
-        """Look once at every queue."""
+        """Sample every queue once."""
         if self.conn is None:
             return
         try:
@@ -91,12 +91,12 @@ class History:
             self.trouble = reason_of(error)
 
     async def look(self, name: str) -> Snapshot | None:
-        """What a queue holds just now, which is not remembered; None where it cannot be counted.
+        """Sample a queue without recording the result. Return None if it cannot be counted.
 
         Raises:
-            NotSent, Uncertain: as their names say.
+            NotSent, Uncertain: the connection failed.
         """
-        assert self.conn is not None  # noqa: S101  nobody knows a queue before
+        assert self.conn is not None  # noqa: S101  queues are known only after connecting
         admin = self.conn.queue(name).admin
         try:
             with migration_wait(INSPECTION_WAIT_S):
@@ -121,12 +121,12 @@ class History:
 
 
 def of_each(looks: Sequence[Snapshot], value: Callable[[Snapshot], float | None]) -> Points:
-    """A value of each look; nothing where none was taken for a while."""
+    """Return ``value`` of each sample, with a gap wherever samples are missing."""
     return _with_gaps([(look.at, value(look)) for look in looks])
 
 
 def rates(looks: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points:
-    """How fast a counter grew between looks, a second."""
+    """Return a counter's increase per second between samples."""
     pairs = itertools.pairwise(looks)
     return _with_gaps(
         [
@@ -137,10 +137,10 @@ def rates(looks: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points:
 
 
 def latencies(looks: Sequence[Snapshot]) -> Points:
-    """Seconds that jobs take from when they can be claimed until they are done, in the mean of a minute.
+    """Estimate the seconds from claimable to completed, averaged over a minute.
 
-    By Little's law: as many jobs are there as come in the time that one of them stays. It asks nothing of workers,
-    and what is scheduled or in a paused lane does not count.
+    Little's law gives this from queue length and throughput, so workers need not report anything.
+    Scheduled jobs and paused lanes are excluded.
     """
     found: list[tuple[float, float | None]] = []
     for at in range(1, len(looks)):

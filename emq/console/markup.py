@@ -1,4 +1,4 @@
-"""Markup that escapes what it is given, and what every page is made of: tables, charts, buttons."""
+"""HTML building blocks that escape their input: elements, tables, charts and buttons."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ..display import age, moment, printable
 
 
 class Html(str):
-    """Markup, and safe: text came into it by :func:`tag`, which escapes."""
+    """Safe markup. Text enters it only through :func:`tag`, which escapes it."""
 
     __slots__ = ()
 
@@ -20,15 +20,15 @@ class Html(str):
 Inner: TypeAlias = "str | int | Html | Iterable[Inner] | None"
 
 _ALONE = frozenset(("input", "link", "meta"))
-"""Elements that have nothing inside."""
+"""Void elements."""
 
 
 def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -> Html:
-    """An element; whatever is no markup yet is escaped, and what steers text is spelled out.
+    """Build an element. Text is escaped, and control characters are made visible.
 
     Args:
-        inner: text, numbers, markup, lists of these; None is nothing.
-        attributes: None and False leave one out; ``class_`` is ``class``, and ``aria_label`` ``aria-label``.
+        inner: text, numbers, markup or lists of these. None is skipped.
+        attributes: None and False are omitted; ``class_`` becomes ``class`` and ``aria_label`` ``aria-label``.
     """
     words = [element]
     for key, value in attributes.items():
@@ -40,7 +40,7 @@ def tag(element: str, /, *inner: Inner, **attributes: str | int | bool | None) -
 
 
 def join(inner: Inner) -> Html:
-    """Parts of a page, one after the other."""
+    """Concatenate parts of a page."""
     if inner is None or isinstance(inner, Html):
         return inner or Html()
     if isinstance(inner, str | int):
@@ -49,7 +49,7 @@ def join(inner: Inner) -> Html:
 
 
 def table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], nothing: str = "") -> Html:
-    """Rows under their columns; on a phone each is a card. ``nothing`` is said where there are none."""
+    """Build a table, whose rows become cards on a phone. ``nothing`` is shown if there are no rows."""
     if not rows:
         return tag("p", nothing, class_="empty")
     return tag(
@@ -73,7 +73,7 @@ def table(columns: Sequence[str], rows: Sequence[Sequence[Inner]], nothing: str 
 
 
 def ago(ms: int | None) -> Html | None:
-    """How long ago a moment was, unix milliseconds, or how far off it is; to be pointed at for the moment itself."""
+    """Show Unix milliseconds as a relative time, with the absolute time as a tooltip."""
     if ms is None:
         return None
     away = round(time.time() * 1_000) - ms
@@ -81,7 +81,7 @@ def ago(ms: int | None) -> Html | None:
 
 
 def button(label: str, do: str, *, sure: str = "", **attributes: str) -> Html:
-    """A button of a form that has ``do`` done; with ``sure``, a question that has to be answered first."""
+    """Build a submit button for the action ``do``. ``sure`` is a confirmation question."""
     if not sure:
         return tag("button", label, name="do", value=do, **attributes)
     name = f"sure-{do}"
@@ -102,7 +102,7 @@ def button(label: str, do: str, *, sure: str = "", **attributes: str) -> Html:
 
 
 Points: TypeAlias = Sequence[tuple[float, float | None]]
-"""(seconds, value), oldest first; no line leads to or from None."""
+"""(seconds, value) pairs, oldest first. None makes a gap in the line."""
 
 _WIDE, _HIGH = 600, 100
 _SHORTEST_S = 120.0
@@ -116,11 +116,11 @@ def chart(
     told: Callable[[float], str] = "{:,.10g}".format,
     about: str = "",
 ) -> Html:
-    """A card with a figure as it is now, and how it came to be.
+    """Build a card with a metric's current value and a chart of its history.
 
     Args:
-        lines: the first one is filled; a second one tells of trouble.
-        told: how a value is written.
+        lines: the first is filled; an optional second shows errors.
+        told: formats a value.
     """
     there = [point for line in lines for point in line]
     last = there[-1][0] if there else 0.0
@@ -149,7 +149,7 @@ def chart(
 
 
 def spark(line: Points) -> Html:
-    """A line without words."""
+    """Build a sparkline."""
     if len(line) < 2:
         return _svg([], "")
     span = max(_SHORTEST_S, line[-1][0] - line[0][0])
@@ -170,7 +170,7 @@ def _svg(inner: Inner, label: str) -> Html:
 
 
 def _thinned(line: Points) -> Points:
-    """No more points than can be seen, with their peaks."""
+    """Downsample a line to the chart's resolution, keeping its peaks."""
     step = len(line) // _MOST_POINTS + 1
     some = [line[at : at + step] for at in range(0, len(line), step)]
     return [

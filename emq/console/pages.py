@@ -1,4 +1,4 @@
-"""The pages about queues: from values to markup, and nothing is asked here."""
+"""Renders the queue pages. These functions do no I/O."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from urllib.parse import quote, urlencode
 
-from ..display import age, lane_name, notes, number_of, rate_words, text
+from ..display import NO_WORKER, age, lane_name, notes, number_of, rate_words, text
 from ..ids import parse
 from ..limits import REPEAT_CHARS
 from ..previews import Excerpt
@@ -25,29 +25,29 @@ _BRIEF, _WHOLE = 300, 20_000
 TABS = {
     "": "Overview",
     "pending": "Waiting",
-    "active": "In flight",
+    "active": "Active",
     "scheduled": "Scheduled",
     "parents": "Flows",
-    "dead": "Dead",
+    "dead": "Dead letters",
     "lanes": "Lanes",
     "repeats": "Repeats",
 }
 
 _NOTHING = {
-    "pending": "No job waits.",
-    "active": "No worker has a job in hand.",
-    "scheduled": "No job waits for its time.",
-    "parents": "No job waits for its children.",
+    "pending": "No waiting jobs.",
+    "active": "No active jobs.",
+    "scheduled": "No scheduled jobs.",
+    "parents": "No jobs are waiting for children.",
 }
 
 
 def live(part: str, /, *inner: Inner, element: str = "div", **attributes: str | None) -> Html:
-    """A part of a page that changes by itself, so nothing in it can be typed or chosen; its name is its own there."""
+    """Build a live-updating part of a page. Its name must be unique, and it must contain no input fields."""
     return tag(element, *inner, id=f"live-{part}", data_live=True, **attributes)
 
 
 def queues(known: History) -> Html:
-    """Every queue, those that need somebody first."""
+    """Render all queues, stalled ones first."""
     seen = {name: looks[-1] for name, looks in known.looks.items() if looks and name not in known.broken}
     cards = [
         tag("li", _card(name, seen[name], known.looks[name]))
@@ -59,13 +59,16 @@ def queues(known: History) -> Html:
         tag(
             "li",
             tag(
-                "div", tag("h2", name), tag("p", f"It cannot be counted: {why}", class_="note"), class_="card"
+                "div",
+                tag("h2", name),
+                tag("p", f"Cannot count its jobs: {why}", class_="note"),
+                class_="card",
             ),
         )
         for name, why in sorted(known.broken.items())
     ]
-    more = f"{known.more:,} more queues are not shown: start the console with the names of those you want."
-    none = "There are no queues on this server yet. One is there as soon as it has jobs."
+    more = f"{known.more:,} more queues are not shown. To see them, start the console with their names."
+    none = "No queues yet. A queue appears here when it gets its first job."
     return live(
         "queues",
         tag("ul", cards, class_="cards") if cards else tag("p", none, class_="empty"),
@@ -83,8 +86,8 @@ def _card(name: str, look: Snapshot, looks: Sequence[Snapshot]) -> Html:
         spark(of_each(looks, lambda look: look.counts.waiting)),
         tag(
             "p",
-            tag("span", counts.active, " in flight"),
-            tag("span", f"{pace[-1] if pace else 0:,.3g} done a second"),
+            tag("span", counts.active, " active"),
+            tag("span", f"{pace[-1] if pace else 0:,.3g} completed/s"),
             tag("span", counts.dead, " dead", class_="bad") if counts.dead else None,
         ),
         [tag("p", re.sub(r" \(`.*`\)", "", note), class_="note") for note in _stuck(name, look)[:1]],
@@ -94,15 +97,15 @@ def _card(name: str, look: Snapshot, looks: Sequence[Snapshot]) -> Html:
 
 
 def _stuck(name: str, look: Snapshot) -> list[str]:
-    """What the figures of a card do not say already."""
-    return [note for note in _noted(name, look) if "is a worker running" in note]
+    """Return the hints about a missing worker; a card's numbers already show the rest."""
+    return [note for note in _noted(name, look) if NO_WORKER in note]
 
 
 def _noted(name: str, look: Snapshot) -> list[str]:
     return notes(name, look.counts, look.ages, paused=look.paused, rated=look.rate is not None)
 
 
-# What the notes of a terminal call a command is a page here, or a button.
+# The hints mention commands. Here, those become a link or the name of a button.
 _COMMAND = re.compile(r"`emq (\w+) [\w.-]+`")
 
 
@@ -111,12 +114,12 @@ def _linked(name: str, note: str) -> list[Inner]:
     if not found:
         return [before]
     tab, after = found
-    words = {"dead": "the list", "lanes": "see Lanes"}.get(tab)
-    return [before, tag("a", words, href=f"/queue/{name}/{tab}") if words else "Resume", after]
+    link = tag("a", TABS[tab], href=f"/queue/{name}/{tab}") if tab in TABS else "the Resume button"
+    return [before, link, after]
 
 
 def head(name: str, tab: str, look: Snapshot) -> Html:
-    """The name of a queue, what steers it, and the way to its pages."""
+    """Render a queue's name, controls and tabs."""
     counts = look.counts
     figures = {
         "pending": counts.waiting,
@@ -138,9 +141,7 @@ def head(name: str, tab: str, look: Snapshot) -> Html:
         for path, label in TABS.items()
     ]
     steer = button("Resume", "resume", class_="good") if look.paused else button("Pause", "pause")
-    job = tag(
-        "input", name="id", placeholder="JOB…", aria_label="Find a job by its id", required=True, size=16
-    )
+    job = tag("input", name="id", placeholder="JOB…", aria_label="Find a job by ID", required=True, size=16)
     return join(
         [
             tag(
@@ -158,7 +159,7 @@ def head(name: str, tab: str, look: Snapshot) -> Html:
 
 
 def overview(name: str, looks: Sequence[Snapshot], lanes: Sequence[LaneRow]) -> Html:
-    """Charts of a queue, what needs somebody, and its jobs by state."""
+    """Render a queue's hints, charts and job counts."""
     look = looks[-1]
     counts, ages = look.counts, look.ages
     done, failed = rates(looks, lambda counts: counts.completed), rates(looks, lambda counts: counts.failed)
@@ -166,54 +167,50 @@ def overview(name: str, looks: Sequence[Snapshot], lanes: Sequence[LaneRow]) -> 
     took = latencies(looks)
     charts = [
         chart("Waiting", f"{counts.waiting:,}", [of_each(looks, lambda look: look.counts.waiting)]),
-        chart("Oldest that waits", age(waits), [of_each(looks, _oldest_s)], _span),
+        chart("Oldest waiting job", age(waits), [of_each(looks, _oldest_s)], _span),
         chart(
-            "Done a second",
+            "Completed per second",
             _newest(done, "{:,.3g}".format),
             [done, failed],
-            about="Red: those that failed for good.",
+            about="Red: permanent failures.",
         ),
         chart(
             "Latency",
             _newest(took, _span),
             [took],
             _span,
-            "From when a job can be claimed until it is done, in the mean of the last minute.",
+            "Time from claimable to completed, averaged over the last minute.",
         ),
     ]
     facts = [
         ("Waiting", counts.pending, ages.pending),
         ("Waiting in lanes", counts.in_lanes, ages.in_lanes),
-        ("In flight", counts.active, ages.active),
+        ("Active", counts.active, ages.active),
         ("Scheduled", counts.scheduled, ages.scheduled),
         ("Waiting for children", counts.parents, ages.parents),
-        ("Dead", counts.dead, ages.dead),
-        ("Done so far", counts.completed, None),
-        ("Failed for good", counts.failed, None),
+        ("Dead letters", counts.dead, ages.dead),
+        ("Total completed", counts.completed, None),
+        ("Total failed", counts.failed, None),
     ]
     deepest = [(_lane(lane), lane.depth, lane.in_flight) for lane in lanes]
     return live(
         "overview",
         [tag("p", _linked(name, note), class_="note") for note in _noted(name, look)],
-        tag("p", f"No more than {rate_words(look.rate)} are handed out.", class_="note calm")
-        if look.rate
-        else None,
+        tag("p", f"Rate limit: {rate_words(look.rate)}.", class_="note calm") if look.rate else None,
         tag("div", charts, class_="charts"),
         listed(
             (what, [f"{jobs:,}", tag("small", f" oldest {age(old)}") if old else None])
             for what, jobs, old in facts
         ),
-        tag("p", f"{look.held:,} of them wait in lanes that are paused.", class_="empty")
-        if look.held
-        else None,
-        tag("section", tag("h2", "Deepest lanes"), table(("Lane", "Waiting", "In flight"), deepest))
+        tag("p", f"Waiting in paused lanes: {look.held:,}.", class_="empty") if look.held else None,
+        tag("section", tag("h2", "Deepest lanes"), table(("Lane", "Waiting", "Active"), deepest))
         if deepest
         else None,
     )
 
 
 def listed(facts: Iterable[tuple[str, Inner]]) -> Html:
-    """Facts with their names; one that is nothing is left out."""
+    """Render labelled values, omitting empty ones."""
     return tag("dl", [tag("div", tag("dt", fact), tag("dd", told)) for fact, told in facts if told])
 
 
@@ -231,8 +228,8 @@ def _newest(line: Points, told: Callable[[float], str]) -> str:
 
 
 def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
-    """A page of the jobs in one state."""
-    timed = {"active": "Lease ends", "scheduled": "Due"}.get(state)
+    """Render one page of the jobs in a state."""
+    timed = {"active": "Lease expires", "scheduled": "Due"}.get(state)
     columns = ("Job", "Lane", "Enqueued", *([timed] if timed else []), "Claims", "Payload")
     rows: list[Sequence[Inner]] = [
         (
@@ -249,30 +246,30 @@ def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
 
 
 def job_link(queue: str, id: str, label: str = "") -> Html:
-    """The way to the page of a job."""
+    """Link to a job's page."""
     return tag("a", label or id, href=f"/queue/{queue}/job?id={id}", class_="id")
 
 
 def _further(found: Sequence[JobRow | DeadLetter], name: str) -> Html | None:
-    """The way to the next page, where there may be one."""
+    """Link to the next page, if there may be one."""
     if len(found) < PAGE:
         return None
-    return tag("p", tag("a", "Older ones", href="?" + urlencode({name: found[-1].id}), class_="button"))
+    return tag("p", tag("a", "Older jobs", href="?" + urlencode({name: found[-1].id}), class_="button"))
 
 
 def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
-    """Dead letters with what went wrong, to be sent back or removed."""
+    """Render dead letters with their errors, and buttons to requeue or remove them."""
     if not letters:
-        return tag("p", "No job is dead.", class_="empty")
-    every = tag("label", tag("input", type="checkbox", data_every=True), f" Choose all {len(letters)}")
+        return tag("p", "No dead letters.", class_="empty")
+    every = tag("label", tag("input", type="checkbox", data_every=True), f" Select all {len(letters)}")
     return tag(
         "form",
         tag(
             "div",
             every,
             button("Requeue", "requeue", class_="good"),
-            button("Remove", "remove", sure="Remove the chosen jobs for good?", class_="bad"),
-            button(f"Requeue all {count:,}", "requeue-all", sure=f"Let all {count:,} dead jobs wait again?")
+            button("Remove", "remove", sure="Permanently remove the selected jobs?", class_="bad"),
+            button(f"Requeue all {count:,}", "requeue-all", sure=f"Requeue all {count:,} dead letters?")
             if count > len(letters)
             else None,
             class_="bar",
@@ -287,18 +284,18 @@ def _letter(name: str, letter: DeadLetter) -> Html:
     facts = [
         f"lane {lane_name(letter.group)}" if letter.group else None,
         number_of(letter.claims, "claim"),
-        f"{number_of(letter.stalled, 'lease')} lapsed" if letter.stalled else None,
+        f"{number_of(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]
     return join(
         [
-            tag("input", type="checkbox", name="id", value=letter.id, aria_label=f"Choose {letter.id}"),
+            tag("input", type="checkbox", name="id", value=letter.id, aria_label=f"Select {letter.id}"),
             tag(
                 "div",
                 tag("h3", text(letter.reason, ERROR_LENGTH) or "No reason was recorded."),
                 tag(
                     "p",
                     job_link(name, letter.id),
-                    tag("span", "died ", ago(letter.died_ms)) if letter.died_ms else None,
+                    tag("span", "failed ", ago(letter.died_ms)) if letter.died_ms else None,
                     [tag("span", fact) for fact in facts if fact],
                 ),
                 tag("code", text(letter.payload, _BRIEF)) if letter.payload else None,
@@ -309,7 +306,7 @@ def _letter(name: str, letter: DeadLetter) -> Html:
 
 
 def failures(told: Sequence[Failure], traceback: str) -> Html:
-    """What is known of failures, folded up."""
+    """Render a job's traceback and failure history, collapsed."""
     rows = [(ago(each.at_ms), each.token, each.reason) for each in told]
     return join(
         [
@@ -330,7 +327,7 @@ def _lane(lane: LaneRow) -> Html:
 
 
 def lanes(found: Sequence[LaneRow]) -> Html:
-    """The lanes that have work or are held back, to be paused and served again."""
+    """Render the lanes that have jobs or restrictions, with pause and resume buttons."""
     rows = [
         (
             _lane(lane),
@@ -348,8 +345,8 @@ def lanes(found: Sequence[LaneRow]) -> Html:
         )
         for lane in found
     ]
-    columns = ("Lane", "Waiting", "In flight", "Limit", "Rate", "Jobs a turn", "")
-    return table(columns, rows, "No lane has work or is held back.")
+    columns = ("Lane", "Waiting", "Active", "Limit", "Rate", "Weight", "")
+    return table(columns, rows, "No lane has jobs, a limit or a pause.")
 
 
 def repeats(found: Sequence[Repeat]) -> Html:
@@ -381,7 +378,7 @@ def repeats(found: Sequence[Repeat]) -> Html:
 def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
     """Return a job's fields and the buttons that act on it."""
     if state is State.ABSENT:
-        ended = f"{name} has no job {id}: it ended and is forgotten, was removed, or never was."
+        ended = f"No job {id} in {name}. It may have finished or been removed."
         return tag("p", ended, class_="empty")
     shown = {field: text(value, _BRIEF) for field, value in row.items()}
     payload = row.get("payload")
@@ -390,7 +387,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
         ("Lane", lane_name(row["group"].decode(errors="replace")) if "group" in row else None),
         ("Enqueued", ago(parse(id).unix_ms)),
         ("Claims", shown.get("attempts", "0")),
-        ("Natural key", shown.get("dedup")),
+        ("Deduplication key", shown.get("dedup")),
         ("Parent", _parent(name, shown)),
         ("Checkpoint", shown.get("checkpoint")),
         ("Progress", shown.get("progress")),
@@ -405,7 +402,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
             failures(history(row.get("history", b"")), text(row.get("traceback"), _WHOLE)),
             _payload(payload)
             if payload is not None
-            else tag("p", "Its payload is removed, its id is taken for a while.", class_="empty"),
+            else tag("p", "The payload is deleted; the ID is kept for deduplication.", class_="empty"),
         ]
     )
 
@@ -414,12 +411,12 @@ def _acts(state: State) -> Html:
     gone = button(
         "Remove",
         "remove",
-        sure="Remove this job for good? A worker that has it in hand finds it gone.",
+        sure="Permanently remove this job? A worker that is running it can no longer complete it.",
         class_="bad",
     )
     if state is State.DEAD:
         return join([button("Requeue", "requeue", class_="good"), gone])
-    stop = button("Cancel", "cancel", sure="Cancel this job? A handler that works on it is stopped.")
+    stop = button("Cancel", "cancel", sure="Cancel this job? If it is running, its handler is stopped.")
     return join([stop, gone])
 
 
@@ -428,17 +425,17 @@ def _parent(name: str, row: Mapping[str, str]) -> Html | None:
 
 
 def _payload(payload: Excerpt) -> Html:
-    """A payload as far as a page can show it: JSON laid out, and bytes that are no text spelled out."""
+    """Render a payload, truncated, with JSON indented and binary data escaped."""
     size = f"{payload.size:,} bytes"
     try:
         shown = payload.decode()
     except UnicodeDecodeError:
-        shown, size = text(payload, _WHOLE), f"{size} that are no text"
+        shown, size = text(payload, _WHOLE), f"{size}, binary"
     if shown[:1] in ("{", "[") and len(shown) <= _WHOLE and len(payload) == payload.size:
         try:
             shown = json.dumps(json.loads(shown), indent=2, ensure_ascii=False)
         except (ValueError, RecursionError):
-            size = f"{size}, no valid JSON"
+            size = f"{size}, invalid JSON"
     if len(shown) > _WHOLE:
         shown, size = shown[:_WHOLE] + "…", f"{size}, truncated"
     return tag("section", tag("h2", "Payload ", tag("small", size)), tag("pre", shown))

@@ -1,4 +1,4 @@
-"""The console over HTTP: who may look, and pages that change by themselves."""
+"""The console's HTTP server: authentication, requests and live updates."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _FILES = {
     "/console.js": "text/javascript; charset=utf-8",
     "/console.svg": "image/svg+xml",
 }
-# Nothing but what this server serves, no script or style within a page, and no frame around it.
+# Allow only this server's resources: no inline scripts or styles, and no framing.
 _HEADERS = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
     "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
@@ -56,7 +56,7 @@ log: logging.Logger = logging.getLogger("emq.console")
 
 
 def is_loopback(host: str) -> bool:
-    """Whether only this machine reaches ``host``, a name or an address."""
+    """Return whether ``host``, a name or an address, is reachable only from this machine."""
     with contextlib.suppress(ValueError):
         return ipaddress.ip_address(host.strip("[]")).is_loopback
     return host == "localhost"
@@ -66,18 +66,20 @@ def is_loopback(host: str) -> bool:
 async def serving(
     site: Site, port: int = 0, *, host: str = "127.0.0.1", token: str = ""
 ) -> AsyncIterator[str]:
-    """Serve the console while the block lasts, which is given the address to open, with a token that was made for it.
+    """Serve the console for the duration of the block. Yields its URL, including any generated token.
 
     Args:
-        port: 0 takes any that is free.
-        host: where to listen. Others than this machine reach it on any but loopback, and then have to know a token.
-        token: what whoever looks has to know, 16 characters or more; without one, one is made where it is needed.
+        port: 0 picks a free port.
+        host: the address to listen on. Any address other than loopback requires a token.
+        token: the login token, at least 16 characters. If one is required but not given, it is generated.
 
     Raises:
-        MalformedArgument: nothing can listen there, or the token is too short.
+        MalformedArgument: the address is unavailable, or the token is too short.
     """
     if token and len(token) < _SHORTEST_TOKEN:
-        raise MalformedArgument(f"the token has {len(token)} characters: give {_SHORTEST_TOKEN} or more")
+        raise MalformedArgument(
+            f"the token must be at least {_SHORTEST_TOKEN} characters long, not {len(token)}"
+        )
     made = ""
     if not token and not is_loopback(host):
         token = made = secrets.token_urlsafe(24)
@@ -86,7 +88,7 @@ async def serving(
         listening = await asyncio.start_server(server.serve, host, port, limit=HEADER_BYTES)
     except OSError as error:
         raise MalformedArgument(
-            f"nothing can listen on {host}:{port} ({error.strerror}): name a port that is free"
+            f"cannot listen on {host}:{port} ({error.strerror}): choose a free port"
         ) from error
     looking = asyncio.create_task(site.known.run())
     try:
@@ -101,7 +103,7 @@ async def serving(
 
 
 class _Refusal(Exception):
-    """A request that is not answered with a page."""
+    """A request that is rejected with a plain-text error."""
 
     def __init__(self, status: HTTPStatus, sentence: str) -> None:
         super().__init__(sentence)
@@ -114,7 +116,7 @@ class _Server:
     def __init__(self, site: Site, token: str) -> None:
         self._site = site
         self._token = token
-        # What a browser keeps does not tell the token.
+        # The cookie holds an HMAC, so it does not reveal the token.
         self._pass = hmac.new(token.encode(), b"emq console", hashlib.sha256).hexdigest()
         self.inside: set[asyncio.Task[None]] = set()
 
@@ -127,11 +129,11 @@ class _Server:
             if len(self.inside) <= _MOST_INSIDE:
                 await self._answer(reader, writer)
         except (ConnectionError, asyncio.CancelledError):
-            pass  # the browser left, or the console ends
+            pass  # the browser disconnected, or the console is stopping
         except Exception:
-            log.exception("the console failed on a request")
+            log.exception("console request failed", extra={"event_key": "emq.console.request_failed"})
             with contextlib.suppress(ConnectionError):
-                await _send(writer, 500, b"The console failed; its log says why.\n", _PLAIN)
+                await _send(writer, 500, b"Internal error. See the console's log.\n", _PLAIN)
         finally:
             self.inside.discard(task)
             writer.close()
@@ -165,7 +167,7 @@ class _Server:
         except _Refusal as refusal:
             await _send(writer, refusal.status, f"{refusal}\n".encode(), _PLAIN)
         except (TimeoutError, asyncio.IncompleteReadError):
-            return  # who connects and says nothing, as browsers do ahead of time
+            return  # an idle connection, which browsers open in advance
 
     async def _show(self, writer: asyncio.StreamWriter, request: Request, path: str, streams: bool) -> None:
         if streams:
@@ -197,20 +199,22 @@ class _Server:
             await asyncio.sleep(_BEAT_S)
 
     def _check_sender(self, method: str, headers: Message) -> None:
-        """Refuse what a page of others sends, and other names for this machine, which their pages could have.
+        """Reject cross-site requests, and host names that could be used for DNS rebinding.
 
         Raises:
-            _Refusal: with a sentence.
+            _Refusal: the request is not allowed.
         """
         host, origin = headers.get("Host", ""), headers.get("Origin")
         if not self._token and not is_loopback(urlsplit(f"//{host}").hostname or ""):
-            raise _Refusal(HTTPStatus.FORBIDDEN, "This console is for its own machine: open it as 127.0.0.1.")
+            raise _Refusal(
+                HTTPStatus.FORBIDDEN, "This console accepts only local requests. Open it at 127.0.0.1."
+            )
         foreign = origin is not None and urlsplit(origin).netloc != host
         if method == "POST" and (foreign or headers.get("Sec-Fetch-Site", "same-origin") != "same-origin"):
-            raise _Refusal(HTTPStatus.FORBIDDEN, "Only the console's own pages have buttons here.")
+            raise _Refusal(HTTPStatus.FORBIDDEN, "Forms can be submitted only from the console's own pages.")
 
     def _cookie(self, headers: Message) -> str:
-        """Its name: browsers keep those of all ports of a machine together."""
+        """Return the cookie's name, which is unique per port because browsers share cookies across ports."""
         return "emq-console-" + "".join(filter(str.isdigit, headers.get("Host", "").rpartition(":")[2]))
 
     def _logged_in(self, headers: Message) -> bool:
@@ -224,7 +228,7 @@ class _Server:
         return any(hmac.compare_digest(cookie.strip().encode(), expected) for cookie in cookies)
 
     async def _let_in(self, writer: asyncio.StreamWriter, headers: Message, given: str) -> None:
-        """Give who knows the token a cookie and an address without it, and ask others for it."""
+        """Set the login cookie and redirect if the token is correct; otherwise show the login form."""
         if hmac.compare_digest(given.encode(), self._token.encode()):
             secure = "; Secure" if headers.get("X-Forwarded-Proto") == "https" else ""
             kept = f"{self._cookie(headers)}={self._pass}; Path=/; HttpOnly; SameSite=Lax; Max-Age={_MONTH_S}{secure}"
@@ -233,14 +237,14 @@ class _Server:
         form = tag(
             "form",
             tag("h1", self._site.name, tag("small", " console")),
-            tag("p", "That is not the token.", class_="note") if given else None,
+            tag("p", "Incorrect token.", class_="note") if given else None,
             tag(
                 "label",
                 "Token",
                 tag("input", name="token", type="password", autocomplete="current-password", autofocus=True),
             ),
             tag("button", "Open", class_="good"),
-            tag("p", "The console printed it when it started, or has it from its settings.", class_="empty"),
+            tag("p", "Use the configured token, or the one printed at startup.", class_="empty"),
             method="post",
             action="/",
             class_="login",
@@ -269,7 +273,7 @@ async def _read(reader: asyncio.StreamReader) -> tuple[str, str, Message, bytes]
     except (ValueError, HTTPException) as error:
         raise _Refusal(HTTPStatus.BAD_REQUEST, "Malformed HTTP request.") from error
     if method not in ("GET", "POST"):
-        raise _Refusal(HTTPStatus.METHOD_NOT_ALLOWED, "Pages are read with GET, and buttons sent with POST.")
+        raise _Refusal(HTTPStatus.METHOD_NOT_ALLOWED, "Only GET and POST are supported.")
     if not 0 <= length <= BODY_BYTES or "Transfer-Encoding" in headers:
         raise _Refusal(
             HTTPStatus.REQUEST_ENTITY_TOO_LARGE,

@@ -1,4 +1,4 @@
-"""What stands at each address of the console, and what its buttons do."""
+"""The console's routes and button actions."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ _ACTION_WAIT_S = 5.0  # for a migrating slot
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """What a browser asks for.
+    """A browser's request.
 
     Attributes:
-        path: the parts of its address.
-        query: what stands behind them.
-        form: what was filled in and which button was pressed, as ``do``; None where a page is only looked at.
+        path: the segments of the URL path.
+        query: the query string.
+        form: the submitted fields, with the pressed button as ``do``; None for a GET request.
         refresh: the browser already has the page and needs only its live parts.
     """
 
@@ -50,13 +50,13 @@ class Request:
     refresh: bool = False
 
     def one(self, name: str) -> str:
-        """What was filled in once."""
+        """Return the first value of a form field, or an empty string."""
         return ((self.form or {}).get(name) or [""])[0]
 
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """What is answered: the title and the inside of a page."""
+    """A response: a page's title, body and status."""
 
     title: str
     body: Html
@@ -64,17 +64,17 @@ class Page:
 
 
 Answer: TypeAlias = Page | str
-"""A page, or of something that was done, a sentence that is shown on the page that it was done from."""
+"""A page or, after an action, a message to show on the page that the action came from."""
 
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """Pages of somebody else on the same site.
+    """A group of pages that an application adds to the console.
 
     Attributes:
-        path: what their addresses begin with, a word.
-        title: as the menu has it.
-        answer: makes them.
+        path: the first segment of their URLs.
+        title: the menu label.
+        answer: handles their requests.
     """
 
     path: str
@@ -83,12 +83,12 @@ class Section:
 
 
 class Site:
-    """The pages of the console. It knows nothing of HTTP; :func:`emq.console.serving` serves it.
+    """The console's pages, independent of HTTP. :func:`emq.console.serving` serves them.
 
     Args:
-        conn: how it reaches the queues; None while the server was never reached, see :attr:`History.conn`.
+        conn: the connector, or None until the server has been reached; see :attr:`History.conn`.
         queues: the only queues it may show and change; by default, all on the server.
-        name: whose console it is.
+        name: the name in the header.
     """
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = (), *, name: str = "emq") -> None:
@@ -98,24 +98,24 @@ class Site:
         self._said: dict[str, str] = {}
 
     def add(self, *sections: Section) -> None:
-        """Put other pages before those that there are: the console begins with the first."""
+        """Add sections at the start of the menu. The first becomes the home page."""
         self._sections = {section.path: section for section in (*sections, *self._sections.values())}
 
     async def answer(self, request: Request) -> Page:
-        """The page, or why there is none; of something that was done, see :meth:`said`."""
+        """Return the requested page or an error page. After an action, return a redirect with its message's key."""
         path = request.path or (next(iter(self._sections)),)
         section = self._sections.get(path[0])
         if section is None:
-            return _nothing("There is no such page.")
+            return _nothing("Page not found.")
         try:
             with migration_wait(INSPECTION_WAIT_S if request.form is None else _ACTION_WAIT_S):
                 found = await section.answer(replace(request, path=path[1:]))
         except EmqError as error:
-            found = _failed(error) if request.form is None else f"That was not done: {reason_of(error)}."
+            found = _failed(error) if request.form is None else f"The action failed: {reason_of(error)}."
         return Page("", Html(self._keep(found)), 303) if isinstance(found, str) else found
 
     def document(self, request: Request, page: Page) -> Html:
-        """A whole page, with the menu and what was done last."""
+        """Wrap a page with the menu and the result of the last action."""
         chosen = request.path[0] if request.path else next(iter(self._sections))
         menu = [
             tag("a", each.title, href=f"/{each.path}", aria_current="true" if each.path == chosen else None)
@@ -141,7 +141,7 @@ class Site:
         )
 
     def _keep(self, sentence: str) -> str:
-        """Remember a sentence for the page that is shown next; returns its name."""
+        """Store a message for the next page and return its key."""
         while len(self._said) >= _KEPT_SENTENCES:
             del self._said[next(iter(self._said))]
         name = secrets.token_urlsafe(6)
@@ -166,11 +166,13 @@ class Site:
         look = await self.known.look(name)
         if look is None:
             return Page(
-                name, tag("p", f"{name} cannot be counted: {self.known.broken[name]}", class_="note"), 502
+                name,
+                tag("p", f"Cannot count the jobs in {name}: {self.known.broken[name]}", class_="note"),
+                502,
             )
         body = Html() if request.refresh and tab else await self._tab(queue, tab, request, look)
         return (
-            _nothing("There is no such page.")
+            _nothing("Page not found.")
             if body is None
             else Page(name, Html(pages.head(name, tab, look) + body))
         )
@@ -204,21 +206,21 @@ class Site:
         return None
 
     async def _do(self, queue: Queue, tab: str, request: Request) -> str:
-        """What a button says; returns a sentence about what came of it."""
+        """Perform a button's action and return a message with the result."""
         do, ids, admin = request.one("do"), (request.form or {}).get("id", ()), queue.admin
         match tab, do:
             case "", "pause":
                 await admin.pause()
-                return f"{queue.name} is paused. Jobs in flight go on."
+                return f"Paused {queue.name}. Active jobs continue."
             case "", "resume":
                 await admin.resume()
-                return f"{queue.name} is served."
+                return f"Resumed {queue.name}."
             case "lanes", "pause":
                 await queue.lanes.pause(request.one("group"))
-                return f"Lane {lane_name(request.one('group'))} is paused."
+                return f"Paused lane {lane_name(request.one('group'))}."
             case "lanes", "resume":
                 await queue.lanes.resume(request.one("group"))
-                return f"Lane {lane_name(request.one('group'))} is served."
+                return f"Resumed lane {lane_name(request.one('group'))}."
             case "repeats", "cancel":
                 name = unquote(request.one("quoted_name")) or request.one("name")
                 cancelled = await queue.repeats.cancel(name)
@@ -230,30 +232,30 @@ class Site:
             case "dead", "requeue-all":
                 return await self._requeue_all(queue)
             case "dead", _ if not ids:
-                return "Nothing was chosen."
+                return "No jobs were selected."
             case "dead", "requeue":
                 return _requeued(await queue.dead_letters.requeue_many(ids))
             case "dead", "remove":
                 return await _remove(queue, ids)
             case "job", _:
                 return await self._do_to_one(queue, request.query.get("id", ""), do)
-        return "There is no such button."
+        return "Unknown action."
 
     async def _do_to_one(self, queue: Queue, id: str, do: str) -> str:
         match do:
             case "requeue":
                 await queue.dead_letters.requeue(id)
-                return "The job waits again."
+                return "Requeued the job."
             case "remove":
                 await queue.admin.remove(id)
-                return "The job is removed."
+                return "Removed the job."
             case "cancel":
                 await queue.cancel(id)
-                return "The job is cancelled."
-        return "There is no such button."
+                return "Cancelled the job."
+        return "Unknown action."
 
     async def _requeue_all(self, queue: Queue) -> str:
-        """Those that are dead by now; what dies meanwhile is left."""
+        """Requeue the current dead letters, but not jobs that fail in the meantime."""
         letters, outcomes, after = queue.dead_letters, list[object](), ""
         there = await letters.count()
         while len(outcomes) < there and (
@@ -286,8 +288,8 @@ def _requeued(outcomes: Iterable[object]) -> str:
     told = [*map(str, outcomes)]
     again = told.count(str(Requeued.REQUEUED))
     others = sorted({word for word in told if word != str(Requeued.REQUEUED)})
-    said = f"{number_of(again, 'job')} {'waits' if again == 1 else 'wait'} again."
-    return f"{said} {len(told) - again:,} did not: {', '.join(others)}." if others else said
+    said = f"Requeued {number_of(again, 'job')}."
+    return f"{said} Skipped {len(told) - again:,}: {', '.join(others)}." if others else said
 
 
 async def _remove(queue: Queue, ids: Sequence[str]) -> str:
@@ -296,36 +298,36 @@ async def _remove(queue: Queue, ids: Sequence[str]) -> str:
         try:
             await queue.dead_letters.remove(id)
             removed += 1
-        except (Gone, WrongState):  # somebody was quicker
+        except (Gone, WrongState):  # already removed or requeued
             continue
     left = (
-        f" {number_of(len(ids) - removed, 'job')} left alone: not dead any more."
+        f" Skipped {number_of(len(ids) - removed, 'job')} no longer in the dead letters."
         if removed < len(ids)
         else ""
     )
-    return f"{number_of(removed, 'job')} removed.{left}"
+    return f"Removed {number_of(removed, 'job')}.{left}"
 
 
 def _failed(error: EmqError) -> Page:
-    """Why there is no page."""
+    """Return the error page for ``error``."""
     if isinstance(error, MalformedId | MalformedQueue | Gone):
         return _nothing(str(error))
     if isinstance(error, NotSent | Uncertain):
         return away(_AWAY, reason_of(error))
-    return Page("Refused", tag("p", f"The queue server refuses: {error}", class_="note"), 502)
+    return Page("Error", tag("p", f"The queue server returned an error: {error}", class_="note"), 502)
 
 
-_AWAY = "The queue server does not answer"
+_AWAY = "The queue server is unavailable"
 
 
 def away(heading: str, reason: str) -> Page:
-    """That something does not answer which a page needs."""
+    """Return the page for an unavailable server."""
     told = (
         tag("h1", heading),
         tag("p", reason, class_="note"),
-        tag("p", "This page comes back by itself as soon as it does.", class_="empty"),
+        tag("p", "This page reloads automatically when the server is back.", class_="empty"),
     )
-    return Page("Away", join(told), 503)
+    return Page("Unavailable", join(told), 503)
 
 
 def _nothing(sentence: str) -> Page:
@@ -333,7 +335,7 @@ def _nothing(sentence: str) -> Page:
 
 
 def frame(title: str, *body: Inner) -> Html:
-    """A document with our style and our script."""
+    """Build an HTML document with the console's stylesheet and script."""
     inside = tag(
         "html",
         tag(

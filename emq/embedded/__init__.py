@@ -1,4 +1,4 @@
-"""A queue server of the program's own: found on this machine, started in a folder, stopped with the program."""
+"""An embedded queue server that starts and stops with your program and keeps its data in a folder."""
 
 from importlib import import_module
 from typing import TYPE_CHECKING

@@ -1,7 +1,7 @@
-"""Serves fakeredis on a unix socket, where no real server can be had.
+"""Serves fakeredis on a Unix socket, as a fallback when no real server is installed.
 
-Run as a file, in a process of its own: ``python -P fakeredis_server.py SOCKET``. Only this user can connect. Nothing
-is kept on disk: what it holds is gone when it ends.
+Run as a file, in its own process: ``python -P fakeredis_server.py SOCKET``. Only this user can connect.
+Nothing is written to disk.
 """
 
 import os
@@ -15,10 +15,10 @@ from fakeredis import TcpFakeServer
 
 
 class _Connection(socket.socket):
-    """fakeredis makes its connections non-blocking: one whose replies are not read yet would end in mid-pipeline."""
+    """A socket with a blocking ``sendall``. fakeredis's non-blocking one fails if a pipeline's replies back up."""
 
     def sendall(self, data: Any, flags: int = 0) -> None:
-        """Send all of it, and wait for whoever reads."""
+        """Send all of ``data``, waiting for the client to read."""
         left = memoryview(data)
         while left:
             try:
@@ -28,13 +28,13 @@ class _Connection(socket.socket):
 
 
 class _SocketServer(TcpFakeServer):
-    """fakeredis' server without a port."""
+    """fakeredis's server on a Unix socket."""
 
     address_family = socket.AF_UNIX
-    request_queue_size = 1_000  # a socket file turns away whoever finds the queue full; a port lets them wait
+    request_queue_size = 1_000  # unlike TCP, a Unix socket rejects connections when the backlog is full
 
     def get_request(self) -> tuple[socket.socket, Any]:
-        """A new connection. Clients are told apart by their address, and have none here: a number stands for it."""
+        """Accept a connection. fakeredis identifies clients by address, so each gets a number as its address."""
         connection, _ = super().get_request()
         return _Connection(fileno=connection.detach()), ("unix", next(self.client_ids))
 
@@ -42,7 +42,7 @@ class _SocketServer(TcpFakeServer):
 def main(path: str) -> None:
     """Serve until a signal ends this process."""
     os.umask(0o177)
-    Path(path).unlink(missing_ok=True)  # of one that was killed
+    Path(path).unlink(missing_ok=True)  # left by a killed server
     with _SocketServer(path, server_version=(7, 0)) as server:  # type: ignore[arg-type]  # typed for ports
         server.serve_forever()
 

@@ -1,8 +1,7 @@
-"""The folder of an embedded server: its files, its socket's address, and the two locks on it.
+"""An embedded server's folder: its files, socket address and two locks.
 
-``server.lock`` is held by the server process, which inherited it: it is free exactly when no server runs here.
-``owner.lock`` is held by the process that started the server. While it is free, a server that still answers is
-about to end.
+The server process inherits ``server.lock``, so it is free exactly when no server is running here.
+The process that started the server holds ``owner.lock``. If that is free, any remaining server is about to exit.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from urllib.parse import quote
 
 from ..errors import NoServer
 
-# The kernel takes 107 bytes on Linux and 103 on macOS.
+# The limit is 107 bytes on Linux and 103 on macOS.
 SOCKET_PATH_BYTES = 103
 LOG_BYTES = 1_000_000
 _PAGE_BYTES = 65_536
@@ -27,7 +26,7 @@ SERVER_LOCK = "server.lock"
 
 
 class ServerFolder:
-    """Where one embedded server keeps everything.
+    """The files of one embedded server.
 
     Raises:
         NoServer: the folder cannot be made or written, or no socket path is short enough.
@@ -41,14 +40,14 @@ class ServerFolder:
         self._address = self.path / "server.address"
 
     def make(self) -> None:
-        """Make what is missing of it: at first all, later what somebody removed."""
+        """Create the folder and its lock file if they are missing."""
         try:
             self.path.mkdir(parents=True, exist_ok=True, mode=0o700)
             os.close(os.open(self.path / OWNER_LOCK, os.O_RDWR | os.O_CREAT, 0o600))
         except OSError as error:
             raise NoServer(
-                f"the queue cannot live in {self.path}: {error.strerror}; name a folder that you may "
-                "write to, or set REDIS_URL to a running server"
+                f"cannot create the queue's folder {self.path}: {error.strerror}; choose a writable "
+                "folder, or set REDIS_URL to a running server"
             ) from error
         self.socket: Path = self._short_socket()
 
@@ -57,8 +56,8 @@ class ServerFolder:
         return f"unix://{quote(str(self.socket))}?db=0"
 
     def lock(self, name: str) -> int | None:
-        """An open file that holds the lock ``name``, or None while another holds it; for :func:`let_go`."""
-        import fcntl  # Windows has none, and imports this module all the same
+        """Take the lock ``name`` and return its descriptor for :func:`let_go`, or None if it is already held."""
+        import fcntl  # missing on Windows, where this module must still import
 
         file = os.open(self.path / name, os.O_RDWR | os.O_CREAT, 0o600)
         try:
@@ -69,27 +68,27 @@ class ServerFolder:
         except OSError as error:
             os.close(file)
             raise NoServer(
-                f"the file system of {self.path} has no locks ({error.strerror}): "
+                f"the file system of {self.path} does not support locks ({error.strerror}): "
                 "choose a folder on a local disk"
             ) from error
         _locks.add(file)
         return file
 
     def has(self, name: str, lock: int) -> bool:
-        """Whether ``lock`` is on the file ``name`` that others find here; a removed folder took its locks along."""
+        """Return whether ``lock`` still refers to the file ``name``. It does not if the folder was deleted."""
         try:
             return os.path.samestat(os.fstat(lock), (self.path / name).stat())
         except FileNotFoundError:
             return False
 
     def publish(self, url: str, pid: int) -> None:
-        """Tell other processes where the server is, all at once."""
+        """Atomically write the server's address for other processes."""
         draft = self._address.with_suffix(".draft")
         draft.write_text(f"{url}\n{pid}\n")
         os.replace(draft, self._address)
 
     def published(self) -> tuple[str, int] | None:
-        """What the server's owner told: its URL and its pid."""
+        """Return the published URL and pid, if any."""
         try:
             url, pid = self._address.read_text().split()
             return url, int(pid)
@@ -97,29 +96,29 @@ class ServerFolder:
             return None
 
     def withdraw_address(self) -> None:
-        """No server is to be joined here from now on."""
+        """Remove the published address, so that no process joins this server."""
         self._address.unlink(missing_ok=True)
 
     def withdraw(self) -> None:
-        """Remove what leads to a server; only while holding the server's lock."""
+        """Remove the address and the socket. The caller must hold the server lock."""
         self.withdraw_address()
         try:
             self.socket.unlink(missing_ok=True)
         except OSError as error:
             raise NoServer(
-                f"{self.socket} is in the way of the queue ({error.strerror}): move it away"
+                f"cannot replace {self.socket} with the queue's socket ({error.strerror}): move it away"
             ) from error
 
     def cut_unwritten_ends(self) -> int:
-        """Cut NUL bytes off the ends of the append-only files; how many. Only while holding the server's lock.
+        """Truncate trailing NUL bytes of the append-only files and count them. Needs the server lock.
 
-        A power cut leaves them where the disk had made room and nothing was written yet. Each command ends
-        with a line feed, so no whole one is lost; of half a one the server takes care itself.
+        A power failure leaves them where space was allocated but not yet written. Every command ends with a line feed,
+        so no complete command is lost, and the server discards a partial one.
         """
         return sum(_cut_zeros(file) for file in self.data.glob("*.aof"))
 
     def set_data_aside(self) -> Path | None:
-        """Rename the server's data, for it to start without; None where there is none."""
+        """Rename the data folder so that the server starts empty. Return its new path, or None if there is none."""
         aside = self.data.with_name(f"{self.data.name}.unreadable-{time.strftime('%Y%m%dT%H%M%S')}")
         try:
             return self.data.rename(aside)
@@ -127,12 +126,12 @@ class ServerFolder:
             return None
 
     def put_data_back(self, aside: Path) -> None:
-        """Undo `set_data_aside`: it was not the data's fault."""
+        """Undo `set_data_aside`, because the data did not cause the failure."""
         shutil.rmtree(self.data, ignore_errors=True)
         aside.rename(self.data)
 
     def open_log(self) -> int:
-        """The log, opened for appending; a large one is set aside first (one is kept)."""
+        """Open the log for appending. A large log is rotated first, keeping one old file."""
         if self.log_path.exists() and self.log_path.stat().st_size > LOG_BYTES:
             os.replace(self.log_path, self.log_path.with_suffix(".log.1"))
         return os.open(self.log_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
@@ -143,7 +142,7 @@ class ServerFolder:
             log.seek(since)
             lines = log.read()[-8192:].decode(errors="replace").splitlines()
         spoken = [line.strip() for line in lines if line.strip()]
-        return spoken[-1] if spoken else "it said nothing"
+        return spoken[-1] if spoken else "no output"
 
     def _short_socket(self) -> Path:
         beside = self.path / "emq.sock"
@@ -155,7 +154,7 @@ class ServerFolder:
             if len(os.fsencode(private / name)) <= SOCKET_PATH_BYTES and _make_private(private):
                 return private / name
         raise NoServer(
-            f"{self.path} is too long a path for a socket, and no short folder for one was found: "
+            f"{self.path} is too long for a socket path, and no shorter folder was found: "
             "set TMPDIR to a short path, or choose a shorter folder"
         )
 
@@ -164,7 +163,7 @@ _locks: set[int] = set()
 
 
 def let_go(lock: int) -> None:
-    """Let go of a lock that this process took; one that a forked child inherited is none of the child's."""
+    """Release a lock that this process took. A lock inherited through a fork is ignored."""
     if lock in _locks:
         _locks.discard(lock)
         os.close(lock)
@@ -197,7 +196,7 @@ def _cut_zeros(path: Path) -> int:
 
 
 def _make_private(folder: Path) -> bool:
-    """Whether ``folder`` exists or could be made, and is this user's alone."""
+    """Create ``folder`` if needed, and return whether only this user can access it."""
     try:
         folder.mkdir(mode=0o700, exist_ok=True)
         found = folder.lstat()

@@ -1,11 +1,10 @@
-"""Turns itself into a server that ends when the process that asked for it ends.
+"""Runs a server that exits when its parent process does.
 
-Run as a file: ``python -I -S launcher.py MODE PARENT PROGRAM [ARGUMENT ...]``.
-``PARENT`` is the pid of the process that must be alive for the program to run. ``MODE`` says who keeps
-watch: ``kernel`` (Linux; this process becomes the program, and the kernel sends it SIGTERM when the
-thread that started it ends) or ``watch`` (anywhere else; this process stays and looks).
+Run as a file: ``python -I -S launcher.py MODE PARENT PROGRAM [ARGUMENT ...]``. ``PARENT`` is the parent's pid.
+In ``kernel`` mode (Linux), this process execs the program, and the kernel sends it SIGTERM when the thread that started
+it ends. In ``watch`` mode, this process stays alive and polls for the parent.
 
-Exit codes of its own: 127 when the program cannot be run, 75 when the parent was gone already.
+The exit code is 127 if the program cannot be run, and 75 if the parent has already exited.
 """
 
 import os
@@ -21,14 +20,14 @@ LOOK_EVERY_S = 0.2
 
 def main(mode: str, parent: int, program: list[str]) -> None:
     """Run ``program`` for as long as ``parent`` lives."""
-    # A mask or an ignored SIGTERM inherited from the caller would make the server deaf to its end.
+    # An inherited signal mask or ignored SIGTERM would keep the server from stopping.
     signal.pthread_sigmask(signal.SIG_SETMASK, set())
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGPIPE):
         signal.signal(number, signal.SIG_DFL)
     os.umask(0o077)
     if mode == "kernel":
         _ask_the_kernel()
-    # The parent may have died before the kernel was asked; then nobody would ever send the signal.
+    # If the parent died before prctl, the kernel never sends the signal.
     if os.getppid() != parent:
         sys.exit(PARENT_GONE)
     if mode == "kernel":

@@ -52,7 +52,7 @@ def test_every_option_of_a_worker_has_its_default_and_its_flag() -> None:
 def test_every_option_of_a_url_has_its_default() -> None:
     with pytest.raises(MalformedUrl) as refusal:
         parse_url("redis://host?what=1")
-    known = str(refusal.value).partition("known are ")[2].split(", ")
+    known = str(refusal.value).partition("valid ones are ")[2].split(", ")
     plain = parse_url("redis://host")
     by_default = {**plain.options, "max_connections": plain.max_connections}
 

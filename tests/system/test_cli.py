@@ -139,7 +139,7 @@ def test_the_doctor_says_why_an_embedded_queue_cannot_start(migrated):
 
     # then
     assert run.returncode == 1
-    assert "could not be started in" in run.stdout
+    assert "cannot start the queue server in" in run.stdout
 
 
 def test_the_doctor_finds_every_fault_at_once_and_says_what_to_do(short_folder):

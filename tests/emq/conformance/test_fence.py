@@ -94,7 +94,7 @@ async def test_a_user_without_rights_is_refused_per_item_and_nothing_is_written(
 
 async def test_nobody_listening_is_one_sentence_with_the_address(short_folder: object) -> None:
     for url in ("redis://127.0.0.1:1", f"unix://{short_folder}/nobody"):
-        with pytest.raises(Unreachable, match="Is it running") as unreachable:
+        with pytest.raises(Unreachable, match="cannot connect") as unreachable:
             await emq.connect(url)
         assert url in str(unreachable.value)
 

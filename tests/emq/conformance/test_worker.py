@@ -140,7 +140,7 @@ async def test_a_batch_handler_answers_later_for_some(conn: emq.Connector, lanes
 
 @pytest.mark.parametrize("delay", [-1, 1.5, None, True, "5"])
 def test_later_takes_whole_milliseconds(delay: int) -> None:
-    with pytest.raises(ValueError, match="whole milliseconds"):
+    with pytest.raises(ValueError, match="delay_ms must be"):
         emq.Later(delay)
 
 

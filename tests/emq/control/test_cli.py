@@ -511,9 +511,9 @@ async def test_watch_shows_depth_age_rates_and_lanes(emq_: Run, made: Maker, que
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        (("stats", "--url", "redis://127.0.0.1:1"), "Is it running"),
+        (("stats", "--url", "redis://127.0.0.1:1"), "cannot connect"),
         (("stats", "--url", "http://x"), "redis://"),
-        (("job", "nobody"), "is not a branded id"),
+        (("job", "nobody"), "'nobody' is not a valid id"),
     ],
 )
 async def test_an_error_is_one_sentence_without_a_traceback(

@@ -14,6 +14,7 @@ from emq import console
 from emq.console.markup import Html, chart, tag
 from emq.console.pages import TABS
 from emq.console.site import Page, Request, Section
+from emq.display import NO_WORKER
 from emq.errors import MalformedArgument
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.books import A, fill
@@ -21,10 +22,10 @@ from tests.emq.lanes.books import A, fill
 HOSTILE = "<script>alert(1)</script>\x1b[2J\u202e\"'"
 PAYLOADS = {
     HOSTILE.encode(): "&lt;script&gt;alert(1)&lt;/script&gt;\\u001b[2J\\u202e&quot;&#x27;",
-    b"\x00\xff\x89PNG": "6 bytes that are no text",
+    b"\x00\xff\x89PNG": "6 bytes, binary",
     b"x" * 1_000_000: "1,000,000 bytes, truncated",
     b'{"to": "Ada"}': "{\n  &quot;to&quot;: &quot;Ada&quot;\n}",
-    b"[" * 10_000: "10,000 bytes, no valid JSON",
+    b"[" * 10_000: "10,000 bytes, invalid JSON",
 }
 
 
@@ -80,14 +81,14 @@ async def test_every_page_shows_what_there_is_as_text(make: Maker, lanes: emq.La
     # then
     whole = "".join(page.body for page in [*pages, *told])
     assert {page.status for page in [*pages, *told]} == {200}
-    assert "cannot be counted: WRONGTYPE" in pages[0].body
+    assert "Cannot count its jobs: WRONGTYPE" in pages[0].body
     assert not re.search("<script|\x1b|\u202e", whole)
     assert all(words in whole for words in PAYLOADS.values())
     assert [
         (await get(site, path)).status for path in ("nowhere", "queue/a b", f"queue/{queue}/nowhere")
     ] == [404] * 3
     assert (await get(site, f"queue/{queue}/job", id="x")).status == 404
-    assert "never was" in (await get(site, f"queue/{queue}/job", id=emq.mint("JOB"))).body
+    assert "No job JOB" in (await get(site, f"queue/{queue}/job", id=emq.mint("JOB"))).body
 
 
 async def test_buttons_steer_the_queue(make: Maker, lanes: emq.Lanes, queue: str) -> None:
@@ -102,27 +103,27 @@ async def test_buttons_steer_the_queue(make: Maker, lanes: emq.Lanes, queue: str
     at = f"queue/{queue}"
 
     # when, then: dead jobs wait again or go, and who was late is told
-    assert await press(site, f"{at}/dead", "requeue") == "Nothing was chosen."
+    assert await press(site, f"{at}/dead", "requeue") == "No jobs were selected."
     assert (
         await press(site, f"{at}/dead", "requeue", id=[one, waiting])
-        == "1 job waits again. 1 did not: not dead."
+        == "Requeued 1 job. Skipped 1: not dead."
     )
     said = await press(site, f"{at}/dead", "remove", id=[two, one])
-    assert said == "1 job removed. 1 job left alone: not dead any more."
-    assert await press(site, f"{at}/dead", "requeue-all") == "2 jobs wait again."
+    assert said.startswith("Removed 1 job. Skipped 1 job")
+    assert await press(site, f"{at}/dead", "requeue-all") == "Requeued 2 jobs."
     assert await letters.count() == 0
     assert await make.members(make.keys.pending) == sorted([one, three, four, waiting])
 
     # the queue, a lane and one job
-    assert "paused" in await press(site, at, "pause")
+    assert "Paused" in await press(site, at, "pause")
     assert await admin.paused()
-    assert "served" in await press(site, at, "resume")
+    assert "Resumed" in await press(site, at, "resume")
     await fill(lanes, A, 1)
-    assert await press(site, f"{at}/lanes", "pause", group=A) == "Lane PLR:1 is paused."
+    assert await press(site, f"{at}/lanes", "pause", group=A) == "Paused lane PLR:1."
     assert await lanes.parked() == [A]
-    assert await press(site, f"{at}/job", "remove", {"id": one}) == "The job is removed."
+    assert await press(site, f"{at}/job", "remove", {"id": one}) == "Removed the job."
     assert "has no row" in await press(site, f"{at}/job", "remove", {"id": one})
-    assert "no such button" in await press(site, f"{at}/job", "explode", {"id": one})
+    assert "Unknown action" in await press(site, f"{at}/job", "explode", {"id": one})
 
 
 def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **headers: str) -> HTTPResponse:
@@ -159,13 +160,13 @@ async def test_this_machine_is_let_in_and_pages_of_others_are_not(make: Maker, q
         assert await make.conn.queue(queue).admin.paused()
         assert await status("DELETE") == 405
         assert await status("GET", "/", Content_Length="9999999") == 413
-        with pytest.raises(MalformedArgument, match="nothing can listen on"):
+        with pytest.raises(MalformedArgument, match="cannot listen on"):
             async with console.serving(site, urlsplit(address).port or 0):
                 pass
 
 
 async def test_others_have_to_know_the_token(make: Maker, queue: str) -> None:
-    with pytest.raises(MalformedArgument, match="give 16 or more"):
+    with pytest.raises(MalformedArgument, match="at least 16"):
         async with console.serving(console.Site(make.conn), token="short"):
             pass
     anywhere = "0.0.0.0"  # noqa: S104
@@ -193,4 +194,11 @@ async def test_a_server_that_is_away_has_a_page_that_says_so() -> None:
     site = console.Site(None)
     for path in ("queue", "queue/mail"):
         page = await get(site, path)
-        assert (page.status, "does not answer" in page.body) == (503, True)
+        assert (page.status, "unavailable" in page.body) == (503, True)
+
+
+async def test_overview_card_warns_when_no_worker_is_running(make: Maker, queue: str) -> None:
+    minted_a_minute_ago = emq.ids.Minter(clock=lambda: emq.ids.unix_ms() - 60_000).mint("JOB")
+    await make.conn.queue(queue).enqueue(minted_a_minute_ago, b"")
+
+    assert NO_WORKER in (await get(console.Site(make.conn, [queue]), "queue")).body

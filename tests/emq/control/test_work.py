@@ -213,7 +213,7 @@ async def test_it_waits_for_a_server_that_is_not_there_yet(
         await proxy.stop()
         process = work.start("letters:send", "--until-empty", "--url", proxy.url)
         assert process.stderr is not None
-        assert "trying again" in await asyncio.to_thread(process.stderr.readline)
+        assert "retrying" in await asyncio.to_thread(process.stderr.readline)
 
         # when
         await proxy.start()
@@ -226,7 +226,7 @@ async def test_it_waits_for_a_server_that_is_not_there_yet(
 async def test_a_signal_ends_it_while_it_waits_for_its_server(work: Work) -> None:
     process = work.start("letters:send", "--url", "redis://127.0.0.1:1")
     assert process.stderr is not None
-    assert "trying again" in await asyncio.to_thread(process.stderr.readline)
+    assert "retrying" in await asyncio.to_thread(process.stderr.readline)
     process.send_signal(signal.SIGTERM)
     _, log = await asyncio.to_thread(process.communicate, timeout=100)
     assert (process.returncode, log) == (0, "")

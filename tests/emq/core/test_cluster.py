@@ -171,7 +171,7 @@ async def test_a_slot_nobody_serves_refuses_each_item_for_now_and_serves_again_w
 
 
 async def test_a_server_that_is_no_cluster_is_one_sentence(valkey_url: str, own_real_server: object) -> None:
-    with pytest.raises(Unreachable, match="Is it running"):
+    with pytest.raises(Unreachable, match="cannot get the slot map"):
         await emq.connect("redis+cluster://127.0.0.1:1,127.0.0.1:2")
 
 

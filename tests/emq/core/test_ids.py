@@ -38,7 +38,7 @@ def test_anything_else_is_not_an_id(text: object) -> None:
 
 @pytest.mark.parametrize("text", VECTORS["invalid"])
 def test_parsing_what_is_no_id_is_refused_with_a_sentence(text: str) -> None:
-    with pytest.raises(MalformedId, match="branded id"):
+    with pytest.raises(MalformedId, match="not a valid id"):
         emq.parse(text)
 
 
@@ -92,5 +92,5 @@ def test_a_text_has_a_group_that_stays_the_same_and_a_number_in_letters_is_that_
 
 @pytest.mark.parametrize("what", ["", None, 1.5, True, 2**62, b"x"])
 def test_what_makes_no_group_is_refused(what):
-    with pytest.raises(MalformedArgument, match="a whole number of at most 62 bits or of a text"):
+    with pytest.raises(MalformedArgument, match="at most 62 bits"):
         emq.group("CUS", what)

@@ -53,7 +53,7 @@ def test_a_producer_without_a_loop_names_them_as_well() -> None:
 
 def test_values_tell_what_they_are_in_a_line() -> None:
     assert repr(emq.Claim(ID, b"a letter", 2)) == f"<Claim of {ID}, token 2: b'a letter'>"
-    assert repr(emq.Claim(ID, b"x" * 1_000_060, 2)).endswith("xxx' and 1,000,000 bytes more>")
+    assert repr(emq.Claim(ID, b"x" * 1_000_060, 2)).endswith("xxx' and 1,000,000 more bytes>")
     assert repr(Minter(7)) == "<Minter on node 7>"
     assert repr(Keyspace("mail")) == "<Keyspace emq:{mail}:*>"
     assert repr(full_jitter(doubling(1, 9))) == "full_jitter(doubling(1, 9))"
@@ -91,5 +91,5 @@ async def test_what_is_wrong_with_one_job_names_it(conn: emq.Connector, queue: s
 def test_an_uncertain_burst_counts_items_and_not_calls() -> None:
     cut = emq.Uncertain("the line broke", verdicts=[emq.ENQUEUED, None, None], replies=[[1, 1, 1]])
 
-    assert str(cut).startswith("the line broke; 1 of 3 outcomes are known. Send ")
+    assert str(cut).startswith("the line broke; 1 of 3 outcomes are known. ")
     assert str(pickle.loads(pickle.dumps(cut))) == str(cut)  # noqa: S301

@@ -36,7 +36,7 @@ async def test_a_cut_before_anything_was_applied_is_uncertain_with_nothing_known
     jobs, burst = emq.Jobs(through, queue), pairs(20)
 
     proxy.cut_before_first_byte()
-    with pytest.raises(emq.Uncertain, match="again with the same ids") as uncertain:
+    with pytest.raises(emq.Uncertain, match="retry with the same ids") as uncertain:
         await jobs.enqueue_many(burst)
 
     assert uncertain.value.verdicts == [None] * 20
@@ -110,7 +110,7 @@ async def test_a_lost_claim_is_not_repeated_and_its_jobs_return_when_the_lease_l
     assert len(await jobs.claim_batch(1)) == 1
 
     proxy.swallow_replies()
-    with pytest.raises(emq.Uncertain, match="return when their lease lapses"):
+    with pytest.raises(emq.Uncertain, match="leases expire"):
         await jobs.claim_batch(2, lease_ms=1)
     proxy.heal()
 

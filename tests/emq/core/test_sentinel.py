@@ -60,5 +60,5 @@ async def test_a_service_the_sentinels_do_not_know_and_no_sentinel_at_all_are_no
 ) -> None:
     with pytest.raises(Unreachable, match="other"):
         await emq.connect(watched.url.replace("/main", "/other"))
-    with pytest.raises(Unreachable, match="Is it running"):
+    with pytest.raises(Unreachable, match="cannot connect"):
         await emq.connect("redis+sentinel://127.0.0.1:1/main")

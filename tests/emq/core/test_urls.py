@@ -55,8 +55,8 @@ SECRET = "hunter2"
 @pytest.mark.parametrize(
     ("url", "cure"),
     [
-        ("", "starts with redis://"),
-        ("localhost:6379", "starts with redis://"),
+        ("", "start with redis://"),
+        ("localhost:6379", "start with redis://"),
         (f"http://:{SECRET}@h", "use redis://"),
         (f"{SECRET}://h", "use redis://"),
         (f"redis://:{SECRET}@h:port", "a host and a port number"),
@@ -69,17 +69,17 @@ SECRET = "hunter2"
         (f"redis://:{SECRET}@h/x", "database number"),
         (f"redis://:{SECRET}@h/1/2", "database number"),
         (f"redis://:{SECRET}@a:1,b:2", "redis+cluster://"),
-        (f"redis://h?{SECRET}=1", "option emq does not know"),
+        (f"redis://h?{SECRET}=1", "unknown option"),
         (f"redis://:{SECRET}@h?protocol=4", "2 or 3"),
-        (f"redis://:{SECRET}@h?socket_timeout=0", "above 0"),
-        (f"redis://:{SECRET}@h?socket_timeout=nan", "above 0"),
+        (f"redis://:{SECRET}@h?socket_timeout=0", "positive"),
+        (f"redis://:{SECRET}@h?socket_timeout=nan", "positive"),
         (f"redis://:{SECRET}@h?db=x", "a database number"),
-        (f"redis://:{SECRET}@h?max_connections=0", "above 0"),
+        (f"redis://:{SECRET}@h?max_connections=0", "positive"),
         (f"redis://:{SECRET}@h?ssl_cert_reqs=none", "rediss"),
         (f"redis://:{SECRET}@h?sentinel_password=x", "redis+sentinel://"),
         (f"rediss://:{SECRET}@h?ssl_cert_reqs=maybe", "none, optional or required"),
-        (f"redis+cluster://:{SECRET}@h:1/3", "database 0 only"),
-        (f"redis+sentinel://:{SECRET}@h:1", "names no service"),
+        (f"redis+cluster://:{SECRET}@h:1/3", "only database 0"),
+        (f"redis+sentinel://:{SECRET}@h:1", "no service name"),
         ("unix://run/v.sock", "three slashes"),
         ("unix:///", "three slashes"),
         (f"redis://:{SECRET}@[::1", "not a URL"),
@@ -95,7 +95,7 @@ async def test_a_wrong_url_is_refused_with_its_cure_and_without_the_password(url
 
 
 async def test_sentinels_that_do_not_answer_are_told_in_words() -> None:
-    with pytest.raises(Unreachable, match="no sentinel that answers knows a master") as away:
+    with pytest.raises(Unreachable, match="knows a master") as away:
         await emq.connect("redis+sentinel://127.0.0.1:1/main")
     assert "<" not in str(away.value)
 

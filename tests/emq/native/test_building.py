@@ -64,7 +64,7 @@ def test_asking_for_the_path_builds_what_is_not_there(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("env", "sentence"),
     [
-        ({"CC": "no-such-compiler"}, "CC names 'no-such-compiler'"),
+        ({"CC": "no-such-compiler"}, "CC is set to 'no-such-compiler'"),
         ({"PATH": "/nowhere"}, "no C compiler"),
         ({"CC": "false"}, "the compiler failed"),
     ],
@@ -129,7 +129,7 @@ def test_a_server_that_is_not_there_is_one_sentence() -> None:
     found = emq_native("check", "redis://127.0.0.1:1")
 
     assert found.returncode == 1
-    assert found.stderr.startswith("emq: no connection to the queue server")
+    assert found.stderr.startswith("emq: cannot connect to the queue server")
     assert found.stderr.count("\n") == 1
 
 

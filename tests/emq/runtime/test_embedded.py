@@ -22,6 +22,7 @@ from emq.embedded.server import EmbeddedServer
 from emq.errors import NoServer
 from tests.emq.runtime.host import Host, owned
 from tests.emq.runtime.processes import alive, children, eventually
+from tests.log_events import records
 from tests.resp import packed
 from tests.servers import LAUNCHER, Kind, binary_of
 
@@ -392,7 +393,7 @@ async def test_data_stays_where_it_is_when_it_is_not_what_keeps_a_server_from_st
     await stopped_with_data(short_folder, binary)
 
     # when
-    with pytest.raises(NoServer, match="ended with code 1"):
+    with pytest.raises(NoServer, match="exited with code 1"):
         await EmbeddedServer.start(short_folder, binary="false", may_start_empty=True)
 
     # then
@@ -449,7 +450,7 @@ async def test_a_folder_that_is_removed_while_its_server_runs_is_made_again(
     [
         ("nowhere", "does not exist"),
         ("folder", "is a folder"),
-        ("text", "is not a program that you may run"),
+        ("text", "is not executable"),
     ],
 )
 async def test_a_wrong_emq_server_is_one_sentence_with_a_cure(
@@ -466,7 +467,7 @@ async def test_a_wrong_emq_server_is_one_sentence_with_a_cure(
         await EmbeddedServer.start(short_folder / "home")
 
     # then
-    assert str(refusal.value).startswith(f"EMQ_SERVER names {path!r}, which {said}: set it to")
+    assert str(refusal.value).startswith(f"EMQ_SERVER is {path!r}, which {said}: set it to")
 
 
 @pytest.mark.parametrize("named", ["true", "false"])
@@ -477,7 +478,7 @@ async def test_a_program_that_is_no_server_is_one_sentence(
     monkeypatch.setenv("EMQ_SERVER", named)
 
     # when
-    with pytest.raises(NoServer, match=r"\(EMQ_SERVER\) ended with code \d before it answered") as refusal:
+    with pytest.raises(NoServer, match=r"\(EMQ_SERVER\) exited with code \d") as refusal:
         await EmbeddedServer.start(short_folder)
 
     # then: nothing is left behind that would keep the next from starting
@@ -497,7 +498,7 @@ async def test_a_program_that_never_answers_is_one_sentence_and_is_ended(
     mute.chmod(0o755)
 
     # when
-    with pytest.raises(NoServer, match=r"mute \(binary\) runs \(pid \d+\) and has not answered") as refusal:
+    with pytest.raises(NoServer, match=r"mute \(binary\) \(pid \d+\) has not responded") as refusal:
         await EmbeddedServer.start(short_folder, binary=str(mute))
 
     # then
@@ -510,7 +511,7 @@ async def test_a_file_in_the_way_of_the_log_is_one_sentence(short_folder: Path) 
     (short_folder / "server.log").mkdir()
 
     # when
-    with pytest.raises(NoServer, match="could not be started in") as refusal:
+    with pytest.raises(NoServer, match="cannot start the queue server in") as refusal:
         await EmbeddedServer.start(short_folder)
 
     # then
@@ -553,7 +554,7 @@ async def test_where_there_is_no_server_fakeredis_serves_and_says_so(
     where = Path(unquote(urlsplit(server.url).path))
     assert (urlsplit(server.url).scheme, stat.S_IMODE(where.stat().st_mode)) == ("unix", 0o600)
     assert joined.url == server.url
-    assert "nothing is kept" in caplog.text
+    assert records(caplog, "emq.embedded.in_memory")
     assert await say(server.url, "PING") == b"+PONG\r\n"
     await server.stop()
     assert not alive(server.pid)

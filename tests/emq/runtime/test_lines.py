@@ -171,7 +171,7 @@ async def test_the_log_of_a_worker_tells_what_happened_without_the_advice_for_a_
 ) -> None:
     async with await emq.connect(relay.url + "?socket_timeout=2") as conn:
         relay.forget()
-        with pytest.raises(emq.Uncertain, match="Send an enqueue again") as lost:
+        with pytest.raises(emq.Uncertain, match="same ids") as lost:
             await emq.Jobs(conn, queue).enqueue_many(pairs(1))
 
     Outage("the worker of mail", logging.getLogger("emq.worker")).failed("claiming", lost.value)

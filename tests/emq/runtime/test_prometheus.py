@@ -55,6 +55,6 @@ async def test_a_port_that_is_taken_is_told() -> None:
         return []
 
     async with prometheus.serving(0, figures) as port:
-        with pytest.raises(MalformedArgument, match=f"nothing can listen on 127.0.0.1:{port}"):
+        with pytest.raises(MalformedArgument, match=f"cannot listen on 127.0.0.1:{port}"):
             async with prometheus.serving(port, figures):
                 pass

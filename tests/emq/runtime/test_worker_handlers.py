@@ -231,7 +231,7 @@ async def test_a_verdict_is_checked_where_it_is_made(monkeypatch: pytest.MonkeyP
     """One that no server takes would leave its job unsettled, or all those that are settled with it."""
     for outcome in (Again, emq.Later):
         for odd in (-1, 1.5, True, 10**15):
-            with pytest.raises(ValueError, match="whole milliseconds, 0 or more"):
+            with pytest.raises(ValueError, match="delay_ms must be"):
                 outcome(odd)  # type: ignore[arg-type]
 
     monkeypatch.setattr("emq.results.VALUE_BYTES", 3)

@@ -21,6 +21,7 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import WorkerProcess, running
+from tests.log_events import records
 from tests.proxy import FaultProxy
 from tests.servers import Kind, ServerProcess
 
@@ -72,7 +73,7 @@ async def test_a_server_that_restarts_does_not_end_the_worker(
             expected = 4 if when == "working" else 1
             await until(lambda: worker.stats.completed + worker.stats.gone + worker.stats.lost == expected)
             assert worker.stats.completed >= 1
-            await until(lambda: caplog.text.count("the server answers again") >= 1)
+            await until(lambda: records(caplog, "emq.server.recovered"))
             assert (await jobs.counts()).active == 0
 
 
@@ -90,17 +91,16 @@ async def test_an_outage_is_told_once_and_its_end_once(
 
         # when
         await proxy.stop()
-        await until(lambda: "failed, trying again" in caplog.text)
+        await until(lambda: records(caplog, "emq.server.unavailable"))
         await asyncio.sleep(0.8)
         await proxy.start()
         await landed(emq.Jobs(conn, queue), [emq.mint("JOB")])
         await until(lambda: worker.stats.completed == 1)
-        await until(lambda: "answers again" in caplog.text)
+        await until(lambda: records(caplog, "emq.server.recovered"))
 
     # then
-    told = [record.getMessage() for record in caplog.records if record.name == "emq.worker"]
-    assert len([line for line in told if "failed, trying again" in line]) == 1
-    assert len([line for line in told if "the server answers again" in line]) == 1
+    assert len(records(caplog, "emq.server.unavailable")) == 1
+    assert len(records(caplog, "emq.server.recovered")) == 1
     assert not [record for record in caplog.records if record.exc_info]
 
 

@@ -43,25 +43,27 @@ async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: s
         await page.get_by_role("link", name=queue).click()
         await expect(page.get_by_text("has dead letters")).to_be_visible()
         await fits()
-        await page.get_by_role("link", name="Dead 3").click()
+        await page.get_by_role("link", name="Dead letters 3").click()
         await fits()
 
         # then: one that dies meanwhile is counted at once
         await make.dead()
-        await expect(page.get_by_role("link", name="Dead 4")).to_be_visible()
+        await expect(page.get_by_role("link", name="Dead letters 4")).to_be_visible()
 
         # when: all that are shown go back
-        await page.get_by_label("Choose all 3").check()
+        await page.get_by_label("Select all 3").check()
         await page.get_by_role("button", name="Requeue", exact=True).click()
-        await expect(page.get_by_role("status")).to_have_text("3 jobs wait again.")
+        await expect(page.get_by_role("status")).to_have_text("Requeued 3 jobs.")
 
         # when: the last one is removed, after a question
         await page.get_by_role("checkbox").last.check()
         await page.get_by_role("button", name="Remove …").click()
-        await page.get_by_text("for good?").locator("..").get_by_role("button", name="Remove").click()
+        await (
+            page.get_by_text("Permanently remove").locator("..").get_by_role("button", name="Remove").click()
+        )
 
         # then
-        await expect(page.get_by_text("No job is dead.")).to_be_visible()
+        await expect(page.get_by_text("No dead letters.")).to_be_visible()
         assert len(await make.members(make.keys.pending)) == 3
         await page.close()
         assert wrong == []
