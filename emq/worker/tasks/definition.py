@@ -20,10 +20,10 @@ from pathlib import Path, PurePath
 from typing import Any, Concatenate, Generic, NamedTuple, ParamSpec, TypeVar, get_args, get_origin, overload
 from uuid import UUID
 
-from ..errors import MalformedArgument
-from ..ids import mint
-from ..results import Again, Dead
-from .handlers import EachHandler, HeldJob, require_async
+from ...errors import MalformedArgument
+from ...ids import mint
+from ...results import Again, Dead
+from ..handlers import EachHandler, HeldJob, require_async
 
 log: logging.Logger = logging.getLogger("emq.worker")
 _TOLD = 100  # sentences about misfits that one worker logs

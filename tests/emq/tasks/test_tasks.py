@@ -16,7 +16,7 @@ import pytest
 import emq
 from emq.errors import MalformedArgument
 from emq.testing import held_job, run_until_empty
-from emq.worker.tasks import reader, write
+from emq.worker.tasks.definition import reader, write
 
 
 class Size(Enum):

@@ -1,0 +1,5 @@
+"""Tasks: typed functions whose calls are jobs."""
+
+from .definition import Task, task, tasks
+
+__all__ = ["Task", "task", "tasks"]
