@@ -210,3 +210,93 @@ async def test_a_producer_of_before_a_fork_works_in_parent_and_children_and_lets
     assert (run.returncode, run.stderr) == (0, "")
     assert sorted(run.stdout.splitlines()) == ["enqueued"] * 2 + ["enqueued duplicate"] * 3
     assert await jobs.pending_size() == 5
+
+
+def test_status_cancel_and_counts(producer: sync.Producer, queue: str) -> None:
+    mail, (id, unknown) = producer.queue(queue), ids(2)
+    mail.enqueue(id, "")
+    assert (mail.status(id), mail.status(unknown), mail.counts().pending) == ("pending", "absent", 1)
+
+    mail.cancel(id)
+
+    assert mail.status(id) is emq.State.CANCELLED
+    with pytest.raises(emq.Gone):
+        mail.cancel(unknown)
+
+
+def test_repeats_are_registered_listed_and_cancelled(producer: sync.Producer, queue: str) -> None:
+    repeats = producer.queue(queue).repeats
+    assert repeats.every("sweep", 3_600_000, "a")
+    assert repeats.cron("report", "0 9 * * *", "b", tz="Europe/Berlin")
+
+    assert repeats.cancel("sweep")
+
+    assert [(repeat.name, repeat.payload) for repeat in repeats.browse()] == [("report", b"b")]
+
+
+def test_a_generator_is_read_in_the_callers_thread(producer: sync.Producer, queue: str) -> None:
+    """It may run a Django query, which is forbidden on an event loop and would miss the caller's transaction."""
+    mail, readers = producer.queue(queue), []
+
+    def items() -> Iterator[tuple[str, str]]:
+        readers.append(threading.current_thread())
+        yield emq.mint("JOB"), ""
+
+    assert mail.enqueue_many(items()) == mail.send_until_landed(items()) == [emq.ENQUEUED]
+    assert readers == [threading.current_thread()] * 2
+
+
+GEVENT = """
+import os, sys
+url, queue, patch = sys.argv[1:]
+from gevent import monkey
+if patch == "first":
+    monkey.patch_all()
+import asyncio, gevent, emq, emq.sync
+producer = emq.sync.Producer(url)
+mail = producer.queue(queue)
+if patch == "after the fork":  # as with gunicorn --preload
+    mail.counts()
+    if child := os.fork():
+        sys.exit(os.waitpid(child, 0)[1])
+if patch != "first":
+    monkey.patch_all()
+
+def enqueue():
+    id = emq.mint("JOB")
+    assert mail.enqueue(id, "") is emq.ENQUEUED
+    assert asyncio._get_running_loop() is None
+    return id
+
+def wait(id):
+    try:
+        mail.result(id)
+    except emq.EmqError as error:
+        return type(error).__name__
+
+ids = [one.get() for one in [gevent.spawn(enqueue) for _ in range(50)]]
+emq.sync.Producer(url).queue(queue).counts()  # a second loop
+with gevent.Timeout(0.01, False):
+    wait(ids[0])
+waiting = [gevent.spawn(wait, id) for id in ids[:2]]
+gevent.sleep(0)
+mail.cancel(ids[0])  # is reached only if waiting blocks no other greenlet
+print(waiting[0].get())
+producer.close()
+print(waiting[1].get())
+emq.sync.Producer(url).queue(queue).counts()
+left_open = emq.sync.Producer(url)
+print(left_open.queue(queue).counts().pending)
+"""
+
+
+@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.parametrize("patch", ["first", "after the import", "after the fork"])
+def test_under_gevent_no_greenlet_sees_the_loop_or_blocks_another(
+    valkey_url: str, queue: str, patch: str
+) -> None:
+    command = [sys.executable, "-W", "ignore", "-c", GEVENT, valkey_url, queue, patch]
+
+    run = subprocess.run(command, capture_output=True, text=True, timeout=100, check=False)
+
+    assert (run.stdout, run.stderr, run.returncode) == ("Cancelled\nUncertain\n49\n", "", 0)

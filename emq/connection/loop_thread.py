@@ -1,0 +1,133 @@
+"""An event loop and a connector in a background thread, for callers that have no event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures.thread  # noqa: F401 - name resolution needs it, and it cannot be imported at exit
+import socket
+import threading
+from _thread import RLock  # gevent leaves this lock native; no holder yields or blocks
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
+
+from ..errors import Closed, Uncertain
+from . import greenlets
+from .connector import Connector
+
+T = TypeVar("T")
+
+CLOSED = "this producer is closed; make another one"
+
+
+class _Loop(asyncio.SelectorEventLoop):
+    """An event loop that can resolve host names without a thread pool."""
+
+    async def getaddrinfo(self, host: Any, port: Any, **hints: Any) -> Any:
+        if greenlets.patched():  # the pool's threads would be greenlets that the main thread joins at exit
+            return greenlets.original("socket", "getaddrinfo")(host, port, **hints)
+        try:
+            return await super().getaddrinfo(host, port, **hints)
+        except RuntimeError:  # the interpreter is exiting, and pools accept no more work
+            return socket.getaddrinfo(host, port, **hints)
+
+
+class LoopThread:
+    """Runs coroutines for other threads, and opens a connector when one of them first needs it."""
+
+    def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
+        self._connect = connect
+        self._opening = asyncio.Lock()
+        self._conn: Connector | None = None
+        self._lock = RLock()
+        self._left = False
+        self._leaving = asyncio.Event()
+        self._closers: list[greenlets.Signal] | None = []  # None once the thread has ended
+        self._loop: asyncio.AbstractEventLoop
+        # gevent ties a socket to the thread that created it, so the loop is created in its own thread.
+        created, errors = greenlets.original("_thread", "allocate_lock")(), list[Exception]()
+        created.acquire()
+        greenlets.start_thread(lambda: self._main(created, errors), "emq-producer")
+        created.acquire()
+        if errors:
+            raise errors[0]
+
+    async def conn(self) -> Connector:
+        """Return the connector, opening it if necessary."""
+        async with self._opening:
+            self._conn = self._conn or await self._connect()
+            return self._conn
+
+    def run(self, work: Coroutine[Any, Any, T]) -> T:
+        """Run ``work`` and return its result. If the caller is interrupted, ``work`` is cancelled.
+
+        Raises:
+            Closed: the thread was closed before the call.
+            Uncertain: it was closed during the call.
+        """
+        done = greenlets.new_signal()
+        started: list[asyncio.Task[T]] = []
+
+        def start() -> None:
+            started.append(self._loop.create_task(work))
+            started[0].add_done_callback(lambda _: done.set())
+
+        if not self._call_soon(start):
+            work.close()
+            raise Closed(CLOSED)
+        try:
+            done.wait()
+        except BaseException:
+            self._call_soon(lambda: started[0].cancel())
+            raise
+        if started[0].cancelled():
+            raise Uncertain("the producer was closed before the reply arrived; retry with a new producer")
+        return started[0].result()
+
+    def leave(self) -> None:
+        """Start closing without waiting. The garbage collector may call this on any thread, including this one."""
+        with self._lock:
+            self._call_soon(self._leaving.set)
+            self._left = True
+
+    def close(self) -> None:
+        """Cancel the running calls, close the connector, and wait until the loop has stopped."""
+        self.leave()
+        ended = greenlets.new_signal()
+        with self._lock:
+            if self._closers is None:
+                return
+            self._closers.append(ended)
+        ended.wait()
+
+    def _call_soon(self, callback: Callable[[], object]) -> bool:
+        """Schedule a callback, unless the loop may stop before running it."""
+        with self._lock:
+            if not self._left:
+                self._loop.call_soon_threadsafe(callback)
+            return not self._left
+
+    def _main(self, created: threading.Lock, errors: list[Exception]) -> None:
+        try:
+            self._loop = _Loop()
+        except Exception as error:  # no file descriptors are left, for example
+            errors.append(error)
+            return
+        finally:
+            created.release()
+        try:
+            self._loop.run_until_complete(self._serve())
+        finally:
+            self._loop.close()
+            with self._lock:
+                closers, self._closers = self._closers or [], None
+            for ended in closers:
+                ended.set()
+
+    async def _serve(self) -> None:
+        await self._leaving.wait()
+        others = asyncio.all_tasks() - {asyncio.current_task()}
+        for task in others:
+            task.cancel()
+        await asyncio.gather(*others, return_exceptions=True)
+        if self._conn is not None:
+            await self._conn.close()
