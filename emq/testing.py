@@ -1,17 +1,19 @@
-"""Testing what uses emq: a pytest plugin with a queue server, and jobs for a handler without any.
+"""Test helpers: a pytest plugin with a queue server, a worker that runs until it is done, and jobs without a server.
 
-A project switches it on with ``pytest_plugins = ["emq.testing"]`` in its topmost conftest.py; it needs
-``pytest-asyncio``.
+Enable it with ``pytest_plugins = ["emq.testing"]`` in the top-level conftest.py. It needs ``pytest-asyncio``.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import shutil
 import tempfile
 from collections.abc import AsyncIterator, Iterator
+from dataclasses import fields, replace
 from pathlib import Path
+from typing import Any, TypeVar
 
 import pytest
 import redis
@@ -23,22 +25,32 @@ except ModuleNotFoundError as _missing:
 
 from .backoff import fixed
 from .connection.connector import Connector, connect
+from .durations import Duration, to_ms
 from .embedded.server import EmbeddedServer
+from .errors import EmqError
 from .ids import mint
+from .keys import Keyspace
+from .queue.admin import with_scores
 from .queue.batches import encoded
 from .queue.jobs import Queue
 from .results import Children
-from .worker.handlers import BatchHandler, EachHandler, HeldJob, JobRecords
+from .worker.handlers import BatchHandler, EachHandler
+from .worker.job import HeldJob, JobRecords
 from .worker.lease import Lease, now
-from .worker.options import MAX_ATTEMPTS, WorkerOptions, WorkerStats
+from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
 from .worker.worker import Worker
 
+Stats = TypeVar("Stats", WorkerStats, LeaseStats)
+
 LEASE_S = 3_600.0
+
+MOST_IDLE_SKIPS = 200
+"""With ``skip_delays=True``, how many delays in a row may be skipped without any job finishing or failing."""
 
 
 @contextlib.contextmanager
 def queue_server() -> Iterator[str]:
-    """The URL of a queue server of one's own, which keeps nothing and ends with the block."""
+    """Start a private queue server without persistence, yield its URL, and stop it afterwards."""
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     server = asyncio.run(EmbeddedServer.start(folder, persist=False))
     try:
@@ -56,7 +68,7 @@ def _emq_server() -> Iterator[str]:
 
 @pytest.fixture
 def emq_server(_emq_server: str) -> str:
-    """The URL of a queue server that this test has for itself, and finds empty."""
+    """The URL of a private queue server, emptied before each test."""
     with redis.Redis.from_url(_emq_server) as client:
         client.flushall()
     return _emq_server
@@ -75,34 +87,97 @@ async def run_until_empty(
     *,
     batch: BatchHandler | None = None,
     options: WorkerOptions | None = None,
+    skip_delays: bool | Duration = False,
 ) -> WorkerStats:
-    """Have a worker run a handler until nothing is left that could be claimed now.
+    """Run a real worker until no job can be claimed, and return its totals, such as ``completed`` and ``dead``.
 
-    A job that fails is tried again at once, so it ends done or dead; one that is given a delay stays scheduled.
+    A failed job is retried at once, unless ``options`` or its task has a backoff.
 
     Args:
-        queue, handler, batch, options: as for :class:`emq.Worker`.
+        queue, handler, batch, options: as for `emq.Worker`.
+        skip_delays: ``True`` also runs delayed jobs and retries, in the order in which they are due, without waiting.
+            A duration skips only that much time. Repeats, rates and key lifetimes still follow the real clock.
 
-    Returns:
-        What the worker did: ``.completed``, ``.retried``, ``.dead`` ...
+    Raises:
+        EmqError: ``skip_delays`` is ``True`` and a job keeps postponing itself.
     """
-    worker = Worker(queue, handler, batch=batch, options=options or WorkerOptions(backoff=fixed(0)))
-    await worker.run(until_empty=True)
-    return worker.stats
+    left_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
+    options = options or WorkerOptions(backoff=fixed(0))
+    total, idle_skips = WorkerStats(), 0
+    # Each skip needs a new worker, but the lifespan is entered once.
+    async with (options.lifespan or contextlib.nullcontext)() as state:
+        options = replace(options, lifespan=lambda: contextlib.nullcontext(state))
+        while True:
+            worker = Worker(queue, handler, batch=batch, options=options)
+            await worker.run(until_empty=True)
+            stats = worker.stats
+            total = _added(total, stats)
+            if not left_ms or (skipped_ms := await _skip_to_next_job(queue, left_ms)) is None:
+                return total
+            left_ms -= skipped_ms
+            idle_skips = 0 if stats.completed or stats.retried or stats.dead else idle_skips + 1
+            if idle_skips > MOST_IDLE_SKIPS and skip_delays is True:
+                raise EmqError(
+                    f"skipped {MOST_IDLE_SKIPS} delays and no job finished; "
+                    "limit the time, as in skip_delays=timedelta(hours=1)"
+                )
+
+
+async def _skip_to_next_job(queue: Queue, most_ms: float) -> int | None:
+    """Move all scheduled jobs forward until the first is due, by at most ``most_ms``, and return by how much.
+
+    Return ``None`` if no job is scheduled.
+    """
+    keys = Keyspace(queue.name)
+    due = with_scores(await queue.conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES"))
+    if not due:
+        return None
+    step_ms = int(min(most_ms, max(0, min(due.values()) - await queue.conn.clock(keys.base))))
+    moved = [word for id, at_ms in due.items() for word in (at_ms - step_ms, id)]
+    await queue.conn.command("ZADD", keys.schedule, "XX", *moved)
+    return step_ms
+
+
+def _added(earlier: Stats, later: Stats) -> Stats:
+    """Return the later stats with the earlier counters added."""
+    sums: dict[str, Any] = {}
+    for field in fields(later):
+        before, after = getattr(earlier, field.name), getattr(later, field.name)
+        if isinstance(after, LeaseStats):
+            sums[field.name] = _added(before, after)
+        elif type(after) is int:
+            sums[field.name] = before + after
+    return replace(later, **sums)
 
 
 class LocalRecords(JobRecords):
-    """What a handler keeps about its job, for its test to look at."""
+    """Records what a handler stores for its job, so that a test can inspect it.
 
-    def __init__(self, kept: bytes | None, children: Children) -> None:
+    Attributes:
+        progressed: the values passed to ``job.progress``.
+        lines: the lines passed to ``job.log``.
+        kept: the latest checkpoint.
+    """
+
+    def __init__(
+        self, kept: bytes | None, children: Children, state: object = None, source: Queue | None = None
+    ) -> None:
         self.progressed: list[str] = []
         self.lines: list[str] = []
         self.kept = kept
+        self.state = state
         self._children = children
+        self._source = source
 
     @property
     def queue(self) -> str:
-        return "test"
+        return "test" if self._source is None else self._source.name
+
+    @property
+    def source(self) -> Queue:
+        if self._source is None:
+            raise EmqError("this job has no queue; create it with held_job(source=queue)")
+        return self._source
 
     async def progress(self, lease: Lease, value: str) -> None:
         lease.check()
@@ -132,13 +207,20 @@ def held_job(
     group: str | None = None,
     checkpoint: bytes | None = None,
     children: Children | None = None,
+    state: object = None,
+    source: Queue | None = None,
 ) -> HeldJob:
-    """A job as a handler is given it, without any server; ``job.lease.lose()`` takes its lease away.
+    """Return a job for calling a handler directly, without a server.
 
-    What the handler keeps is in ``job.records``: ``.progressed``, ``.lines``, ``.kept``. ``checkpoint`` is what an
-    attempt before has kept, ``children`` what the handler of a parent is told.
+    ``job.records`` is a `LocalRecords`, and ``job.lease.lose()`` simulates a lost lease.
+
+    Args:
+        checkpoint: what ``job.restore()`` returns.
+        children: what ``job.children()`` returns.
+        state: the value of ``job.state``.
+        source: the value of ``job.source``, for a handler that enqueues follow-up jobs.
     """
     id = id or mint("JOB")
     lease = Lease(id, attempt, until=now() + LEASE_S, renew_at=now() + LEASE_S, on_lost=None)
-    records = LocalRecords(checkpoint, children or Children({}, {}))
+    records = LocalRecords(checkpoint, children or Children({}, {}), state, source)
     return HeldJob(id, encoded(payload), attempt, attempt, group, lease, max_attempts, records)

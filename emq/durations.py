@@ -1,0 +1,31 @@
+"""Durations given as seconds or as a `timedelta`."""
+
+from __future__ import annotations
+
+import math
+from datetime import timedelta
+from typing import TypeAlias
+
+from .errors import MalformedArgument
+
+Duration: TypeAlias = float | timedelta
+"""A number of seconds, or a `timedelta`."""
+
+LONGEST_S = 10**11
+
+
+def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
+    """Return ``duration`` in milliseconds, rounded up.
+
+    Raises:
+        MalformedArgument: it is not a duration, or it is out of range. The message calls it ``name``.
+    """
+    seconds: object = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    if isinstance(seconds, bool) or not isinstance(seconds, int | float):
+        raise MalformedArgument(f"{name} must be a number of seconds or a timedelta, not {duration!r:.60}")
+    if not 0 <= seconds <= LONGEST_S or not (seconds or allow_zero):
+        least = "at least 0" if allow_zero else "more than 0"
+        raise MalformedArgument(
+            f"{name} must be {least} and at most {LONGEST_S:,} seconds, not {duration!r:.60}"
+        )
+    return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
