@@ -23,13 +23,17 @@ from emq.results import KeyVerdict
 ALSO = [
     ("emq.errors", "Cancelled"),
     ("emq.errors", "Died"),
+    ("emq.errors", "ProcessDied"),
+    ("emq.errors", "ResultError"),
     ("emq.queue.repeats", "Repeat"),
     ("emq.queue.repeats", "Repeats"),
     ("emq.queue.verbs", "QueueVerbs"),
     ("emq.results", "Children"),
     ("emq.results", "KeyVerdict"),
     ("emq.sync", "Producer"),
+    ("emq.sync", "_Blocking"),
     ("emq.sync", "_Verbs"),
+    ("emq.worker.tasks.sender", "Sender"),
 ]
 """Names that public ones are made by, lead to, or inherit from."""
 WHOLE = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry")
@@ -52,8 +56,8 @@ def _tell_types() -> None:
     """Write down what pdoc would look for in the wrong module."""
     for values in (emq.HeldJob, KeyVerdict):
         values.__new__.__annotations__ = get_type_hints(values)
-    for side in (emq.sync.Queue, emq.sync.Lanes):
-        for verb in filter(inspect.isfunction, vars(side).values()):
+    for side in (emq.sync.Queue, emq.sync.Lanes, emq.sync.Repeats):
+        for verb in [one for one in vars(side).values() if hasattr(one, "__wrapped__")]:
             vars(verb)["__signature__"] = inspect.signature(verb, eval_str=True)
             del vars(verb)["__wrapped__"]  # which is async, and this is not
 

@@ -97,7 +97,7 @@ if TYPE_CHECKING:
     from .queue.metrics import Metric
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
-    from .worker.tasks import task, tasks
+    from .worker.tasks import SyncTaskHandle, Task, TaskHandle, from_thread, task, tasks
 
 __version__ = "0.2.0"  # also the version of the game
 
@@ -167,6 +167,9 @@ __all__ = [
     "Settlement",
     "Stale",
     "State",
+    "SyncTaskHandle",
+    "Task",
+    "TaskHandle",
     "Throughput",
     "Uncertain",
     "Unreachable",
@@ -183,6 +186,7 @@ __all__ = [
     "encode",
     "exponential",
     "fixed",
+    "from_thread",
     "full_jitter",
     "group",
     "group_number",
@@ -213,7 +217,11 @@ _LATER = {
     "Metric": "queue.metrics",
     "Orphan": "queue.repair",
     "State": "queue.views",
+    "SyncTaskHandle": "worker.tasks",
+    "Task": "worker.tasks",
+    "TaskHandle": "worker.tasks",
     "Throughput": "queue.views",
+    "from_thread": "worker.tasks",
     "metrics": "metrics",
     "sync": "sync",
     "task": "worker.tasks",

@@ -1,5 +1,9 @@
 """Tasks: typed functions whose calls are jobs."""
 
-from .definition import Task, task, tasks
+from .decorator import task
+from .definition import Task
+from .handler import tasks
+from .handles import SyncTaskHandle, TaskHandle
+from .threads import from_thread
 
-__all__ = ["Task", "task", "tasks"]
+__all__ = ["SyncTaskHandle", "Task", "TaskHandle", "from_thread", "task", "tasks"]

@@ -1,238 +1,286 @@
-"""Tasks: calls of typed functions travel as jobs, and whoever cannot take one sets it aside with a sentence."""
+"""Defining tasks and running their jobs."""
 
 from __future__ import annotations
 
-import json
-from dataclasses import dataclass, field
-from datetime import UTC, date, datetime, time, timedelta
-from decimal import Decimal
-from enum import Enum
-from pathlib import Path
-from typing import Any, Literal, NewType
-from uuid import UUID
+import asyncio
+import functools
+import itertools
+import sys
+import threading
+from datetime import date, timedelta
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
 import emq
-from emq.errors import MalformedArgument
+from emq.errors import Died, EmqError, MalformedArgument, ResultError
 from emq.testing import held_job, run_until_empty
-from emq.worker.tasks.definition import reader, write
 
+if TYPE_CHECKING:
+    from decimal import Decimal
 
-class Size(Enum):
-    SMALL = "s"
-    LARGE = 2
-
-
-@dataclass(frozen=True)
-class Page:
-    text: str
-    at: datetime
-    next: Page | None = None
-    marks: list[Size] = field(default_factory=list)
-
-
-PlayerId = NewType("PlayerId", int)
-NOW = datetime(2026, 12, 21, 10, 30, tzinfo=UTC)
-
-
-@pytest.mark.parametrize(
-    ("annotation", "value"),
-    [
-        (str, "Ада 🍎"),
-        (int, 2**70),
-        (float, 1.5),
-        (bool, True),
-        (type(None), None),
-        (str | None, None),
-        (int | float, 3),
-        (int | float, 3.5),
-        (int | str | list[bool], [True]),
-        (Literal["a", 1], 1),
-        (Size, Size.LARGE),
-        (Literal[Size.LARGE], Size.LARGE),
-        (int | timedelta, timedelta(seconds=5)),
-        (PlayerId, 7),
-        (datetime, NOW),
-        (date, NOW.date()),
-        (time, time(1, 2)),
-        (timedelta, timedelta(days=1, milliseconds=5)),
-        (UUID, UUID(int=5)),
-        (Decimal, Decimal("1.10")),
-        (Path, Path("/tmp/x")),
-        (bytes, b"\x00\xff"),
-        (list[date], [NOW.date()]),
-        (tuple[int, str], (1, "a")),
-        (tuple[int, ...], (1, 2, 3)),
-        (set[int], {1, 2}),
-        (frozenset[str], frozenset("ab")),
-        (dict[str, Page], {"first": Page("a", NOW, Page("b", NOW), [Size.SMALL])}),
-        (dict, {"a": [1, None]}),
-        (list, ["a", 1]),
-        (Any, {"a": [1, None]}),
-    ],
-)
-def test_what_an_annotation_says_comes_back(annotation: Any, value: object) -> None:
-    loaded = json.loads(write({"it": value}))["it"]
-    read = reader(annotation)(loaded)
-
-    assert read == value
-    assert type(read) is type(value)
-
-
-@pytest.mark.parametrize(
-    ("annotation", "loaded", "sentence"),
-    [
-        (int, True, "true is no int"),
-        (int, 1.0, "1.0 is no int"),
-        (float, "1", '"1" is no float or int'),
-        (str | None, 1, "1 is no NoneType or str"),
-        (Size, "m", "'m' is none of 's', 2"),
-        (Literal[1], 2, "2 is none of 1"),
-        (datetime, "noon", "noon"),
-        (list[int], ["a"], '"a" is no int'),
-        (tuple[int, str], [1], "1 values, not 2"),
-        (Page, {"text": "a"}, "'at' is missing"),
-        (Page, {"text": "a", "at": NOW.isoformat(), "colour": 1}, "there is no 'colour'"),
-        (Page, {"text": "a", "at": 5}, "'at': 5 is no str"),
-    ],
-)
-def test_what_does_not_fit_is_told(annotation: Any, loaded: object, sentence: str) -> None:
-    with pytest.raises(ValueError, match=sentence):
-        reader(annotation)(loaded)
-
-
-@pytest.mark.parametrize(
-    "annotation",
-    [
-        emq.Connector,
-        complex,
-        dict[int, str],
-        str | datetime,
-        list[complex],
-        int | Size,
-        float | Literal[1],
-    ],
-)
-def test_an_annotation_that_json_cannot_carry_is_refused(annotation: Any) -> None:
-    with pytest.raises(MalformedArgument, match="dataclass"):
-        reader(annotation)
-
-
-sent: list[object] = []
+DAY = date(2026, 12, 21)
 
 
 @emq.task
-async def send_letter(to: str, copies: int = 1, *, on: date | None = None) -> int:
+async def send_letter(to: str, copies: int = 1, *, on: date | None = None) -> str:
     """Send it."""
-    sent.append((to, copies, on))
-    return copies
+    return f"{copies} to {to} on {on}"
 
 
 @emq.task
-async def count_attempts(job: emq.HeldJob, page: Page) -> None:
-    sent.append((job.attempt, page))
+async def second_attempt(job: emq.HeldJob, on: date) -> tuple[int, date]:
     if job.attempt == 1:
         raise emq.Again(delay_ms=0)
+    return job.attempt, on
 
 
-async def test_calls_of_several_tasks_wait_in_one_queue_and_its_worker_makes_them(jobs: emq.Queue) -> None:
-    # given
-    sent.clear()
-    page = Page("a", NOW)
-    calls = [send_letter.job("Ada"), count_attempts.job(page), send_letter.job("Bert", 2, on=NOW.date())]
+async def run(jobs: emq.Queue, task: emq.Task[..., ..., Any], /, *args: object, **kwargs: object) -> Any:
+    """Enqueue a call, run a worker, and return the result."""
+    handle = await task.enqueue(jobs, *args, **kwargs)
+    await run_until_empty(jobs, emq.tasks(task), options=emq.WorkerOptions(max_attempts=1))
+    return await handle.result(60)
 
-    # when
+
+async def test_several_tasks_share_a_queue(jobs: emq.Queue) -> None:
+    calls = [send_letter.job("Ada"), second_attempt.job(DAY), send_letter.job("Bert", 2, on=DAY)]
     assert await jobs.enqueue_many(calls) == [emq.ENQUEUED] * 3
-    stats = await run_until_empty(jobs, emq.tasks(send_letter, count_attempts))
 
-    # then
+    stats = await run_until_empty(jobs, emq.tasks(sys.modules[__name__]))
+
     assert (stats.completed, stats.retried) == (3, 1)
-    assert sorted(map(repr, sent)) == sorted(
-        map(repr, [("Ada", 1, None), (1, page), ("Bert", 2, NOW.date()), (2, page)])
-    )
+    results = [await jobs.result(id) for id, _ in calls]
+    assert results == [b'"1 to Ada on None"', b'[2,"2026-12-21"]', b'"2 to Bert on 2026-12-21"']
 
 
-async def test_a_task_can_be_called_like_the_function_it_is() -> None:
-    sent.clear()
-    assert await send_letter("Ada", copies=3) == 3
-    await count_attempts(held_job(attempt=2), Page("a", NOW))
-    assert len(sent) == 2
+async def test_a_task_can_be_called_directly() -> None:
+    assert await send_letter("Ada", copies=3) == "3 to Ada on None"
+    assert await second_attempt(held_job(attempt=2), DAY) == (2, DAY)
+    assert emq.task(lambda a, b: a + b)(1, 2) == 3
     assert send_letter.__doc__ == "Send it."
 
 
+async def test_a_task_may_have_any_kind_of_parameter_or_none_annotated(jobs: emq.Queue) -> None:
+    @emq.task
+    async def mixed(
+        job: emq.HeldJob, first, /, second=2, *days: date, queue="q", self=None, **rest: date
+    ) -> str:
+        return repr((job.attempt, first, second, days, queue, self, rest))
+
+    assert await run(jobs, mixed, [1]) == repr((1, [1], 2, (), "q", None, {}))
+    assert await run(jobs, mixed, 1, 5, DAY, queue="r", self=0, days=DAY) == repr(
+        (1, 1, 5, (DAY,), "r", 0, {"days": DAY})
+    )
+
+
+async def test_plain_tasks_run_in_threads_at_the_same_time(jobs: emq.Queue) -> None:
+    together = threading.Barrier(3, timeout=60)
+
+    @emq.task
+    def meet() -> int:
+        return together.wait()
+
+    handles = [await meet.enqueue(jobs) for _ in range(3)]
+    await run_until_empty(jobs, emq.tasks(meet), options=emq.WorkerOptions(concurrency=3))
+
+    assert {await handle.result() for handle in handles} == {0, 1, 2}
+
+
+async def test_a_plain_task_reaches_the_async_api_with_from_thread(jobs: emq.Queue) -> None:
+    @emq.task
+    def follow_up(job: emq.HeldJob) -> str:
+        return emq.from_thread(send_letter.using(delay=3_600).enqueue(job.source, "Ada")).id
+
+    assert await jobs.admin.state(await run(jobs, follow_up)) is emq.State.SCHEDULED
+    with pytest.raises(EmqError, match="use await"):
+        emq.from_thread(asyncio.sleep(0))
+
+
+async def test_an_async_function_under_a_plain_decorator_is_awaited(jobs: emq.Queue) -> None:
+    @functools.wraps(send_letter.function)
+    def wrapper(*args, **kwargs):
+        return send_letter(*args, **kwargs)
+
+    assert await run(jobs, emq.task(wrapper), "Ada", on=DAY) == "1 to Ada on 2026-12-21"
+
+
+async def test_stop_iteration_in_a_plain_task_fails_its_job(jobs: emq.Queue) -> None:
+    with pytest.raises(Died, match="StopIteration"):
+        await run(jobs, emq.task(lambda: next(iter([]))))
+
+
+@pytest.mark.parametrize("name", ["mail.send", 'a "quoted" \\ name', "письмо"])
+async def test_a_tasks_own_attempts_and_backoff_override_the_workers(jobs: emq.Queue, name: str) -> None:
+    attempts = []
+
+    async def fail(job: emq.HeldJob, label: str) -> None:
+        attempts.append(label)
+        raise ValueError(label)
+
+    own, plain = emq.task(name=name, attempts=3, backoff=timedelta(hours=1))(fail), emq.task(fail)
+    await jobs.enqueue_many([own.job("own"), plain.job("plain")])
+    work = functools.partial(
+        run_until_empty,
+        jobs,
+        emq.tasks(own, plain),
+        options=emq.WorkerOptions(max_attempts=2, backoff=emq.fixed(0)),
+    )
+
+    await work(skip_delays=timedelta(minutes=50))
+    assert sorted(attempts) == ["own", "plain", "plain"]
+    await work(skip_delays=True)
+    assert attempts[3:] == ["own", "own"]
+    letters = await jobs.dead_letters.browse()
+    assert sorted(letter.reason for letter in letters) == ["ValueError: own", "ValueError: plain"]
+
+
+async def test_a_tasks_timeout_applies_to_it_alone(jobs: emq.Queue) -> None:
+    timed_out = asyncio.Event()
+
+    @emq.task(timeout=0.02, attempts=1)
+    async def hang() -> None:
+        try:
+            await asyncio.Event().wait()
+        finally:
+            timed_out.set()
+
+    @emq.task
+    async def outlast() -> None:
+        await timed_out.wait()
+
+    await jobs.enqueue_many([outlast.job(), hang.job()])
+    stats = await run_until_empty(jobs, emq.tasks(hang, outlast))
+
+    assert (stats.completed, stats.retried, stats.dead) == (1, 0, 1)
+
+
+async def test_a_task_keeps_an_old_name_as_an_alias() -> None:
+    payload = send_letter.payload("Ada")
+    alias = emq.task(name="post")(send_letter)
+
+    assert alias.payload("Ada") == payload.replace("send_letter", "post")
+    assert (
+        await emq.tasks(send_letter, alias)(held_job(alias.payload("Ada")))
+    ).value == b'"1 to Ada on None"'
+
+
+async def test_outcomes_pass_through(jobs: emq.Queue) -> None:
+    @emq.task
+    async def raw() -> emq.Result:
+        return emq.Result("12")
+
+    @emq.task
+    async def decide(good: bool) -> int | emq.Dead:
+        return 1 if good else emq.Dead("no")
+
+    assert (await run(jobs, raw)).value == b"12"
+    assert await run(jobs, decide, True) == 1
+    with pytest.raises(Died, match="no"):
+        await run(jobs, decide, False)
+
+
+async def test_a_result_that_cannot_be_stored_completes_the_job_and_fails_the_reader(
+    jobs: emq.Queue, caplog
+) -> None:
+    counter = itertools.count()
+
+    @emq.task
+    async def unannotated():
+        return next(counter), object()
+
+    @emq.task
+    async def unsupported() -> threading.Event:
+        return threading.Event()
+
+    for task in (unannotated, unsupported):
+        with pytest.raises(ResultError, match=f"the result of task {task.name}"):
+            await run(jobs, task)
+    assert (next(counter), (await jobs.counts()).completed) == (1, 2)
+    assert [record.levelname for record in caplog.records] == ["ERROR", "ERROR"]
+
+
+def test_a_missing_result_is_not_mistaken_for_a_value() -> None:
+    with pytest.raises(ResultError, match="cannot be decoded from b''"):
+        send_letter.decode_result(b"")
+
+
 @pytest.mark.parametrize(
-    ("payload", "sentence"),
+    "payload",
     [
-        ("a letter", "it calls no task"),
-        ("[]", "it calls no task"),
-        ('{"task":"send_letter"}', "it calls no task"),
+        "a letter",
+        "[]",
+        b"\xff",
+        '{"task":"send_letter"}',
+        '{"task":[],"arguments":{}}',
+        '{"task":"a","arguments":{}}x',
     ],
 )
-async def test_a_payload_that_calls_no_task_is_a_dead_letter(payload: str, sentence: str) -> None:
-    with pytest.raises(emq.Dead, match=sentence):
+async def test_a_payload_that_is_no_task_call_is_a_dead_letter(payload: str | bytes) -> None:
+    with pytest.raises(emq.Dead, match="must be a task call"):
         await emq.tasks(send_letter)(held_job(payload))
 
 
 @pytest.mark.parametrize(
-    ("payload", "sentence"),
+    ("payload", "message"),
     [
-        ('{"task":"burn_letter","arguments":{}}', "no task 'burn_letter' here, only send_letter"),
-        ('{"task":"send_letter","arguments":{}}', "send_letter cannot take its arguments: 'to' is missing"),
-        ('{"task":"send_letter","arguments":{"to":"Ada","cc":"Bert"}}', "there is no 'cc'"),
-        ('{"task":"send_letter","arguments":{"to":7}}', "'to': 7 is no str"),
+        ('{"task":"burn_letter","arguments":{}}', "unknown task 'burn_letter'; this worker has send_letter"),
+        ('{"task":"send_letter","arguments":{}}', "invalid arguments for task send_letter: 'to' is missing"),
+        ('{"task":"send_letter","arguments":{"to":"Ada","cc":"Bert"}}', "'cc' is unexpected"),
+        ('{ "arguments": {"to": 7}, "task": "send_letter" }', "'to': must be str, not 7"),
     ],
 )
-async def test_a_call_for_another_worker_is_tried_again_and_told_once(
-    payload: str, sentence: str, caplog: pytest.LogCaptureFixture
+async def test_a_call_for_another_worker_is_retried_and_logged_once(
+    payload: str, message: str, caplog
 ) -> None:
     handler = emq.tasks(send_letter)
     for _ in range(2):
-        with pytest.raises(emq.Again, match=sentence):
+        with pytest.raises(emq.Again, match=message):
             await handler(held_job(payload))
     assert [record.levelname for record in caplog.records] == ["ERROR"]
-    assert "another worker" in caplog.text
 
 
-def test_what_is_no_task_is_said() -> None:
-    with pytest.raises(emq.errors.MalformedArgument, match=r"write @emq\.task above"):
-        emq.tasks(print)  # type: ignore[arg-type]
-
-
-async def test_an_error_of_the_task_itself_is_no_misfit() -> None:
+async def test_a_value_error_of_the_task_is_not_an_argument_error() -> None:
     @emq.task
     async def fail(to: str) -> None:
         raise ValueError(to)
 
-    _, payload = fail.job("Ada")
     with pytest.raises(ValueError, match="Ada"):
-        await emq.tasks(fail)(held_job(payload))
+        await emq.tasks(fail)(held_job(fail.payload("Ada")))
 
 
-def test_a_call_that_no_worker_could_make_is_refused_where_it_is_sent() -> None:
+def test_an_invalid_call_is_refused_by_the_sender() -> None:
     with pytest.raises(TypeError, match="missing a required argument"):
-        send_letter.job()  # type: ignore[call-arg]
-    with pytest.raises(ValueError, match="'copies': \"two\" is no int"):
-        send_letter.job("Ada", copies="two")  # type: ignore[arg-type]
+        send_letter.job()
+    with pytest.raises(ValueError, match=r'copies.*must be int, not "two"'):
+        send_letter.job("Ada", copies="two")
     with pytest.raises(TypeError, match="complex"):
-        send_letter.job(1j)  # type: ignore[arg-type]
+        send_letter.job(1j)
 
 
-def test_functions_that_cannot_be_tasks_are_refused() -> None:
-    def plain(to: str) -> None: ...
+@pytest.mark.parametrize(
+    "options",
+    [{"name": ""}, {"attempts": 0}, {"attempts": True}, {"timeout": 0}, {"timeout": "1"}, {"backoff": -1}],
+    ids=str,
+)
+def test_an_invalid_option_is_refused(options: dict[str, Any]) -> None:
+    with pytest.raises(MalformedArgument, match=f"{next(iter(options))} must be"):
+        emq.task(**options)(send_letter.function)
 
-    async def many(*to: str) -> None: ...
 
-    async def untyped(to) -> None: ...  # type: ignore[no-untyped-def]
+def test_invalid_tasks_are_refused() -> None:
+    def generator():
+        yield
 
-    async def unknown(to: Nobody) -> None: ...  # type: ignore[name-defined]  # noqa: F821
+    async def unresolved(price: Decimal) -> None: ...
 
-    with pytest.raises(MalformedArgument, match="async"):
-        emq.task(plain)  # type: ignore[arg-type]
-    for odd in (many, untyped):
-        with pytest.raises(MalformedArgument, match="a name and an annotation"):
-            emq.tasks(emq.task(odd))
-    with pytest.raises(MalformedArgument, match="the task unknown cannot be read: name 'Nobody'"):
-        emq.tasks(emq.task(unknown))
-    with pytest.raises(MalformedArgument, match="one name"):
-        emq.tasks(send_letter, emq.task(send_letter.__wrapped__))  # type: ignore[attr-defined]
+    for function in (generator, "a name"):
+        with pytest.raises(MalformedArgument, match="must be a function"):
+            emq.task(function)
+    with pytest.raises(MalformedArgument, match="'price' of task unresolved: name 'Decimal'"):
+        emq.tasks(emq.task(unresolved))
+    with pytest.raises(MalformedArgument, match="two tasks are named 'send_letter'"):
+        emq.tasks(send_letter, emq.task(send_letter.function))
+    with pytest.raises(MalformedArgument, match=r"decorate it with @emq\.task"):
+        emq.tasks(print)
+    with pytest.raises(MalformedArgument, match="has no tasks"):
+        emq.tasks(itertools)

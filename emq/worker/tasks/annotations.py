@@ -1,0 +1,29 @@
+"""Resolves the annotations of a task one at a time, so that a broken return type does not affect the arguments."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable
+from functools import partial
+from types import SimpleNamespace
+from typing import Annotated, Any, get_origin, get_type_hints
+
+
+def resolve(annotation: object, function: Callable[..., object]) -> Any:
+    """Return the type that an annotation of ``function`` names; a missing annotation means ``Any``.
+
+    Raises:
+        NameError: a postponed annotation uses a name that the function's module does not have.
+    """
+    if annotation is inspect.Parameter.empty:
+        return Any
+    function = inspect.unwrap(function)
+    while isinstance(function, partial):
+        function = inspect.unwrap(function.func)
+    names = getattr(function if inspect.isroutine(function) else type(function).__call__, "__globals__", {})
+    holder = SimpleNamespace(__annotations__={"hint": annotation})
+    hint = get_type_hints(holder, names, include_extras=True)["hint"]
+    # Metadata is kept for pydantic, but it must not hide a class that has a meaning of its own, such as HeldJob.
+    if get_origin(hint) is Annotated and getattr(hint.__origin__, "__module__", "").startswith("emq."):
+        return hint.__origin__
+    return hint

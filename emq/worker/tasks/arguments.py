@@ -1,0 +1,104 @@
+"""The arguments of a task: ``{"task": name, "arguments": {parameter: value}}`` in a job's payload."""
+
+from __future__ import annotations
+
+import inspect
+import json
+from collections.abc import Callable, Mapping
+from inspect import Parameter
+from types import GenericAlias
+from typing import Any
+
+from ...errors import MalformedArgument
+from ...results import Dead
+from ..job import HeldJob
+from .annotations import resolve
+from .codec import Codec, dumps
+from .standard_types import Parameters
+
+PREFIX = b'{"task":"'
+"""How the payload of every task begins."""
+
+_parse = json.JSONDecoder().raw_decode
+
+
+def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
+    """Return the task name and the undecoded arguments of a payload.
+
+    Raises:
+        Dead: it is not a task call.
+    """
+    try:
+        # `json.loads` spends half its time detecting the encoding and skipping whitespace.
+        call, end = _parse(text := payload.decode()) if payload.startswith(PREFIX) else (None, 0)
+        if call is None or end != len(text):
+            call = json.loads(payload)
+        name, arguments = call["task"], call["arguments"]
+        if type(name) is str:
+            return name, arguments if type(arguments) is dict else dict(arguments)
+    except (ValueError, TypeError, LookupError, RecursionError):
+        pass
+    raise Dead('the payload must be a task call: {"task": "name", "arguments": {...}}')
+
+
+class Arguments:
+    """Encodes the arguments of a task's function, and calls the function with the decoded ones.
+
+    Attributes:
+        parameters: decodes them.
+        job_parameters: the names of the parameters that are annotated with `HeldJob`.
+
+    Raises:
+        MalformedArgument: an annotation cannot be resolved or is not supported.
+    """
+
+    def __init__(self, function: Callable[..., object], name: str) -> None:
+        self._function = function
+        self._head = f'{{"task":{dumps(name)},"arguments":{{'
+        self._whole = inspect.signature(function)
+        self._codecs: dict[str, Codec] = {}
+        self.job_parameters: list[str] = []
+        sent, required = [], set()
+        for one in self._whole.parameters.values():
+            subject = f"argument {one.name!r} of task {name}"
+            try:
+                hint = resolve(one.annotation, function)
+            except NameError as error:
+                raise MalformedArgument(
+                    f"cannot resolve the type of {subject}: {error}; import it in the task's module at run time"
+                ) from error
+            if hint is HeldJob:
+                self.job_parameters.append(one.name)
+                continue
+            if one.kind is Parameter.VAR_POSITIONAL:
+                hint = GenericAlias(tuple, (hint, ...))
+            elif one.kind is Parameter.VAR_KEYWORD:
+                hint = GenericAlias(dict, (str, hint))
+            elif one.default is Parameter.empty:
+                required.add(one.name)
+            self._codecs[one.name] = Codec(hint, subject)
+            sent.append(one)
+        self._signature = self._whole.replace(parameters=sent)
+        self._by_keyword = all(
+            one.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
+            for one in self._whole.parameters.values()
+        )
+        readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
+        self.parameters: Parameters = Parameters(readers, frozenset(required))
+
+    def encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
+        """Return the payload of a call. Omitted arguments stay omitted, so the worker's defaults apply."""
+        given = self._signature.bind(*args, **kwargs).arguments
+        members = [f'"{name}":{self._codecs[name].encode(value)}' for name, value in given.items()]
+        return self._head + ",".join(members) + "}}"
+
+    def call(self, job: HeldJob | None, values: Mapping[str, object]) -> Any:
+        """Call the function with decoded arguments, and with the job if it takes one."""
+        if self.job_parameters:
+            values = {**values, **dict.fromkeys(self.job_parameters, job)}
+        if self._by_keyword:
+            return self._function(**values)
+        bound = self._whole.bind_partial()
+        bound.arguments.update(values)
+        bound.apply_defaults()
+        return self._function(*bound.args, **bound.kwargs)

@@ -1,0 +1,111 @@
+"""Serializes a value by its annotation, and refuses one that would not arrive equal."""
+
+from __future__ import annotations
+
+import json
+import reprlib
+from collections.abc import Callable
+from dataclasses import fields, is_dataclass
+from datetime import datetime
+from typing import Any
+
+from ...errors import MalformedArgument
+from .standard_types import JSON_TYPES, Items, Reader, UnsupportedType, reader, to_json
+
+dumps: Callable[[object], str] = json.JSONEncoder(
+    default=to_json, ensure_ascii=False, allow_nan=False, separators=(",", ":")
+).encode
+
+
+class Codec:
+    """The JSON form of one annotation: the built-in one if it has one, otherwise pydantic's.
+
+    Args:
+        annotation: the type of the values.
+        subject: what the values are, for error messages.
+
+    Raises:
+        MalformedArgument: the annotation is not supported.
+    """
+
+    def __init__(self, annotation: Any, subject: str) -> None:
+        self._subject = subject
+        self._dump: Callable[[object], object] | None = None
+        self._annotation = annotation
+        try:
+            self.reader: Reader = self._choose(annotation)
+        except (UnsupportedType, NameError) as error:
+            raise MalformedArgument(
+                f"{subject} has the unsupported type {annotation!r:.80}: {error}"
+            ) from error
+
+    def _choose(self, annotation: Any) -> Reader:
+        try:
+            return reader(annotation)
+        except UnsupportedType as unsupported:
+            try:
+                from .pydantic_types import PydanticType
+            except ModuleNotFoundError:
+                raise UnsupportedType(f"{unsupported}; for more types, pip install pydantic") from None
+        rich = PydanticType(annotation)
+        self._dump = rich.dump
+        return Reader(JSON_TYPES, rich.read)
+
+    def encode(self, value: object) -> str:
+        """Return ``value`` as JSON text that decodes to an equal value.
+
+        Raises:
+            TypeError: it has no JSON form.
+            ValueError: it does not match the annotation, or it would arrive as a different value.
+        """
+        if type(value) is self._annotation:  # the most common values always survive JSON
+            if type(value) is int:
+                return str(value)
+            if type(value) is str and value.isascii():
+                return dumps(value)
+        try:
+            text = dumps(value if self._dump is None else self._dump(value))
+            text.encode()  # refuses lone surrogates
+            arrived = self.reader(json.loads(text))
+            if _equal(value, arrived):
+                return text
+        except TypeError as error:
+            raise TypeError(f"{self._subject}: {error}") from error
+        except Exception as error:  # also from validators, and from nesting that is too deep
+            raise MalformedArgument(f"{self._subject}: {error}") from error
+        raise MalformedArgument(
+            f"{self._subject} would arrive as {_show(arrived)}, which is not equal to {_show(value)}; "
+            "annotate its exact type, or convert it first"
+        )
+
+
+def _equal(sent: Any, arrived: Any) -> bool:
+    """Compare by content, because ``==`` alone is wrong both ways.
+
+    It skips dataclass fields with ``compare=False``. It reports a difference for ``eq=False``, and for two forms of
+    the same moment during the hour that repeats when daylight saving time ends.
+    """
+    kind = type(arrived)
+    if kind in (list, tuple, Items):
+        comparable = isinstance(sent, (list, tuple) if kind is Items else kind)
+        return comparable and len(sent) == len(arrived) and all(map(_equal, sent, arrived))
+    if kind is dict:
+        comparable = isinstance(sent, dict) and sent.keys() == arrived.keys()
+        return comparable and all(_equal(sent[key], value) for key, value in arrived.items())
+    if kind is datetime and isinstance(sent, datetime) and sent.tzinfo and arrived.tzinfo:
+        return not sent - arrived
+    if kind is type(sent) and is_dataclass(kind):
+        names = [field.name for field in fields(kind) if field.init or field.compare]
+        return all(_equal(getattr(sent, name, None), getattr(arrived, name, None)) for name in names)
+    if sent == arrived:
+        return True
+    is_model = kind is type(sent) and hasattr(kind, "__pydantic_private__")
+    return is_model and _equal(
+        [dict(sent), sent.__pydantic_private__], [dict(arrived), arrived.__pydantic_private__]
+    )
+
+
+def _show(value: object) -> str:
+    shown = reprlib.Repr()
+    shown.maxother = shown.maxstring = 80
+    return f"{shown.repr(value):.200}"

@@ -1,0 +1,97 @@
+"""The ``@emq.task`` decorator."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import Any, Concatenate, ParamSpec, Protocol, TypeVar, overload
+
+from ...backoff import Backoff
+from ...durations import Duration
+from ..job import HeldJob
+from .definition import SyncTask, Task
+from .threads import is_async
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+# The overloads overlap on purpose: the first that matches applies, as it does at run time.
+# mypy: disable-error-code="overload-overlap"
+# pyright: reportOverlappingOverload=false
+
+
+class Decorator(Protocol):
+    """What ``emq.task(**options)`` returns."""
+
+    @overload
+    def __call__(
+        self, function: Callable[Concatenate[HeldJob, P], Awaitable[R]], /
+    ) -> Task[Concatenate[HeldJob, P], P, R]: ...
+    @overload
+    def __call__(self, function: Callable[P, Awaitable[R]], /) -> Task[P, P, R]: ...
+    @overload
+    def __call__(
+        self, function: Callable[Concatenate[HeldJob, P], R], /
+    ) -> SyncTask[Concatenate[HeldJob, P], P, R]: ...
+    @overload
+    def __call__(self, function: Callable[P, R], /) -> SyncTask[P, P, R]: ...
+
+
+@overload
+def task(
+    function: Callable[Concatenate[HeldJob, P], Awaitable[R]],
+) -> Task[Concatenate[HeldJob, P], P, R]: ...
+@overload
+def task(function: Callable[P, Awaitable[R]]) -> Task[P, P, R]: ...
+@overload
+def task(function: Callable[Concatenate[HeldJob, P], R]) -> SyncTask[Concatenate[HeldJob, P], P, R]: ...
+@overload
+def task(function: Callable[P, R]) -> SyncTask[P, P, R]: ...
+@overload
+def task(
+    *,
+    name: str | None = None,
+    attempts: int | None = None,
+    timeout: Duration | None = None,
+    backoff: Duration | Backoff | None = None,
+    process: bool = False,
+) -> Decorator: ...
+def task(
+    function: Callable[..., Any] | None = None,
+    *,
+    name: str | None = None,
+    attempts: int | None = None,
+    timeout: Duration | None = None,
+    backoff: Duration | Backoff | None = None,
+    process: bool = False,
+) -> Any:
+    """Turn a function into a `Task`, whose calls can be enqueued.
+
+        @emq.task(attempts=3, timeout=30)
+        def add(a: int, b: int) -> int:
+            return a + b
+
+        handle = await add.enqueue(queue, 1, 2)
+        assert await handle.result() == 3
+
+    An ``async def`` task runs on the worker's event loop, and a plain ``def`` task in a thread. Arguments and the
+    return value are serialized as JSON according to their annotations. A first parameter annotated with `emq.HeldJob`
+    receives the job, and callers omit it.
+
+    Args:
+        name: identifies the task in its jobs; by default, the function's name.
+        attempts: how often a job may run, including the first time, before it becomes a dead letter.
+        timeout: the time limit of one attempt, in seconds or as a `timedelta`.
+        backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
+        process: run it in a child process, which is killed on timeout or cancellation. Use it for CPU-bound work.
+
+    ``attempts``, ``timeout`` and ``backoff`` default to the worker's options.
+
+    Raises:
+        MalformedArgument: an option is invalid, or the function is a generator.
+    """
+
+    def decorate(function: Callable[..., Any]) -> Task[..., ..., Any]:
+        kind = Task if is_async(function) else SyncTask
+        return kind(function, name=name, attempts=attempts, timeout=timeout, backoff=backoff, process=process)
+
+    return decorate if function is None else decorate(function)

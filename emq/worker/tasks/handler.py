@@ -1,0 +1,116 @@
+"""The worker's handler for a set of tasks."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterable, Iterator
+from types import ModuleType
+from typing import Any
+
+from ...errors import MalformedArgument
+from ...results import Again, Claim, Dead
+from ..handlers import EachHandler
+from ..job import HeldJob
+from ..policy import JobPolicy
+from .arguments import PREFIX, parse_payload
+from .definition import Task
+from .processes import START_WITHIN_S, ProcessPool, locate
+from .returns import RefusedResult
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+_MOST_LOGGED = 100  # distinct problems that one handler logs
+
+
+def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
+    """Return a worker's handler for the jobs of these tasks. A module stands for all tasks in it.
+
+    A job that names another task, or whose arguments do not match, is retried, because a newer worker may be able to
+    run it. The problem is logged once, and it is the reason of the dead letter after the last attempt.
+
+    Raises:
+        MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not
+            supported, or a child process could not import a task with ``process=True``.
+    """
+    by_name: dict[str, Task[..., ..., Any]] = {}
+    for one in _flattened(known):
+        if by_name.setdefault(one.name, one) is not one:
+            raise MalformedArgument(f"two tasks are named {one.name!r}; rename one with @emq.task(name=...)")
+    # Everything that can be wrong with a task shows here, when the worker starts.
+    entries = {
+        name: (one, one.parameters, one.returns, locate(one) if one.process else None)
+        for name, one in by_name.items()
+    }
+    processes = ProcessPool()
+    logged: set[str] = set()
+
+    def log_once(problem: str, consequence: str) -> None:
+        if problem not in logged and len(logged) < _MOST_LOGGED:
+            logged.add(problem)
+            log.error("%s. %s", problem, consequence)
+
+    def retry_elsewhere(reason: str) -> Again:
+        log_once(reason, "Such jobs are retried, because another worker may be able to run them")
+        return Again(error=reason)
+
+    async def handle(job: HeldJob) -> object:
+        name, arguments = parse_payload(job.payload)
+        if name not in entries:
+            raise retry_elsewhere(f"unknown task {name!r:.80}; this worker has {', '.join(sorted(entries))}")
+        task, parameters, returns, location = entries[name]
+        try:
+            values = parameters.read(arguments)
+        except ValueError as error:
+            raise retry_elsewhere(f"invalid arguments for task {name}: {error}") from error
+        if location is not None:
+            outcome = await processes.run(location, job.payload, task.timeout_ms)
+        elif task.is_async:  # as `Task.run`, without its coroutine
+            outcome = returns.outcome(await task.arguments.call(job, values))
+        else:
+            outcome = returns.outcome(await task.run(job, values))
+        if type(outcome) is RefusedResult:
+            log_once(f"cannot store a result of task {name}", f"Its job still completes: {outcome.reason}")
+        return outcome
+
+    # A function with attributes, not an object: `functools.wraps` copies them to a wrapper.
+    vars(handle)["on_worker_stop"] = processes.close
+    if policies := {name: policy for name, one in by_name.items() if (policy := _policy(one)) != JobPolicy()}:
+        vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_of
+    return handle
+
+
+def _flattened(known: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
+    for one in known:
+        if isinstance(one, Task):
+            yield one
+        elif not isinstance(one, ModuleType):
+            raise MalformedArgument(f"{one!r:.80} is not a task; decorate it with @emq.task")
+        # isinstance() would evaluate lazy proxies, such as Django's settings.
+        elif found := [value for value in vars(one).values() if issubclass(type(value), Task)]:
+            yield from found
+        else:
+            raise MalformedArgument(f"module {one.__name__} has no tasks")
+
+
+def _policy(task: Task[..., ..., Any]) -> JobPolicy:
+    timeout_ms = task.timeout_ms
+    if timeout_ms is not None and task.process:
+        timeout_ms += START_WITHIN_S * 1_000  # the pool enforces the exact limit, from the start of the call
+    return JobPolicy(task.attempts, timeout_ms, task.backoff)
+
+
+class _PolicyLookup:
+    """Finds the policy of a claimed job, usually without parsing its payload."""
+
+    def __init__(self, names: Iterable[str], policies: dict[str, JobPolicy]) -> None:
+        self._by_name = policies
+        self._by_prefix = {PREFIX + name.encode(): policies.get(name) for name in names if "\\" not in name}
+
+    def policy_of(self, claim: Claim) -> JobPolicy | None:
+        prefix = claim.payload[: claim.payload.find(b'"', len(PREFIX))]
+        if prefix in self._by_prefix:
+            return self._by_prefix[prefix]
+        try:
+            return self._by_name.get(parse_payload(claim.payload)[0])
+        except Dead:
+            return None

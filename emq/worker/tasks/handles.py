@@ -1,0 +1,95 @@
+"""Handles of enqueued task calls."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Generic, TypeVar
+
+from ...durations import Duration, to_ms
+
+if TYPE_CHECKING:
+    from ... import sync
+    from ...queue.jobs import Queue
+    from ...queue.views import State
+
+R = TypeVar("R", covariant=True)
+
+
+class _Handle(Generic[R]):
+    """What both kinds of handle have in common.
+
+    Attributes:
+        id: the job id. ``task.handle(queue, id)`` creates another handle from it, in any process.
+        duplicate: whether the enqueue found an existing job with this id or key, and created none.
+    """
+
+    def __init__(self, id: str, decode: Callable[[bytes], R], duplicate: bool) -> None:
+        self.id: str = id
+        self.duplicate: bool = duplicate
+        self._decode = decode
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.id}>"
+
+
+class TaskHandle(_Handle[R]):
+    """An enqueued call of a task, with its ``id``. Returned by `Task.enqueue` and `Task.handle`."""
+
+    def __init__(self, queue: Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False) -> None:
+        super().__init__(id, decode, duplicate)
+        self._queue = queue
+
+    async def status(self) -> State:
+        """Return the job's state. It is ``ABSENT`` once a finished job is older than ``remember_ms``."""
+        return await self._queue.admin.state(self.id)
+
+    async def result(self, timeout: Duration | None = None) -> R:
+        """Wait for the job to finish, and return the task's return value.
+
+        Args:
+            timeout: how long to wait; by default there is no limit.
+
+        Raises:
+            Died: the job is a dead letter; ``reason`` has its last error.
+            Cancelled: the job was cancelled.
+            Gone: the job is unknown, or it finished more than ``remember_ms`` ago.
+            ResultError: the job completed, but its return value could not be stored or decoded.
+            TimeoutError: the timeout expired. The job is not affected.
+        """
+        return self._decode(await self._queue.result(self.id, within_s=_seconds(timeout)))
+
+    async def cancel(self) -> None:
+        """Cancel the job, whether it is waiting or running; see `emq.Queue.cancel`.
+
+        Raises:
+            Gone: the job is unknown or already completed.
+            WrongState: the job is a dead letter.
+        """
+        await self._queue.cancel(self.id)
+
+
+class SyncTaskHandle(_Handle[R]):
+    """A `TaskHandle` for an `emq.sync.Queue`. Its methods block."""
+
+    def __init__(
+        self, queue: sync.Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False
+    ) -> None:
+        super().__init__(id, decode, duplicate)
+        self._queue = queue
+
+    def status(self) -> State:
+        """Return the job's state; see `TaskHandle.status`."""
+        return self._queue.status(self.id)
+
+    def result(self, timeout: Duration | None = None) -> R:
+        """Wait for the job to finish, and return the task's return value; see `TaskHandle.result`."""
+        return self._decode(self._queue.result(self.id, within_s=_seconds(timeout)))
+
+    def cancel(self) -> None:
+        """Cancel the job; see `TaskHandle.cancel`."""
+        self._queue.cancel(self.id)
+
+
+def _seconds(timeout: Duration | None) -> float | None:
+    """The limit includes the round trip, so zero could never succeed."""
+    return None if timeout is None else to_ms(timeout, "timeout", allow_zero=False) / 1_000

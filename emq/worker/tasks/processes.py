@@ -1,0 +1,226 @@
+"""Runs tasks in child processes that can be killed.
+
+`ProcessPoolExecutor` does not fit: it cannot stop a running call, and one crash fails all of its calls. Here each child
+runs one job at a time and is reused afterwards. `emq.worker.tasks.child` is the other side.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import pickle
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import weakref
+from typing import Any, NamedTuple
+
+from ...errors import MalformedArgument, ProcessDied
+from ...results import Again
+from .definition import Task
+
+START_WITHIN_S = 60
+"""How long a child may take to start and import a task. This does not count towards the task's timeout."""
+
+LENGTH = struct.Struct("!Q")
+"""Precedes each pickled message."""
+
+# The path comes first, so that the child finds the same emq as the worker.
+_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
+
+
+class Location(NamedTuple):
+    """Where a child finds a task. ``script`` is the path of the main script, if that defines it."""
+
+    name: str
+    module: str
+    attribute: str
+    script: str | None
+
+
+class Failure(NamedTuple):
+    """An exception in a child. ``pickled`` is empty if the exception cannot be sent."""
+
+    pickled: bytes
+    description: str
+    traceback: str
+
+
+class ChildTraceback(Exception):
+    """Shows the child's traceback as the cause of the exception that is raised in the worker."""
+
+
+def locate(task: Task[..., ..., Any]) -> Location:
+    """Return where a child can import ``task``.
+
+    Raises:
+        MalformedArgument: the task cannot run in a child process.
+    """
+    if os.name != "posix":
+        raise MalformedArgument(
+            f"task {task.name} has process=True, which needs Linux, macOS or another Unix"
+        )
+    if task.arguments.job_parameters:
+        raise MalformedArgument(f"task {task.name} has process=True, so it cannot take an emq.HeldJob")
+    function = task.function
+    module, attribute = sys.modules.get(function.__module__), getattr(function, "__qualname__", "")
+    found = getattr(module, attribute, None)
+    if module is not None and (found.function if isinstance(found, Task) else found) is function:
+        if module.__spec__ is not None:
+            return Location(task.name, module.__spec__.name, attribute, None)
+        if os.path.isfile(script := getattr(module, "__file__", "")):
+            return Location(task.name, module.__name__, attribute, script)
+    raise MalformedArgument(
+        f"task {task.name} has process=True, so it must be defined at the top level of a module or script"
+    )
+
+
+class ProcessPool:
+    """Starts children on demand. The worker's concurrency limits their number."""
+
+    def __init__(self) -> None:
+        self._idle: list[_Child] = []
+
+    async def run(self, location: Location, payload: bytes, timeout_ms: int | None) -> object:
+        """Run a job in a child and return its outcome, or raise what the task raised. Cancelling kills the child.
+
+        Raises:
+            Again: the timeout expired.
+            ProcessDied: the child crashed or did not start.
+        """
+        child = await self._prepared(location)
+        try:
+            await child.send(payload)
+            async with asyncio.timeout(None if timeout_ms is None else timeout_ms / 1_000):
+                reply = await child.receive()
+        except BaseException as error:
+            await child.kill()
+            if isinstance(error, TimeoutError):
+                raise Again(
+                    error=f"the task took longer than {timeout_ms} ms, so its process was killed"
+                ) from None
+            raise
+        self._idle.append(child)
+        if isinstance(reply, Failure):
+            raise _exception(reply)
+        return reply
+
+    async def close(self) -> None:
+        """Kill the idle children. The pool stays usable."""
+        idle, self._idle = self._idle, []
+        await asyncio.gather(*(child.kill() for child in idle))
+
+    async def _prepared(self, location: Location) -> _Child:
+        """Return a child that has imported the task."""
+        while self._idle:
+            with contextlib.suppress(ProcessDied):  # it died while idle, which is not this job's failure
+                return await self._idle.pop().prepare(location)
+        return await _Child().prepare(location)
+
+
+class _Child:
+    """One child process. It leads a process group, so that killing it also kills whatever the task started."""
+
+    def __init__(self) -> None:
+        self._channel, theirs = socket.socketpair()
+        # Nothing is ever sent on the lifeline. It closes when the worker dies, and the child then kills its group.
+        lifeline, their_lifeline = socket.socketpair()
+        with theirs, their_lifeline, contextlib.ExitStack() as on_failure:
+            on_failure.enter_context(self._channel)
+            on_failure.enter_context(lifeline)
+            fds = (theirs.fileno(), their_lifeline.fileno())
+            self._process = subprocess.Popen(
+                [sys.executable, "-c", _BOOTSTRAP, *map(str, fds), *sys.path],
+                stdin=subprocess.DEVNULL,
+                pass_fds=fds,
+                start_new_session=True,
+            )
+            on_failure.pop_all()
+        self._channel.setblocking(False)
+        # Also runs at garbage collection and at exit.
+        self._finalize = weakref.finalize(self, _reap, os.getpid(), self._process, self._channel, lifeline)
+
+    async def prepare(self, location: Location) -> _Child:
+        """Have the child import a task. If that fails, kill the child."""
+        try:
+            async with asyncio.timeout(START_WITHIN_S):
+                await self.send((location, sys.argv))
+                failure = await self.receive()
+        except BaseException as error:
+            await self.kill()
+            if isinstance(error, TimeoutError):
+                raise ProcessDied(f"the task's process did not start within {START_WITHIN_S} s") from None
+            raise
+        if failure is not None:
+            await self.kill()
+            raise _exception(failure)
+        return self
+
+    async def send(self, message: object) -> None:
+        data = pickle.dumps(message)
+        with contextlib.suppress(ConnectionError):  # `receive` reports how the child died
+            await asyncio.get_running_loop().sock_sendall(self._channel, LENGTH.pack(len(data)) + data)
+
+    async def receive(self) -> Any:
+        (size,) = LENGTH.unpack(await self._read(LENGTH.size))
+        return pickle.loads(await self._read(size))  # noqa: S301 - written by our own child
+
+    async def kill(self) -> None:
+        """Kill the process group, and wait for the child without blocking the event loop."""
+        try:
+            _kill_group(self._process)
+            while self._process.poll() is None:  # noqa: ASYNC110 - a thread could be queued behind tasks
+                await asyncio.sleep(0.002)
+        finally:
+            self._finalize()
+
+    async def _read(self, size: int) -> bytearray:
+        data = bytearray()
+        while len(data) < size:
+            try:
+                part = await asyncio.get_running_loop().sock_recv(
+                    self._channel, min(size - len(data), 1 << 20)
+                )
+            except ConnectionError:
+                part = b""
+            if not part:
+                await self.kill()
+                raise ProcessDied(f"the task's process {_ending(self._process.returncode)}")
+            data += part
+        return data
+
+
+def _kill_group(process: subprocess.Popen[bytes]) -> None:
+    if process.returncode is None:  # once the child is reaped, its id may be reused
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(process.pid, signal.SIGKILL)
+
+
+def _reap(owner: int, process: subprocess.Popen[bytes], *sockets: socket.socket) -> None:
+    if os.getpid() == owner:  # not in a fork of the worker
+        _kill_group(process)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(1)
+    for one in sockets:
+        one.close()
+
+
+def _ending(returncode: int) -> str:
+    if returncode >= 0:
+        return f"exited with status {returncode}"
+    return f"was killed by signal {-returncode} ({signal.strsignal(-returncode)})"
+
+
+def _exception(failure: Failure) -> Exception:
+    """Rebuild a child's exception, with its own type where that can be unpickled."""
+    error: Exception
+    try:
+        error = pickle.loads(failure.pickled)  # noqa: S301
+    except Exception:
+        error = RuntimeError(failure.description)
+    if failure.traceback:
+        error.__cause__ = ChildTraceback("\n" + failure.traceback.rstrip())
+    return error

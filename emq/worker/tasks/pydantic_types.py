@@ -1,0 +1,47 @@
+"""The JSON form of every other type, by way of pydantic. Imported only when an annotation needs it."""
+
+from __future__ import annotations
+
+from types import GenericAlias
+from typing import Any
+
+from pydantic import ConfigDict, PydanticUserError, TypeAdapter, ValidationError
+from pydantic_core import to_json
+
+from .standard_types import UnsupportedType
+
+_CONFIG = ConfigDict(ser_json_bytes="base64", val_json_bytes="base64")  # as in `standard_types`
+
+
+class PydanticType:
+    """Converts the values of one annotation. It uses field names, because aliases may differ by direction.
+
+    Raises:
+        UnsupportedType: pydantic does not support the annotation either.
+    """
+
+    def __init__(self, annotation: Any) -> None:
+        try:
+            # The tuple is there because pydantic refuses a config for a bare model, dataclass or TypedDict.
+            self._adapter: TypeAdapter[tuple[Any]] = TypeAdapter(
+                GenericAlias(tuple, annotation), config=_CONFIG
+            )
+        except PydanticUserError as error:
+            raise UnsupportedType(f"pydantic says: {error.message.partition('. ')[0]}") from error
+
+    def dump(self, value: object) -> object:
+        """Return the JSON-compatible form of ``value``, or raise ``ValueError``."""
+        # Warnings are off because the caller reads every value back and compares it.
+        return self._adapter.dump_python(
+            (value,), mode="json", by_alias=False, round_trip=True, warnings=False
+        )[0]
+
+    def read(self, loaded: object) -> Any:
+        """Return the validated value of parsed JSON, or raise ``ValueError``."""
+        try:
+            # Strict models accept dates, UUIDs and tuples in their JSON form only when they parse the text themselves.
+            return self._adapter.validate_json(to_json([loaded]), by_alias=False, by_name=True)[0]
+        except ValidationError as error:
+            first = error.errors(include_url=False, include_input=False)[0]
+            field = ".".join(map(str, first["loc"][1:]))
+            raise ValueError(f"{field}: {first['msg']}" if field else first["msg"]) from None

@@ -1,0 +1,86 @@
+"""The return value of a task, stored as the JSON result of its job."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import types
+import typing
+from collections import abc
+from collections.abc import Callable
+from typing import Any, get_args, get_origin
+
+from ...errors import ResultError
+from ...results import DONE, Again, Dead, Done, Later, Result, brief, shortened
+from .annotations import resolve
+from .codec import Codec
+
+_OUTCOMES = (Result, Again, Later, Dead, Done)
+_REFUSED = b"emq: result refused: "  # no JSON text begins like this
+
+
+class RefusedResult(Result):
+    """Stored in place of a return value that cannot be serialized.
+
+    The job still completes: the function has done its work, and a retry would repeat it.
+    """
+
+    __slots__ = ("reason",)
+
+    def __init__(self, reason: str) -> None:
+        self.reason = shortened(reason)
+        super().__init__(_REFUSED + self.reason.encode())
+
+
+class Returns:
+    """Encodes and decodes the return value of a task's function."""
+
+    def __init__(self, function: Callable[..., object], name: str) -> None:
+        self._subject = f"the result of task {name}"
+        try:
+            hint = resolve(inspect.signature(function).return_annotation, function)
+        except NameError:  # imported only for type checking
+            hint = Any
+        if get_origin(hint) in (abc.Awaitable, abc.Coroutine):
+            hint = (get_args(hint) or [Any])[-1]
+        members = get_args(hint) if get_origin(hint) in (typing.Union, types.UnionType) else (hint,)
+        values = tuple(one for one in members if one not in (*_OUTCOMES, typing.Literal[Done.DONE]))
+        self._raw = Result in members or hint in (Any, object)
+        self._optional = len(values) < len(members) or hint in (Any, object) or type(None) in members
+        self._codec: Codec | str  # a string says why there is no codec
+        try:
+            self._codec = Codec(typing.Union[values or None], self._subject)  # noqa: UP007
+        except Exception as error:  # the task can still run, and its callers may never read a result
+            self._codec = str(error)
+
+    def outcome(self, value: object) -> object:
+        """Return the handler's outcome for a return value. ``None`` stores nothing, and outcomes pass through."""
+        if value is None and self._optional:
+            return DONE
+        if isinstance(value, _OUTCOMES):
+            return value
+        if isinstance(self._codec, str):
+            return RefusedResult(self._codec)
+        try:
+            return Result(self._codec.encode(value))
+        except (TypeError, ValueError) as error:
+            return RefusedResult(str(error))
+
+    def decode(self, stored: bytes) -> Any:
+        """Return the value of a stored result.
+
+        Raises:
+            ResultError: the worker refused the value, or it does not match the return annotation.
+        """
+        if stored.startswith(_REFUSED):
+            raise ResultError(f"the job completed without a result: {stored.removeprefix(_REFUSED).decode()}")
+        if not stored and self._optional:
+            return None
+        if isinstance(self._codec, str):
+            raise ResultError(self._codec)
+        try:
+            return self._codec.reader(json.loads(stored))
+        except Exception as error:
+            if self._raw:
+                return Result(stored)
+            raise ResultError(f"{self._subject} cannot be decoded from {brief(stored)}: {error}") from error

@@ -1,0 +1,122 @@
+"""Enqueues the calls of a task."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Coroutine
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+
+from ...errors import MalformedArgument, Uncertain
+from ...ids import is_valid, mint
+from ...queue.jobs import Queue
+from ...results import DUPLICATE
+from .handles import SyncTaskHandle, TaskHandle
+
+if TYPE_CHECKING:
+    from ... import sync
+
+Sent = ParamSpec("Sent")
+R = TypeVar("R")
+
+
+@dataclass(frozen=True, slots=True)
+class SendOptions:
+    """Where and when a job is enqueued; see `Task.using`."""
+
+    id: str | None = None
+    delay_ms: int | None = None
+    at_ms: int | None = None
+    key: str | None = None
+    ttl_ms: int | None = None
+    debounce_ms: int | None = None
+    lane: str | None = None
+
+    def __post_init__(self) -> None:
+        if self.id is not None and not is_valid(self.id, "JOB"):
+            raise MalformedArgument(
+                f"id must be a job id from emq.mint('JOB'), not {self.id!r:.60}; for a name of your own, use key"
+            )
+        if self.lane is not None and not is_valid(self.lane):
+            raise MalformedArgument(
+                f"lane must be a group such as emq.group('USR', 7), not {self.lane!r:.60}"
+            )
+        if self.delay_ms is not None and self.at_ms is not None:
+            raise MalformedArgument("delay and at cannot be used together")
+        if self.key is None and (self.ttl_ms, self.debounce_ms) != (None, None):
+            raise MalformedArgument("ttl and debounce need a key")
+        if self.key is not None and (self.delay_ms, self.at_ms) != (None, None):
+            raise MalformedArgument(
+                "key cannot be used with delay or at; to delay a job with a key, use debounce"
+            )
+
+    async def send(self, queue: Queue, payload: str) -> tuple[str, bool]:
+        """Enqueue a payload. Return the id of the job that will run, and whether that job already existed."""
+        id = self.id or mint("JOB")
+        target: Any = queue if self.lane is None else queue.lanes
+        job = (id, payload) if self.lane is None else (self.lane, id, payload)
+        try:
+            if self.key is not None:
+                verdict, id = await target.enqueue(
+                    *job, key=self.key, ttl_ms=self.ttl_ms, debounce_ms=self.debounce_ms
+                )
+            elif self.at_ms is not None:
+                verdict = await target.enqueue_at(*job, self.at_ms)
+            elif self.delay_ms:
+                verdict = await target.enqueue_in(*job, self.delay_ms)
+            else:
+                verdict = await target.enqueue(*job)
+        except Uncertain as error:
+            error.add_note(f"To retry without creating a second job, enqueue with .using(id={id!r}).")
+            raise
+        return id, verdict is DUPLICATE
+
+
+class Sender(Generic[Sent, R]):
+    """Enqueues calls of a task with a fixed set of options. Returned by `Task.using`."""
+
+    def __init__(
+        self, encode: Callable[Sent, str], decode: Callable[[bytes], R], options: SendOptions
+    ) -> None:
+        self._encode = encode
+        self._decode = decode
+        self._options = options
+
+    @overload
+    def enqueue(
+        self, queue: Queue, /, *args: Sent.args, **kwargs: Sent.kwargs
+    ) -> Coroutine[Any, Any, TaskHandle[R]]: ...
+
+    @overload
+    def enqueue(self, queue: sync.Queue, /, *args: Sent.args, **kwargs: Sent.kwargs) -> SyncTaskHandle[R]: ...
+
+    def enqueue(
+        self, queue: Queue | sync.Queue, /, *args: Sent.args, **kwargs: Sent.kwargs
+    ) -> Coroutine[Any, Any, TaskHandle[R]] | SyncTaskHandle[R]:
+        """Enqueue a call and return its handle. Await it for an `emq.Queue`; with an `emq.sync.Queue` it blocks.
+
+        Raises:
+            TypeError: the function does not take these arguments, or one has no JSON form.
+            ValueError: an argument does not match its annotation, or would arrive as a different value.
+            NotSent, ServerRefused: the job was not enqueued.
+            Uncertain: the job may have been enqueued. Retrying with the same ``id`` or ``key`` is safe.
+        """
+        if isinstance(queue, Queue):
+            return self._enqueue(queue, self._encode(*args, **kwargs))
+        blocking, payload = require_sync(queue), self._encode(*args, **kwargs)
+        id, duplicate = blocking.call(lambda queue: self._options.send(queue, payload))
+        return SyncTaskHandle(blocking, id, self._decode, duplicate)
+
+    async def _enqueue(self, queue: Queue, payload: str) -> TaskHandle[R]:
+        id, duplicate = await self._options.send(queue, payload)
+        return TaskHandle(queue, id, self._decode, duplicate)
+
+
+def require_sync(queue: object) -> sync.Queue:
+    """Return ``queue``, which is not an async queue and so must be a blocking one."""
+    from ... import sync  # async programs do not need it
+
+    if not isinstance(queue, sync.Queue):
+        raise MalformedArgument(
+            f"the first argument must be a queue from conn.queue(name) or producer.queue(name), not {queue!r:.60}"
+        )
+    return queue

@@ -1,0 +1,219 @@
+"""The JSON form of standard library types. Queued payloads depend on it, so it must not change."""
+
+from __future__ import annotations
+
+import json
+import types
+import typing
+from base64 import b64decode, b64encode
+from collections import abc
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import MISSING, dataclass, fields, is_dataclass
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from enum import Enum, EnumType
+from functools import partial
+from pathlib import Path, PurePath
+from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
+from uuid import UUID
+
+JSON_TYPES = (str, int, float, bool, type(None), list, dict)
+
+
+class UnsupportedType(Exception):
+    """This module has no JSON form for an annotation."""
+
+
+class Reader(NamedTuple):
+    """Converts parsed JSON to the values of one annotation.
+
+    Attributes:
+        takes: the JSON types that it accepts. A union chooses its member by these.
+        read: the conversion, which is only called with those types.
+    """
+
+    takes: Collection[type]
+    read: Callable[[Any], Any]
+
+    def __call__(self, loaded: object) -> Any:
+        """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
+        if type(loaded) not in self.takes:
+            kinds = " or ".join(sorted(kind.__name__ for kind in self.takes))
+            raise ValueError(f"must be {kinds}, not {json.dumps(loaded, ensure_ascii=False):.60}")
+        return self.read(loaded)
+
+
+@dataclass(frozen=True, slots=True)
+class Parameters:
+    """The named values of a function call, a dataclass or a TypedDict."""
+
+    readers: Mapping[str, Reader]
+    required: frozenset[str]
+
+    def read(self, loaded: Mapping[str, object]) -> dict[str, Any]:
+        """Convert a parsed JSON object.
+
+        Raises:
+            ValueError: a name is unknown or missing, or a value does not match its annotation.
+        """
+        readers, values = self.readers, {}
+        for name, value in loaded.items():
+            if name not in readers:
+                raise ValueError(f"{name!r:.60} is unexpected")
+            takes, read = readers[name]
+            try:
+                # This runs for every argument of every job. Calling the reader costs a frame, so only a mismatch does.
+                values[name] = read(value) if type(value) in takes else readers[name](value)
+            except Exception as error:
+                raise ValueError(f"{name!r}: {error}") from error
+        if len(values) < len(readers) and (missing := self.required - values.keys()):
+            raise ValueError(f"{min(missing)!r} is missing")
+        return values
+
+
+class Items(list[Any]):
+    """A decoded ``Sequence``: a list that also equals the tuple it may have been sent as."""
+
+    def __eq__(self, other: object) -> bool:
+        return super().__eq__(list(other) if isinstance(other, tuple) else other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+
+def to_json(value: object) -> object:
+    """Return the JSON form of a value that `json` cannot serialize itself."""
+    match value:
+        case Enum():
+            return value.value
+        case datetime() | date() | time():
+            return value.isoformat()
+        case timedelta():
+            return value.total_seconds()
+        case UUID() | Decimal() | PurePath():
+            return str(value)
+        case bytes():
+            return b64encode(value).decode()
+        case set() | frozenset():
+            return list(value)
+        case _ if is_dataclass(value) and not isinstance(value, type):
+            return {field.name: getattr(value, field.name) for field in fields(value) if field.init}
+    raise TypeError(
+        f"{type(value).__name__} cannot be serialized here; annotate its exact type, or send a value that JSON can hold"
+    )
+
+
+_ANYTHING = Reader(JSON_TYPES, lambda loaded: loaded)
+_SCALARS: dict[object, Reader] = {
+    Any: _ANYTHING,
+    object: _ANYTHING,
+    type(None): Reader([type(None)], lambda loaded: loaded),
+    bool: Reader([bool], bool),
+    int: Reader([int], int),
+    float: Reader([float, int], float),
+    str: Reader([str], str),
+    bytes: Reader([str], partial(b64decode, validate=True)),
+    datetime: Reader([str], datetime.fromisoformat),
+    date: Reader([str], date.fromisoformat),
+    time: Reader([str], time.fromisoformat),
+    timedelta: Reader([float, int], lambda seconds: timedelta(seconds=seconds)),
+    UUID: Reader([str], UUID),
+    Decimal: Reader([str], Decimal),
+    Path: Reader([str], Path),
+}
+_COLLECTIONS: dict[object, Callable[[list[Any]], object]] = {
+    list: list,
+    abc.Sequence: Items,
+    set: set,
+    frozenset: frozenset,
+}
+
+
+def reader(annotation: Any) -> Reader:
+    """Return the reader for ``annotation``.
+
+    Raises:
+        UnsupportedType: it contains a type that this module does not know, or a union that is ambiguous in JSON.
+    """
+    return _reader(annotation, {})
+
+
+def _reader(annotation: Any, records: dict[type, Parameters]) -> Reader:
+    """``records`` has the dataclasses and TypedDicts seen so far, because they may contain themselves."""
+    annotation = getattr(annotation, "__supertype__", annotation)  # NewType
+    inner = get_args(annotation)
+    origin = get_origin(annotation) or annotation
+    if origin is typing.Annotated:
+        return _reader(inner[0], records)
+    if origin in _SCALARS:
+        return _SCALARS[origin]
+    if origin in (typing.Union, types.UnionType):
+        return _union([_reader(one, records) for one in inner])
+    if origin is typing.Literal or isinstance(annotation, EnumType):
+        return _one_of(list(inner or annotation))
+    if origin in _COLLECTIONS or (origin is tuple and (not inner or inner[1:] == (...,))):
+        make, item = _COLLECTIONS.get(origin, tuple), _reader(inner[0] if inner else Any, records)
+        return Reader([list], lambda loaded: make([item(one) for one in loaded]))
+    if origin is tuple:
+        return _tuple([_reader(one, records) for one in inner])
+    if origin in (dict, abc.Mapping) and (not inner or inner[0] is str):
+        value = _reader(inner[1] if inner else Any, records)
+        return Reader([dict], lambda loaded: {name: value(one) for name, one in loaded.items()})
+    if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
+        return _record(annotation, records)
+    raise UnsupportedType(f"{annotation!r:.80} has no built-in JSON form")
+
+
+def _record(kind: Any, records: dict[type, Parameters]) -> Reader:
+    if kind not in records:
+        hints = get_type_hints(kind)
+        if is_dataclass(kind):
+            taken = [field for field in fields(kind) if field.init]
+            hints = {field.name: hints[field.name] for field in taken}
+            required = {field.name for field in taken if field.default is field.default_factory is MISSING}
+        else:  # __required_keys__ overlooks Required and NotRequired in postponed annotations
+            marks = {
+                name: get_origin(hint) for name, hint in get_type_hints(kind, include_extras=True).items()
+            }
+            required = {name for name in kind.__required_keys__ if marks[name] is not typing.NotRequired}
+            required |= {name for name in marks if marks[name] is typing.Required}
+        readers: dict[str, Reader] = {}
+        records[kind] = Parameters(readers, frozenset(required))
+        readers.update({name: _reader(hint, records) for name, hint in hints.items()})
+    parameters = records[kind]
+    return Reader([dict], lambda loaded: kind(**parameters.read(loaded)))
+
+
+def _union(readers: Collection[Reader]) -> Reader:
+    by_type: dict[type, Reader] = {}
+    # A JSON integer goes to the int member if there is one, although float and timedelta accept it too.
+    integer, fractional = _SCALARS[int], (_SCALARS[float], _SCALARS[timedelta])
+    for one in sorted(readers, key=lambda one: one is not integer):
+        for kind in one.takes:
+            if kind in by_type and not (by_type[kind] is integer and one in fractional):
+                raise UnsupportedType(f"two members of a union are both a {kind.__name__} in JSON")
+            by_type.setdefault(kind, one)
+    return Reader(by_type.keys(), lambda loaded: by_type[type(loaded)].read(loaded))
+
+
+def _one_of(members: list[object]) -> Reader:
+    written = [one.value if isinstance(one, Enum) else one for one in members]
+    if not all(isinstance(value, abc.Hashable) for value in written):
+        raise UnsupportedType("an enum has unhashable values")
+    by_value = {(type(value), value): one for value, one in zip(written, members, strict=True)}
+
+    def read(loaded: object) -> object:
+        if (type(loaded), loaded) not in by_value:
+            raise ValueError(f"must be one of {', '.join(map(repr, written)):.200}, not {loaded!r:.60}")
+        return by_value[type(loaded), loaded]
+
+    return Reader({kind for kind, _ in by_value}, read)
+
+
+def _tuple(items: list[Reader]) -> Reader:
+    def read(loaded: list[object]) -> tuple[Any, ...]:
+        if len(loaded) != len(items):
+            raise ValueError(f"must have {len(items)} items, not {len(loaded)}")
+        return tuple(item(one) for item, one in zip(items, loaded, strict=True))
+
+    return Reader([list], read)

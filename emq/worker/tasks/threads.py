@@ -1,0 +1,59 @@
+"""Runs plain ``def`` tasks in the worker's threads."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from collections.abc import Callable, Coroutine
+from contextvars import ContextVar
+from typing import Any, TypeVar
+
+from ...errors import EmqError, MalformedArgument
+from ..handlers import require_async
+from ..lease import current_loop
+
+T = TypeVar("T")
+
+_worker_loop: ContextVar[asyncio.AbstractEventLoop | None] = ContextVar("emq_worker_loop", default=None)
+
+
+def is_async(function: object) -> bool:
+    """Return whether a worker can call ``function`` on its event loop."""
+    try:
+        require_async(function, "task")
+    except MalformedArgument:
+        return False
+    return True
+
+
+async def run_in_thread(function: Callable[[], object]) -> object:
+    """Call ``function`` in a thread and return its result."""
+    loop = asyncio.get_running_loop()
+
+    def call() -> object:
+        _worker_loop.set(loop)
+        try:
+            return function()
+        except StopIteration as error:  # a future cannot hold it, so the job would hang
+            raise RuntimeError("the task raised StopIteration") from error
+
+    value = await asyncio.to_thread(call)
+    # A plain decorator around an async function looks like a plain function.
+    return await value if inspect.isawaitable(value) else value
+
+
+def from_thread(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Run a coroutine on the worker's event loop from a plain ``def`` task, and return its result.
+
+        emq.from_thread(job.progress("50%"))
+
+    Raises:
+        EmqError: the caller is not a plain ``def`` task that runs in a worker's thread.
+    """
+    loop = _worker_loop.get()
+    if loop is None or current_loop() is loop:
+        coroutine.close()
+        raise EmqError(
+            "emq.from_thread() must be called by a plain def task in a worker; in async code, use await"
+        )
+    return asyncio.run_coroutine_threadsafe(coroutine, loop).result()

@@ -1,0 +1,58 @@
+"""Tasks for child processes. This module imports little, so that they start quickly."""
+
+import ctypes
+import os
+import signal
+import subprocess
+import sys
+import time
+from datetime import date
+from pathlib import Path
+
+import emq
+
+
+class Unpicklable(Exception):
+    def __init__(self, code: int, detail: str) -> None:
+        super().__init__(f"{code} {detail}")
+
+
+@emq.task(process=True)
+def whoami(day: date, padding: str = "") -> tuple[int, date, str]:
+    return os.getpid(), day, padding
+
+
+@emq.task(process=True, attempts=1)
+async def misbehave(how: str) -> int:
+    match how:
+        case "exit":
+            os._exit(3)
+        case "kill":
+            if os.fork() == 0:  # it must not keep the worker waiting
+                time.sleep(600)
+            os.kill(os.getpid(), signal.SIGKILL)
+        case "sys.exit":
+            sys.exit(4)
+        case "interrupt":
+            raise KeyboardInterrupt
+        case "raise":
+            raise KeyError("missing")
+        case "unpicklable":
+            raise Unpicklable(7, "odd")
+        case "dead":
+            raise emq.Dead("on purpose")
+    return "no int"
+
+
+@emq.task(process=True)
+def hang(report: Path) -> None:
+    """Start a subprocess, report both process ids, and block in C while holding the GIL."""
+    sleeper = subprocess.Popen(["sleep", "600"])
+    report.with_suffix(".part").write_text(f"{os.getpid()} {sleeper.pid}")
+    report.with_suffix(".part").rename(report)
+    ctypes.PyDLL(None).sleep(600)
+
+
+@emq.task(process=True, timeout=0.05, attempts=1)
+def overrun() -> None:
+    ctypes.PyDLL(None).sleep(600)

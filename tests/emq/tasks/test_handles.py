@@ -1,0 +1,173 @@
+"""Enqueueing a task, and the handle that it returns."""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+import pytest
+
+import emq
+from emq import State
+from emq.errors import Cancelled, MalformedArgument
+from emq.queue.repeats import Repeats
+from emq.testing import run_until_empty
+from tests.emq.runtime.conftest import until
+from tests.proxy import FaultProxy
+
+ADA = emq.group("USR", 7)
+
+
+@emq.task
+async def add(a: int, b: int) -> int:
+    return a + b
+
+
+@emq.task
+async def total(job: emq.HeldJob) -> int:
+    return sum(map(add.decode_result, (await job.children()).results.values()))
+
+
+@emq.task
+async def lane_of(job: emq.HeldJob) -> str | None:
+    return job.group
+
+
+handler = emq.tasks(add, total, lane_of)
+
+
+async def test_a_handle_follows_its_job(jobs: emq.Queue) -> None:
+    handle = await add.enqueue(jobs, 1, b=2)
+    assert (await handle.status(), handle.duplicate) == (State.PENDING, False)
+    with pytest.raises(TimeoutError):
+        await handle.result(timedelta(milliseconds=10))
+
+    result, _ = await asyncio.gather(handle.result(60), run_until_empty(jobs, handler))
+
+    assert (result, await handle.status()) == (3, State.COMPLETED)
+    assert await add.handle(jobs, handle.id).result(timeout=60) == 3
+
+
+async def test_a_cancelled_job_does_not_run(jobs: emq.Queue) -> None:
+    handle = await add.enqueue(jobs, 1, 2)
+
+    await handle.cancel()
+
+    assert (await run_until_empty(jobs, handler)).claimed == 0
+    assert await handle.status() is State.CANCELLED
+    with pytest.raises(Cancelled):
+        await handle.result()
+
+
+@pytest.mark.parametrize("lane", [None, ADA])
+@pytest.mark.parametrize(
+    ("options", "state"),
+    [
+        ({}, State.PENDING),
+        ({"delay": 0}, State.PENDING),
+        ({"delay": 3_600}, State.SCHEDULED),
+        ({"delay": timedelta(hours=1)}, State.SCHEDULED),
+        ({"at": datetime(2100, 1, 1, tzinfo=UTC)}, State.SCHEDULED),
+        ({"key": "k", "ttl": 3_600}, State.PENDING),
+        ({"key": "k", "debounce": 3_600}, State.SCHEDULED),
+    ],
+    ids=str,
+)
+async def test_options_combine_with_lanes(
+    jobs: emq.Queue, options: dict[str, Any], state: State, lane: str | None
+) -> None:
+    handle = await lane_of.using(lane=lane, **options).enqueue(jobs)
+    assert await handle.status() is state
+
+    await run_until_empty(jobs, handler, skip_delays=True)
+
+    assert await handle.result(60) == lane
+
+
+@pytest.mark.parametrize(
+    ("options", "result"),
+    [({"id": emq.mint("JOB")}, 2), ({"key": "k"}, 2), ({"key": "k", "debounce": 60}, 4)],
+    ids=["id", "key", "debounce"],
+)
+async def test_a_duplicate_returns_the_handle_of_the_existing_job(
+    jobs: emq.Queue, options: dict[str, Any], result: int
+) -> None:
+    once = add.using(**options)
+
+    first, second = await once.enqueue(jobs, 1, 1), await once.enqueue(jobs, 2, 2)
+
+    assert (second.id, first.duplicate, second.duplicate) == (first.id, False, True)
+    assert (await run_until_empty(jobs, handler, skip_delays=True)).completed == 1
+    assert await second.result() == result
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ({"delay": -1}, "delay must be at least 0"),
+        ({"delay": float("nan")}, "delay must be"),
+        ({"at": 5}, "at must be a datetime"),
+        ({"at": datetime(2100, 1, 1)}, "time zone"),
+        ({"delay": 1, "at": datetime.now(UTC)}, "together"),
+        ({"id": "invoice:42"}, "use key"),
+        ({"lane": "ada"}, r"emq\.group"),
+        ({"debounce": 1}, "need a key"),
+        ({"key": "k", "delay": 1}, "use debounce"),
+    ],
+)
+def test_invalid_options_are_refused(options: dict[str, Any], message: str) -> None:
+    with pytest.raises(MalformedArgument, match=message):
+        add.using(**options)
+
+
+def test_a_forgotten_queue_is_named() -> None:
+    with pytest.raises(MalformedArgument, match="first argument must be a queue"):
+        add.enqueue(1, 2)
+
+
+async def test_an_uncertain_enqueue_names_the_id_to_retry_with(valkey_url: str, jobs: emq.Queue) -> None:
+    await add.enqueue(jobs, 0, 0)  # loads the script
+    async with FaultProxy(valkey_url) as proxy, emq.connect(proxy.url) as conn:
+        proxy.delay(60)
+        before = proxy.counts.commands
+        sending = asyncio.ensure_future(add.enqueue(conn.queue(jobs.name), 1, 2))
+        await until(lambda: proxy.counts.commands > before)
+
+        await proxy.stop()
+
+        with pytest.raises(emq.Uncertain, match=r"\.using\(id='JOB\w+'\)"):
+            await sending
+
+
+async def test_tasks_form_flows_with_typed_results(jobs: emq.Queue) -> None:
+    flow = emq.Flow(total.job(), [add.job(1, 2), add.job(3, 4)])
+    await jobs.flows.enqueue(flow)
+
+    await run_until_empty(jobs, handler)
+
+    assert await total.handle(jobs, flow.job[0]).result() == 10
+
+
+async def test_a_task_repeats(jobs: emq.Queue) -> None:
+    await Repeats(jobs.conn, jobs.name, clock=lambda: 0).every("sum", 3_600_000, add.payload(1, 2))
+    await jobs.repeats.fire()
+    (row,) = await jobs.admin.browse()
+
+    await run_until_empty(jobs, handler)
+
+    assert await add.handle(jobs, row.id).result() == 3
+
+
+def test_a_sync_queue_gives_blocking_handles(valkey_url: str, queue: str) -> None:
+    with emq.sync.Producer(valkey_url) as producer:
+        sums = producer.queue(queue)
+        now, later = add.enqueue(sums, 1, 2), add.using(delay=3_600).enqueue(sums, 3, 4)
+        assert (now.status(), later.status()) == (State.PENDING, State.SCHEDULED)
+
+        later.cancel()
+        sums.call(lambda queue: run_until_empty(queue, handler, skip_delays=True))
+
+        assert now.result(60) == add.handle(sums, now.id).result() == 3
+        with pytest.raises(Cancelled):
+            later.result()

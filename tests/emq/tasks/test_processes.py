@@ -1,0 +1,174 @@
+"""Tasks with ``process=True``, in real child processes."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+import subprocess
+import sys
+from datetime import date
+from pathlib import Path
+
+import pytest
+
+import emq
+from emq.errors import Died, MalformedArgument, ResultError
+from emq.testing import held_job, run_until_empty
+from tests.emq.runtime.conftest import until
+from tests.emq.runtime.processes import alive, children
+from tests.emq.tasks import process_tasks
+from tests.emq.tasks.process_tasks import hang, misbehave, overrun, whoami
+
+pytestmark = pytest.mark.usefixtures("starts_processes")
+
+DAY = date(2026, 12, 21)
+ROOT = Path(__file__).parents[3]
+
+
+async def reported(report: Path) -> list[int]:
+    await until(report.exists)
+    return [int(pid) for pid in report.read_text().split()]
+
+
+async def test_a_child_is_reused_and_ends_with_the_worker(jobs: emq.Queue) -> None:
+    handler, large = emq.tasks(whoami), "ä" * 1_000_000
+    handles = [await whoami.enqueue(jobs, DAY, large) for _ in range(2)]
+
+    await run_until_empty(jobs, handler, options=emq.WorkerOptions(concurrency=1))
+
+    ((pid, day, padding),) = {await handle.result() for handle in handles}
+    assert (day, padding) == (DAY, large)
+    assert pid != os.getpid()
+    assert not Path(f"/proc/{pid}").exists()
+
+
+async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:
+    reasons = {
+        "exit": "ProcessDied: the task's process exited with status 3",
+        "kill": "ProcessDied: the task's process was killed by signal 9",
+        "sys.exit": "SystemExit: 4",
+        "interrupt": "KeyboardInterrupt",
+        "raise": "KeyError: 'missing'",
+        "unpicklable": "Unpicklable: 7 odd",
+        "dead": "on purpose",
+    }
+    before = set(children(os.getpid()))
+    bad, good = {}, []
+    for how, reason in reasons.items():
+        bad[reason] = await misbehave.enqueue(jobs, how)
+        good.append(await whoami.enqueue(jobs, DAY))
+    bad["longer than 50 ms, so its process was killed"] = await overrun.enqueue(jobs)
+    mistyped = await misbehave.enqueue(jobs, "return")
+
+    stats = await run_until_empty(jobs, emq.tasks(process_tasks), options=emq.WorkerOptions(concurrency=2))
+
+    assert (stats.completed, stats.retried, stats.dead) == (len(good) + 1, 0, len(bad))
+    for reason, handle in bad.items():
+        with pytest.raises(Died, match=reason):
+            await handle.result()
+    with pytest.raises(ResultError, match="must be int"):
+        await mistyped.result()
+    assert 'raise KeyError("missing")' in (await jobs.dead_letters.peek(bad[reasons["raise"]].id)).traceback
+    assert set(children(os.getpid())) <= before
+
+
+async def test_cancelling_kills_the_child_and_its_subprocess(jobs: emq.Queue, tmp_path: Path) -> None:
+    handle = await hang.enqueue(jobs, tmp_path / "pids")
+    working = asyncio.create_task(
+        run_until_empty(jobs, emq.tasks(hang), options=emq.WorkerOptions(lease_ms=3_000))
+    )
+    pids = await reported(tmp_path / "pids")
+
+    await handle.cancel()
+
+    await working
+    await until(lambda: not any(map(alive, pids)))
+
+
+async def test_a_child_survives_sigterm_and_is_replaced_for_free_if_it_dies_while_idle() -> None:
+    handler = emq.tasks(whoami)
+
+    async def child() -> int:
+        return whoami.decode_result((await handler(held_job(whoami.payload(DAY)))).value)[0]
+
+    first = await child()
+    os.kill(first, signal.SIGTERM)
+    assert await child() == first
+    os.kill(first, signal.SIGKILL)
+    assert await child() != first
+    await handler.on_worker_stop()
+
+
+async def test_killing_the_worker_leaves_no_process(jobs: emq.Queue, valkey_url: str, tmp_path: Path) -> None:
+    await hang.enqueue(jobs, tmp_path / "pids")
+    command = ["-m", "emq", "work", f"{process_tasks.__name__}:hang", jobs.name, "--url", valkey_url]
+    with subprocess.Popen([sys.executable, *command], cwd=ROOT) as worker:
+        try:
+            pids = await reported(tmp_path / "pids")
+        finally:
+            worker.kill()
+
+    await until(lambda: not any(map(alive, pids)))
+
+
+SCRIPT = """
+import asyncio, dataclasses, sys, time, emq
+
+if __name__ != "__main__":
+    time.sleep(IMPORT_S)
+
+@dataclasses.dataclass
+class Square:
+    side: int
+
+@emq.task(process=True, attempts=1, timeout=TIMEOUT_S)
+def grow(square: Square) -> Square:
+    print("growing")
+    return Square(square.side + 1)
+
+async def main():
+    async with emq.connect(sys.argv[1]) as conn:
+        queue = conn.queue(sys.argv[2])
+        handle = await grow.enqueue(queue, Square(1))
+        await emq.Worker(queue, emq.tasks(grow)).run(until_empty=True)
+        print(await handle.result())
+
+"""
+
+
+def run_script(folder: Path, text: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    (folder / "script.py").write_text(text)
+    command = [sys.executable, "-W", "error", "script.py", *arguments]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=100, check=False)
+
+
+def test_a_script_can_define_the_task_and_its_import_is_not_timed(
+    valkey_url: str, queue: str, tmp_path: Path
+) -> None:
+    script = f"IMPORT_S = TIMEOUT_S = 2\n{SCRIPT}if __name__ == '__main__': asyncio.run(main())"
+
+    run = run_script(tmp_path, script, valkey_url, queue)
+
+    assert (run.stdout, run.stderr) == ("growing\nSquare(side=2)\n", "")
+
+
+def test_a_script_without_a_main_guard_is_told_to_add_one(
+    valkey_url: str, queue: str, tmp_path: Path
+) -> None:
+    run = run_script(
+        tmp_path, f"IMPORT_S, TIMEOUT_S = 0, None\n{SCRIPT}asyncio.run(main())", valkey_url, queue
+    )
+
+    assert 'under `if __name__ == "__main__":`' in run.stderr.splitlines()[-1]
+
+
+def test_tasks_that_a_child_cannot_run_are_refused_when_the_worker_starts() -> None:
+    def local() -> None: ...
+
+    def with_job(job: emq.HeldJob) -> None: ...
+
+    with pytest.raises(MalformedArgument, match="top level"):
+        emq.tasks(emq.task(process=True)(local))
+    with pytest.raises(MalformedArgument, match=r"cannot take an emq\.HeldJob"):
+        emq.tasks(emq.task(process=True)(with_job))

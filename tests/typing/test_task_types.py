@@ -1,0 +1,102 @@
+"""Type checkers infer the arguments, handles and results of tasks.
+
+Each ``type: ignore`` marks a mistake that they must report: both fail on an ignore that is not needed.
+"""
+
+# pyright: strict, reportUnnecessaryTypeIgnoreComment=true
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import assert_type
+
+import pytest
+from pydantic import BaseModel
+
+import emq
+from emq.testing import held_job, run_until_empty
+
+
+class Order(BaseModel):
+    quantity: int
+
+
+@emq.task
+async def greet(name: str) -> str:
+    return name
+
+
+@emq.task
+def add(a: int, b: int = 1) -> int:
+    return a + b
+
+
+@emq.task
+def count(job: emq.HeldJob, word: str) -> int:
+    return len(word) * job.attempt
+
+
+@emq.task(name="orders.double", attempts=3, timeout=timedelta(minutes=1), backoff=emq.exponential(10, 100))
+async def double(job: emq.HeldJob, order: Order) -> Order:
+    return Order(quantity=2 * order.quantity)
+
+
+@emq.task(timeout=60, backoff=0.5)
+def halve(number: float) -> float:
+    return number / 2
+
+
+@emq.task(attempts=1)
+async def shout(word: str) -> list[str]:
+    return [word.upper()]
+
+
+@emq.task(attempts=1)
+def attempt(job: emq.HeldJob) -> int:
+    return job.attempt
+
+
+handler = emq.tasks(greet, add, count, double, halve, shout, attempt)
+
+
+async def test_direct_calls_keep_their_types() -> None:
+    assert assert_type(await greet("Ada"), str) == "Ada"
+    assert assert_type(add(1, b=2), int) == 3
+    assert assert_type(count(held_job(), "ab"), int) == 2
+    assert assert_type(await double(held_job(), Order(quantity=1)), Order).quantity == 2
+    assert assert_type(halve(1), float) == 0.5
+    assert assert_type(await shout("a"), list[str]) == ["A"]
+    assert assert_type(attempt(held_job()), int) == 1
+
+
+async def test_handles_have_the_type_of_the_result(valkey_url: str, queue: str) -> None:
+    async with emq.connect(valkey_url) as conn:
+        jobs = conn.queue(queue)
+        doubled = assert_type(await double.enqueue(jobs, Order(quantity=2)), emq.TaskHandle[Order])
+        counted = await count.using(delay=timedelta(hours=1)).enqueue(jobs, word="abc")
+        await run_until_empty(jobs, handler, skip_delays=True)
+
+        assert assert_type(await doubled.result(), Order) == Order(quantity=4)
+        assert assert_type(await count.handle(jobs, counted.id).result(timeout=60), int) == 3
+        assert assert_type(await counted.status(), emq.State) is emq.State.COMPLETED
+
+
+def test_a_sync_queue_gives_sync_handles(valkey_url: str, queue: str) -> None:
+    with emq.sync.Producer(valkey_url) as producer:
+        jobs = producer.queue(queue)
+        added = assert_type(add.enqueue(jobs, 1), emq.SyncTaskHandle[int])
+        assert_type(jobs.call(lambda queue: run_until_empty(queue, handler)), emq.WorkerStats)
+
+        assert assert_type(added.result(), int) == 2
+        assert assert_type(jobs.repeats.every("sum", 3_600_000, add.payload(1)), bool)
+        assert assert_type(jobs.status(added.id), emq.State) is emq.State.COMPLETED
+
+
+def test_wrong_arguments_are_reported(valkey_url: str, queue: str) -> None:
+    jobs = emq.sync.Producer(valkey_url).queue(queue)
+    with pytest.raises(ValueError, match="must be int"):
+        add.enqueue(jobs, "one")  # type: ignore[call-overload]
+    with pytest.raises(TypeError, match="missing"):
+        count.using(key="k").enqueue(jobs)  # type: ignore[call-overload]
+    with pytest.raises(TypeError, match="too many"):
+        attempt.job(held_job())  # type: ignore[call-arg]
