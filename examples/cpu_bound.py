@@ -1,0 +1,32 @@
+"""A CPU-bound task in child processes, with a hard time limit."""
+
+import asyncio
+import math
+import os
+
+import emq
+from emq.errors import Died
+
+
+@emq.task(process=True, timeout=2, attempts=1)
+def count_primes(below: int) -> int:
+    return sum(all(n % d for d in range(2, math.isqrt(n) + 1)) for n in range(2, below))
+
+
+async def main() -> None:
+    async with emq.connect(os.getenv("REDIS_URL", "redis://127.0.0.1:6379")) as conn:
+        queue = conn.queue("primes")
+        handles = {below: await count_primes.enqueue(queue, below) for below in (10**12, 10_000)}
+
+        options = emq.WorkerOptions(concurrency=os.cpu_count())
+        await emq.Worker(queue, emq.tasks(count_primes), options=options).run(until_empty=True)
+
+        for below, handle in handles.items():
+            try:
+                print(f"below {below}: {await handle.result()} primes")
+            except Died as error:
+                print(f"below {below}: {error.reason}")
+
+
+if __name__ == "__main__":  # required: each child process imports this file
+    asyncio.run(main())

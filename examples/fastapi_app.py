@@ -1,0 +1,63 @@
+"""A FastAPI app whose task takes a pydantic model, uses a database pool and returns a typed result."""
+
+import asyncio
+import os
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from fastapi import FastAPI, Request
+from pydantic import BaseModel
+from sqlalchemy import Engine, create_engine, text
+
+import emq
+
+
+class Order(BaseModel):
+    item: str
+    quantity: int
+
+
+class Receipt(BaseModel):
+    item: str
+    total_ordered: int
+
+
+@emq.task(attempts=3, timeout=10)
+def place(job: emq.HeldJob, order: Order) -> Receipt:
+    values = {"id": job.id, **order.model_dump()}  # with the job id as the key, a retry inserts nothing
+    with job.state.begin() as db:
+        db.execute(text("INSERT INTO orders VALUES (:id, :item, :quantity) ON CONFLICT DO NOTHING"), values)
+        total = db.scalar(text("SELECT sum(quantity) FROM orders WHERE item = :item"), values)
+    return Receipt(item=order.item, total_ordered=total)
+
+
+@asynccontextmanager
+async def database_pool() -> AsyncIterator[Engine]:
+    engine = create_engine("sqlite:///orders.sqlite3")
+    with engine.begin() as db:
+        db.execute(text("CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY, item TEXT, quantity INT)"))
+    yield engine
+    engine.dispose()
+
+
+@asynccontextmanager
+async def lifespan(app: FastAPI) -> AsyncIterator[dict[str, emq.Queue]]:
+    async with (
+        emq.connect(os.getenv("REDIS_URL", "redis://127.0.0.1:6379")) as conn,
+        asyncio.TaskGroup() as group,
+    ):
+        orders = conn.queue("orders")
+        worker = emq.Worker(orders, emq.tasks(place), options=emq.WorkerOptions(lifespan=database_pool))
+        group.create_task(worker.run())
+        yield {"orders": orders}
+        worker.stop()
+
+
+app = FastAPI(lifespan=lifespan)
+
+
+@app.post("/orders")
+async def create_order(order: Order, request: Request) -> Receipt:
+    orders: emq.Queue = request.state.orders
+    handle = await place.enqueue(orders, order)
+    return await handle.result(timeout=30)
