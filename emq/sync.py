@@ -5,7 +5,6 @@ Each method runs the `emq.Queue` method of the same name on an event loop in a b
 
 from __future__ import annotations
 
-import atexit
 import functools
 import os
 import weakref
@@ -97,8 +96,6 @@ class Producer:
 
     def _forked(self) -> None:
         self._lock = RLock()
-        # The thread does not exist here, and its sockets are shared with the parent, so it must not even be freed.
-        _inherited.append(self._line)
         self._line = None
 
 
@@ -220,13 +217,6 @@ class Queue(_Verbs[jobs.Queue, tuple[str, str | bytes]]):
 
 
 _producers: weakref.WeakSet[Producer] = weakref.WeakSet()
-_inherited: list[LoopThread | None] = []
-
-
-@atexit.register
-def _at_exit() -> None:
-    for producer in list(_producers):
-        producer.close()
 
 
 def _after_fork() -> None:

@@ -43,6 +43,12 @@ def start_thread(function: Callable[[], None], name: str) -> None:
         threading.Thread(target=function, name=name, daemon=True).start()
 
 
+def destroy_hub() -> None:
+    """Free the hub that patched sockets created in this thread. gevent leaks its descriptors otherwise."""
+    if patched():
+        import_module("gevent").get_hub().destroy(destroy_loop=True)
+
+
 def new_signal() -> Signal:
     """Return a signal whose waiter blocks only itself."""
     return _HubSignal() if patched() else threading.Event()

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import concurrent.futures.thread  # noqa: F401 - name resolution needs it, and it cannot be imported at exit
+import os
 import socket
 import threading
 from _thread import RLock  # gevent leaves this lock native; no holder yields or blocks
@@ -17,6 +19,9 @@ from .connector import Connector
 T = TypeVar("T")
 
 CLOSED = "this producer is closed; make another one"
+
+
+_running: set[LoopThread] = set()
 
 
 class _Loop(asyncio.SelectorEventLoop):
@@ -109,6 +114,7 @@ class LoopThread:
     def _main(self, created: threading.Lock, errors: list[Exception]) -> None:
         try:
             self._loop = _Loop()
+            _running.add(self)
         except Exception as error:  # no file descriptors are left, for example
             errors.append(error)
             return
@@ -118,6 +124,8 @@ class LoopThread:
             self._loop.run_until_complete(self._serve())
         finally:
             self._loop.close()
+            greenlets.destroy_hub()
+            _running.discard(self)
             with self._lock:
                 closers, self._closers = self._closers or [], None
             for ended in closers:
@@ -131,3 +139,23 @@ class LoopThread:
         await asyncio.gather(*others, return_exceptions=True)
         if self._conn is not None:
             await self._conn.close()
+
+
+@atexit.register
+def _close_all() -> None:
+    """Wait for every thread. One that is still inside a gevent hub can crash the interpreter as it exits."""
+    for thread in list(_running):
+        thread.close()
+
+
+_inherited: list[LoopThread] = []
+
+
+def _after_fork() -> None:
+    # The threads do not exist in the child, and their sockets are shared with the parent, so they must not be freed.
+    _inherited.extend(_running)
+    _running.clear()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -284,7 +284,11 @@ mail.cancel(ids[0])  # is reached only if waiting blocks no other greenlet
 print(waiting[0].get())
 producer.close()
 print(waiting[1].get())
-emq.sync.Producer(url).queue(queue).counts()
+descriptors = len(os.listdir("/proc/self/fd"))
+for _ in range(20):
+    with emq.sync.Producer(url) as another:
+        another.queue(queue).counts()
+assert len(os.listdir("/proc/self/fd")) < descriptors + 20
 left_open = emq.sync.Producer(url)
 print(left_open.queue(queue).counts().pending)
 """
