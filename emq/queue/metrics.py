@@ -22,6 +22,7 @@ _OUTCOMES = (
     "completed",
     "retried",
     "delayed",
+    "released",
     "dead",
     "lost",
     "cancelled",

@@ -1,4 +1,4 @@
-"""Runs jobs: claims ahead of its handlers, keeps their leases, settles what they answer."""
+"""The worker: claims jobs, runs a handler on them, extends their leases and settles them."""
 
 from .worker import Worker
 

@@ -1,11 +1,14 @@
-"""Telling the queue how jobs ended, many at a time, and again until it has said what became of them."""
+"""Reports job outcomes to the server in batches, and retries until the server has answered."""
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections import deque
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
+from enum import Enum
 from typing import Literal, NamedTuple, TypeAlias
 
 from ..backoff import Outage
@@ -23,19 +26,26 @@ log: logging.Logger = logging.getLogger("emq.worker")
 Answer: TypeAlias = Settlement | Refused | Literal["scheduled", "delayed", "dead"] | Exception
 
 
+class Release(Enum):
+    """Why a job goes back to the queue without using an attempt."""
+
+    UNSTARTED = "unstarted"
+    INTERRUPTED = "interrupted"
+
+
 class Ending(NamedTuple):
     """How one claimed job is to be settled.
 
     Attributes:
-        delay_ms: for ``Again``: milliseconds until the next attempt.
-        max_attempts: for ``Again``: the attempt after which the job is dead.
-        lease: kept until the server has said what became of the job.
-        doubtful: it was sent before and the answer was lost, so it may be settled already.
+        delay_ms: for ``Again``, the milliseconds until the next attempt.
+        max_attempts: for ``Again``, the attempt after which the job is dead.
+        lease: extended until the server has answered.
+        doubtful: it was sent before and the reply was lost, so the job may already be settled.
     """
 
     id: str
     token: int
-    outcome: Outcome
+    outcome: Outcome | Release
     delay_ms: int = 0
     max_attempts: int = 1
     lease: Lease | None = None
@@ -44,11 +54,12 @@ class Ending(NamedTuple):
 
 @dataclass(slots=True)
 class Settled:
-    """How many jobs ended in which way."""
+    """The number of jobs with each result."""
 
     completed: int = 0
     retried: int = 0
     delayed: int = 0
+    released: int = 0
     dead: int = 0
     gone: int = 0
     stale: int = 0
@@ -56,13 +67,13 @@ class Settled:
 
 
 async def give_back(jobs: QueueVerbs, ending: Ending) -> Literal["scheduled", "delayed", "dead"]:
-    """Settle one job that is not done.
+    """Retry, delay or dead-letter one job.
 
     Raises:
         Gone, Stale, ServerRefused, NotSent, Uncertain: as for :meth:`emq.Queue.retry`.
     """
     outcome = ending.outcome
-    assert not isinstance(outcome, Done | Result)  # noqa: S101
+    assert isinstance(outcome, Again | Later | Dead)  # noqa: S101
     if isinstance(outcome, Later):
         await jobs.delay(ending.id, ending.token, delay_ms=outcome.delay_ms)
         return "delayed"
@@ -70,26 +81,76 @@ async def give_back(jobs: QueueVerbs, ending: Ending) -> Literal["scheduled", "d
         ending.id,
         ending.token,
         delay_ms=ending.delay_ms,
-        max_attempts=ending.max_attempts
-        if isinstance(outcome, Again)
-        else 1,  # with 1, any attempt is the last
+        max_attempts=ending.max_attempts if isinstance(outcome, Again) else 1,
         error=shortened(outcome.error),
         traceback=outcome.traceback,
     )
 
 
-class Completer:
-    """Settles what is given to it, one flush at a time; what gathers meanwhile goes in the next.
+async def _send(jobs: QueueVerbs, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
+    """Send endings of any kind, and return each with the server's answer or the error."""
+    answered: list[tuple[Ending, Answer]] = []
+    if done := [ending for ending in endings if isinstance(ending.outcome, Done | Result)]:
+        results = {ending.id: ending.outcome.value for ending in done if isinstance(ending.outcome, Result)}
+        answered += zip(
+            done, await _answers(jobs.complete_many(_pairs(done), results), len(done)), strict=True
+        )
+    if len(done) == len(endings):
+        return answered
+    for how in Release:
+        if some := [ending for ending in endings if ending.outcome is how]:
+            sending = jobs.release_many(_pairs(some), started=how is Release.INTERRUPTED)
+            answered += zip(some, await _answers(sending, len(some)), strict=True)
+    rest = [ending for ending in endings if isinstance(ending.outcome, Again | Later | Dead)]
+    turn = asyncio.Semaphore(RETRIES_AT_ONCE)
+    return [*answered, *await asyncio.gather(*(_send_one(jobs, ending, turn) for ending in rest))]
 
-    An ending whose answer was lost, or that could not be sent, is sent again until the answer is there. A job
-    that turns out to be settled or somebody else's is let go.
+
+def _pairs(held: Sequence[Ending] | Sequence[HeldJob]) -> list[tuple[str, int]]:
+    return [(one.id, one.token) for one in held]
+
+
+async def _answers(sending: Awaitable[list[Settlement | Refused]], count: int) -> list[Answer]:
+    try:
+        return list(await sending)
+    except Uncertain as error:
+        return [error if known is None else known for known in error.settlements]
+    except Exception as error:
+        return [error] * count
+
+
+async def _send_one(jobs: QueueVerbs, ending: Ending, turn: asyncio.Semaphore) -> tuple[Ending, Answer]:
+    async with turn:
+        try:
+            return ending, await give_back(jobs, ending)
+        except Gone:
+            return ending, Settlement.GONE
+        except Stale:
+            return ending, Settlement.STALE
+        except NotSent as error:  # before ServerRefused, because a refused handshake is both
+            return ending, error
+        except ServerRefused as error:
+            return ending, Refused(error.code, error.message)
+        except Exception as error:
+            return ending, error
+
+
+def _completed(job: HeldJob) -> Ending:
+    return Ending(job.id, job.token, DONE, lease=job.lease)
+
+
+class Completer:
+    """Settles jobs one flush at a time. Jobs that end during a flush go into the next.
+
+    An ending that could not be sent, or whose reply was lost, is sent again. A job that turns out to be settled or
+    held by another worker is dropped.
 
     Args:
         jobs: the queue.
-        outage: what to do about interruptions.
-        pause: wait for some seconds; returns early when the worker is in a hurry.
-        on_settled: called after each flush, with the leases of the jobs of which the server said what became of them.
-        publisher: tells of each settlement.
+        outage: logs outages and chooses the retry delay.
+        pause: sleeps for some seconds, or less if the worker is stopping.
+        on_settled: called after each flush with the leases of the settled jobs.
+        publisher: publishes an event for each settlement.
     """
 
     def __init__(
@@ -109,66 +170,103 @@ class Completer:
         self._in_flight: list[Ending] = []
         self._done: list[HeldJob] = []
         self._done_in_flight: list[HeldJob] = []
+        self._releases: deque[Ending] = deque()  # another thread may append
+        self._releases_in_flight = False
+        self._answered_elsewhere: dict[tuple[str, int], Answer] = {}
+        self._loop: asyncio.AbstractEventLoop | None = None
         self._given = asyncio.Event()
-        self._drained = asyncio.Event()
-        self._drained.set()
+        self._flushed = asyncio.Event()
         self.counts: Settled = Settled()
 
     def __len__(self) -> int:
-        """How many endings are not settled yet."""
-        return len(self._waiting) + len(self._in_flight) + len(self._done) + len(self._done_in_flight)
+        """Return the number of unsettled jobs."""
+        endings = len(self._waiting) + len(self._in_flight) + len(self._releases)
+        return endings + len(self._done) + len(self._done_in_flight)
+
+    @property
+    def releasing(self) -> bool:
+        """Whether a release is on its way to the server."""
+        return self._releases_in_flight or bool(self._releases)
 
     def settle(self, endings: Sequence[Ending]) -> None:
-        """Settle these jobs soon."""
+        """Settle jobs in the next flush."""
         self._waiting += endings
-        self._wake()
+        self._given.set()
 
     def complete(self, jobs: Sequence[HeldJob]) -> None:
-        """Settle these jobs soon as done, which nearly all are: no ending is made for each."""
+        """Complete jobs in the next flush. This is the common case, so it creates no ``Ending``."""
         self._done += jobs
-        self._wake()
+        self._given.set()
+
+    def release(self, endings: Sequence[Ending]) -> None:
+        """Release jobs in the next flush. Thread-safe."""
+        self._releases += endings
+        if endings and self._loop is not None:
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                self._loop.call_soon_threadsafe(self._given.set)
 
     async def drained(self) -> None:
-        """Wait until everything given is settled."""
-        await self._drained.wait()
+        """Wait until every job is settled."""
+        while len(self):
+            self._flushed.clear()
+            await self._flushed.wait()
 
     async def run(self) -> None:
-        """Settle until cancelled."""
+        """Settle jobs until cancelled."""
+        self._loop = asyncio.get_running_loop()
         while True:
-            await self._given.wait()
-            self._given.clear()
-            self._in_flight, self._waiting = self._waiting, []
+            if not len(self):
+                self._answered_elsewhere.clear()
+                self._given.clear()
+                await self._given.wait()
+                continue
+            releases = [self._releases.popleft() for _ in range(len(self._releases))]
+            self._releases_in_flight = bool(releases)
+            self._in_flight, self._waiting = self._waiting + releases, []
             self._done_in_flight, self._done = self._done, []
             again, delay_s = await self._flush(self._done_in_flight, self._in_flight)
-            self._in_flight, self._waiting = [], again + self._waiting
-            self._done_in_flight = []
+            self._waiting = again + self._waiting
+            self._in_flight, self._done_in_flight, self._releases_in_flight = [], [], False
+            self._flushed.set()
             if again:
-                self._given.set()
                 await self._pause(delay_s)
-            elif not self._waiting and not self._done:
-                self._drained.set()
+            else:
+                await asyncio.sleep(0)
 
-    def _wake(self) -> None:
-        self._given.set()
-        self._drained.clear()
+    async def flush_through(self, jobs: QueueVerbs) -> None:
+        """Settle every unsettled job from another thread, over that thread's connection, while the loop is blocked.
+
+        The answers are kept for the loop, which counts them and publishes the events when it resumes.
+        """
+        done = map(_completed, [*self._done_in_flight, *self._done])
+        unsettled = [*done, *self._in_flight, *self._waiting, *self._releases]
+        unsent = [ending for ending in unsettled if ending[:2] not in self._answered_elsewhere]
+        for ending, answer in await _send(jobs, unsent):
+            if not isinstance(answer, Exception | Refused):
+                self._answered_elsewhere[ending[:2]] = answer
 
     async def _flush(self, jobs: Sequence[HeldJob], endings: Sequence[Ending]) -> tuple[list[Ending], float]:
-        """Send them all; return those to send again, and how long to wait before that."""
-        done = [ending for ending in endings if isinstance(ending.outcome, Done | Result)]
-        rest = [ending for ending in endings if not isinstance(ending.outcome, Done | Result)]
-        answers = await self._complete(
-            [*((job.id, job.token) for job in jobs), *((ending.id, ending.token) for ending in done)],
-            {ending.id: ending.outcome.value for ending in done if isinstance(ending.outcome, Result)},
-        )
-        if not endings and answers.count(Settlement.COMPLETED) == len(jobs):
-            return self._all_completed(jobs)
-        done = [*(Ending(job.id, job.token, DONE, lease=job.lease) for job in jobs), *done]
-        answers = [*answers, *await self._retry(rest)]
+        """Send everything. Return the endings to send again, and the seconds to wait first."""
+        elsewhere = self._answered_elsewhere
+        answered: list[tuple[Ending, Answer]]
+        if endings or elsewhere:
+            endings = [*map(_completed, jobs), *endings]
+            answered = [
+                (ending, Settlement.GONE) for ending in endings if elsewhere and ending[:2] in elsewhere
+            ]
+            unsent = [ending for ending in endings if ending[:2] not in elsewhere] if answered else endings
+            answered += await _send(self._jobs, unsent)
+        else:
+            answers = await _answers(self._jobs.complete_many(_pairs(jobs)), len(jobs))
+            if answers.count(Settlement.COMPLETED) == len(jobs):
+                return self._all_completed(jobs)
+            answered = list(zip(map(_completed, jobs), answers, strict=True))
         trouble: Exception | None = None
         again: list[Ending] = []
         leases: list[Lease] = []
-        for ending, answer in zip([*done, *rest], answers, strict=True):
-            reason = self._note(ending, answer)
+        for ending, own_answer in answered:
+            answer = self._best_answer(ending, own_answer) if elsewhere else own_answer
+            reason = self._count(ending, answer)
             if reason is not None:
                 trouble = trouble or reason
                 doubtful = ending.doubtful or isinstance(reason, Uncertain)
@@ -183,44 +281,17 @@ class Completer:
             return [], 0.0
         return again, self._outage.failed("settling", trouble)
 
+    def _best_answer(self, ending: Ending, own: Answer) -> Answer:
+        """If both threads sent an ending, return the answer of the one that reached the server first."""
+        other = self._answered_elsewhere.pop(ending[:2], own)
+        return other if own in (Settlement.GONE, Settlement.STALE) or isinstance(own, Exception) else own
+
     def _all_completed(self, jobs: Sequence[HeldJob]) -> tuple[list[Ending], float]:
-        """What :meth:`_flush` comes to nearly always, for all at once."""
         self.counts.completed += len(jobs)
         self._publisher.publish_many("completed", [job.id for job in jobs])
         self._on_settled([job.lease for job in jobs])
         self._outage.succeeded("settling")
         return [], 0.0
-
-    async def _complete(self, pairs: Sequence[tuple[str, int]], results: Mapping[str, bytes]) -> list[Answer]:
-        if not pairs:
-            return []
-        try:
-            return list(await self._jobs.complete_many(pairs, results))
-        except Uncertain as error:
-            return [error if known is None else known for known in error.settlements]
-        except Exception as error:
-            return [error] * len(pairs)
-
-    async def _retry(self, endings: Sequence[Ending]) -> list[Answer]:
-        """One call for each, some at a time: failures are not the rule."""
-        turn = asyncio.Semaphore(RETRIES_AT_ONCE)
-
-        async def one(ending: Ending) -> Answer:
-            async with turn:
-                try:
-                    return await give_back(self._jobs, ending)
-                except Gone:
-                    return Settlement.GONE
-                except Stale:
-                    return Settlement.STALE
-                except NotSent as error:  # before ServerRefused: a refused handshake is both
-                    return error
-                except ServerRefused as error:
-                    return Refused(error.code, error.message)
-                except Exception as error:
-                    return error
-
-        return list(await asyncio.gather(*map(one, endings)))
 
     def _publish(self, ending: Ending, answer: Answer) -> None:
         if answer is Settlement.COMPLETED:
@@ -232,21 +303,24 @@ class Completer:
         elif answer == "delayed" and isinstance(ending.outcome, Later):
             self._publisher.publish("delayed", ending.id, delay_ms=str(ending.outcome.delay_ms))
 
-    def _note(self, ending: Ending, answer: Answer) -> Exception | None:
-        """Note what became of one job, or return why it must be settled again."""
+    def _count(self, ending: Ending, answer: Answer) -> Exception | None:
+        """Count one answer, or return the reason to send the ending again."""
         counts = self.counts
         if answer is Settlement.COMPLETED:
             counts.completed += 1
             return None
         if isinstance(answer, Closed):
-            raise answer  # nothing will ever be settled again
+            raise answer  # nothing can be settled any more
         if isinstance(answer, Refused) and answer.transient:
             return ServerRefused(answer.code, answer.message)
         if isinstance(answer, EmqError | OSError) and not isinstance(answer, ValueError):
             return answer
-        if answer is Settlement.GONE and ending.doubtful:
+        repeated = ending.doubtful and answer in (Settlement.GONE, Settlement.STALE)
+        if answer is Settlement.RELEASED or (repeated and isinstance(ending.outcome, Release)):
+            counts.released += 1
+        elif repeated and answer is Settlement.GONE:
             counts.completed += 1
-        elif answer == "scheduled" or (answer is Settlement.STALE and ending.doubtful):
+        elif repeated or answer == "scheduled":
             counts.retried += 1
         elif answer == "delayed":
             counts.delayed += 1
@@ -258,10 +332,6 @@ class Completer:
             counts.stale += 1
         else:
             counts.refused += 1
-            log.error(
-                "%s cannot be settled, its lease will lapse: %s %s",
-                ending.id,
-                answer,
-                getattr(answer, "message", ""),
-            )
+            message = getattr(answer, "message", "")
+            log.error("cannot settle %s, so its lease will expire: %s %s", ending.id, answer, message)
         return None

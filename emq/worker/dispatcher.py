@@ -1,8 +1,9 @@
-"""Running a worker's handler on the jobs it claimed, a bounded number at once, and passing their outcomes on."""
+"""Runs a worker's handler on claimed jobs, within its concurrency, and passes the outcomes to the completer."""
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import math
 import time
@@ -12,70 +13,83 @@ from contextvars import Context, copy_context
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import chain, compress, repeat
-from typing import TypeAlias
 
 from ..queue.batches import CLAIM_SLICE
-from ..results import DONE, Again, Claim, Dead, Outcome
-from .completer import Completer, Ending
+from ..results import DONE, Again, Claim, Dead, Later, Outcome, Suspect
+from .completer import Completer, Ending, Release
 from .handlers import Outcomes, named, stack_of
 from .job import HeldJob, JobRecords
 from .lease import Lease, held_of
 from .lease_keeper import LeaseKeeper
 from .options import WorkerOptions
 from .policy import Policies
+from .slots import Slot, SlotPool
 
 CANCEL_WITHIN_S = 1.0
+"""How long a cancelled handler has to clean up."""
 
 QUICK_S = 0.001
-"""How long one task goes on to call handlers; then everybody else has a turn."""
+"""How long one task may call handlers back to back before it yields to the event loop."""
 
 PREFETCH_S = 0.02
-"""How long a job may wait in hand for a handler, judging by the last calls."""
+"""The worker prefetches as many jobs as it expects to start within this time."""
+
+MAX_WAIT_S = 0.2
+"""A claimed job that has not started within this time is released."""
+
+SLOW_CLAIM_S = 0.8
+"""A claim that takes longer uses up that time: its jobs may have been cancelled while the loop was blocked."""
 
 AT_ONCE = CLAIM_SLICE["lanes+pending"]
 MOST_PREFETCHED = 2 * AT_ONCE
-"""Jobs that wait in hand at most: two claims, so that the server makes one while the other is worked on."""
+"""The default prefetch limit: two claims, so that the server prepares one while the worker runs the other."""
+
+STRIKES = 2
+"""A job runs alone after this many expired leases. One is usually a killed worker, and not worth a stall."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 Work = Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]
-_Task: TypeAlias = "asyncio.Task[Outcomes]"
 
 
 @dataclass(eq=False, slots=True)
-class _Call:
-    """One call of the handler, with its jobs: about to begin, or under way."""
+class Call:
+    """One call of the handler, waiting or running. Times are in seconds of ``time.monotonic()``."""
 
+    start_by: float
     jobs: list[HeldJob] = field(default_factory=list)
-    task: _Task | None = None
-    begun_at: float = 0.0
-    lost: int = 0
+    slot: Slot | None = None
+    started_at: float = 0.0
     timeout_s: float = math.inf
+    blocked_s: float = 0.0  # how long other code has blocked the event loop during this call
+    lost: int = 0
     timer: asyncio.TimerHandle | None = None
-    late: Again | None = None  # what becomes of its jobs once its time is up
+    override: Again | Release | None = None  # replaces whatever a cancelled handler returns
 
-
-@dataclass(eq=False, slots=True)
-class _Place:
-    """Where calls are made: a task, and the call that it is at."""
-
-    call: _Call | None
-    task: _Task = field(init=False)
+    @property
+    def time_left_s(self) -> float:
+        """The time until the call times out."""
+        return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
 
 
 class Dispatcher:
-    """Runs the handler, a bounded number of calls at once, each with at most ``per_call`` jobs.
+    """Runs a bounded number of handler calls at once, each with at most ``per_call`` jobs.
 
-    While handlers are quick, jobs are claimed ahead, so that a handler need not wait for a claim: no more than are
-    worked off in a moment, because another worker could have them.
+    While handlers are fast it prefetches jobs, so that they do not wait for claims. A job that does not start promptly
+    is released, because another worker may be idle.
 
     Args:
-        work: runs the handler and answers an outcome for each job it was given.
-        per_call: jobs in one call, at most.
-        keeper: keeps the leases of what is in hand.
-        completer: takes the jobs that ended.
-        options: the worker's.
-        records: what handlers keep about their jobs.
+        work: runs the handler and returns an outcome for each job.
+        per_call: the most jobs in one call.
+        keeper: extends the leases of held jobs.
+        completer: settles jobs.
+        options: the worker's options.
+        records: stores what handlers record about their jobs.
+        policies: resolves the options of each job.
+
+    Attributes:
+        suspect: a call that waits to run alone. The worker claims nothing while there is one.
+        changed: set when a call ends or a slot becomes free.
     """
 
     def __init__(
@@ -95,10 +109,20 @@ class Dispatcher:
         self._options = options
         self._records = records
         self._policies = policies
-        self._calls_at_once = options.concurrency or 1
-        self._waiting: deque[_Call] = deque()
-        self._calls: set[_Call] = set()
+        self._most_prefetched = (
+            max(1, MOST_PREFETCHED // per_call) if options.prefetch is None else options.prefetch // per_call
+        )
+        # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
+        self._waiting: deque[Call] = deque()
+        self._running: dict[Slot, Call] = {}
+        self._starting: set[Slot] = set()
+        self._context = copy_context()
         self._took_s = math.inf
+        self._wait_s = MAX_WAIT_S
+        self._expiry: asyncio.TimerHandle | None = None
+        self._released_at = -math.inf
+        self.slots: SlotPool = SlotPool(options.concurrency or 1, self._note_free_slot)
+        self.suspect: Call | None = None
         self.changed: asyncio.Event = asyncio.Event()
         self.claimed: int = 0
         self.lost: int = 0
@@ -106,13 +130,13 @@ class Dispatcher:
 
     @property
     def capacity(self) -> int:
-        """How many jobs may be claimed now: no more than can be worked on at once or in a moment, few unsettled."""
+        """How many jobs the worker may claim now."""
         prefetch = self._prefetch
-        free = self._calls_at_once - len(self._calls) - len(self._waiting) + prefetch
-        # Quick handlers free one place after the other; a claim for each of them would cost more than their work.
+        free = self.slots.free + len(self._starting) - len(self._waiting) + prefetch
         if (
-            free <= prefetch // 2
-            or len(self._completer) >= 2 * (self._calls_at_once + prefetch) * self._per_call
+            free <= prefetch // 2  # a claim for each free slot would cost more than fast handlers do
+            or len(self._completer) >= 2 * (self.slots.size + prefetch) * self._per_call
+            or self._completer.releasing  # a claim now would overtake the jobs being released
         ):
             return 0
         most = max(self._options.batch, min(prefetch * self._per_call, AT_ONCE))
@@ -120,79 +144,118 @@ class Dispatcher:
 
     @property
     def held(self) -> int:
-        """How many jobs it has now, worked on or claimed ahead."""
-        return sum(len(call.jobs) for call in (*self._calls, *self._waiting))
+        """The number of jobs that are running or waiting to start."""
+        return sum(len(call.jobs) for call in (*self.running, *self._waiting, self.suspect) if call)
 
-    def dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
-        """Take what was claimed in hand; ``leased_at`` is ``time.monotonic()`` from before the claim."""
+    @property
+    def busy(self) -> bool:
+        """Whether any job other than the suspect is waiting, running or unsettled."""
+        return bool(self._waiting or self._running or len(self._completer))
+
+    @property
+    def running(self) -> list[Call]:
+        """The calls that have started. Thread-safe."""
+        return list(self._running.values())
+
+    def dispatch(self, claims: Sequence[Claim], leased_at: float, *, start: bool = True) -> None:
+        """Take over claimed jobs.
+
+        Args:
+            leased_at: ``time.monotonic()`` from before the claim.
+            start: if false, release the jobs instead.
+        """
         self.claimed += len(claims)
-        fit, limits, timeouts = self._within_attempts(claims)
-        calls = [_Call() for _ in range(0, len(fit), self._per_call)]
-        losers = chain.from_iterable(repeat(partial(self._note_lost, call), self._per_call) for call in calls)
-        ids, tokens = [claim.id for claim in fit], [claim.token for claim in fit]
-        leases = self._keeper.track_many(zip(ids, tokens, losers, strict=False), leased_at)
-        jobs = list(map(_held_job, fit, limits, leases, repeat(self._records)))
-        for at, call in enumerate(calls):
-            call.jobs = jobs[at * self._per_call : (at + 1) * self._per_call]
-            call.timeout_s = max(timeouts[at * self._per_call : (at + 1) * self._per_call])
-        self._waiting += calls
-        self._start()
+        if not start or leased_at < self._released_at:  # older jobs were released during this claim
+            self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in claims])
+            return
+        claims, limits, timeouts = self._within_attempts(claims)
+        if not claims:
+            return
+        self._context = copy_context()
+        if (at := _first_suspect(claims, limits)) is not None:
+            (self.suspect,) = self._calls_of([claims[at]], [limits[at]], [timeouts[at]], leased_at)
+            self.suspect.start_by = math.inf
+            others = [*claims[:at], *claims[at + 1 :]]
+            self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in others])
+            return
+        self._waiting += self._calls_of(claims, limits, timeouts, leased_at)
+        if self.slots.free:
+            # Any start resets this. Without it, a loop that lags by more than MAX_WAIT_S would never start a job.
+            self._wait_s *= 2
+        self._fill_slots()
+        if self._expiry is None:
+            self._watch_waiting()
+
+    def start_suspect(self) -> None:
+        """Start the call that was waiting to run alone."""
+        call, self.suspect = self.suspect, None
+        if call is not None:
+            self._waiting.append(call)
+            self._fill_slots()
+
+    def give_up_suspect(self, outcome: Later | Release) -> None:
+        """Return the suspect to the queue without running it."""
+        call, self.suspect = self.suspect, None
+        if call is not None and isinstance(outcome, Release):
+            self._release(call.jobs, outcome)
+        elif call is not None and isinstance(outcome, Later):
+            self._settle(call.jobs, {job.id: outcome for job in call.jobs})
+
+    def release_waiting(self) -> None:
+        """Release every job that has not started. Thread-safe."""
+        jobs: list[HeldJob] = []
+        with contextlib.suppress(IndexError):
+            while True:
+                jobs += self._waiting.popleft().jobs
+        if jobs:
+            self._released_at = time.monotonic()
+            self._took_s = max(self._took_s, MAX_WAIT_S)  # no prefetch until handlers are fast again
+            self._release(jobs, Release.UNSTARTED)
+
+    def release_overdue(self) -> None:
+        """Release the waiting jobs if the first is overdue: all of them, to keep their order. Thread-safe."""
+        with contextlib.suppress(IndexError):
+            if time.monotonic() >= self._waiting[0].start_by:
+                self.release_waiting()
 
     async def idle(self) -> None:
-        """Wait until nothing is worked on."""
-        while self._calls or self._waiting:
+        """Wait until no job is running or waiting to start."""
+        while self._running or self._waiting:
             self.changed.clear()
             await self.changed.wait()
 
-    async def cancel(self) -> int:
-        """Stop working at once; what was in hand is not settled. Returns how many jobs that were."""
-        left = [*self._calls, *self._waiting]
-        self._waiting.clear()
-        for call in left:
+    async def interrupt(self) -> None:
+        """Cancel the running handlers, wait briefly for their cleanup, and release every held job."""
+        self.give_up_suspect(Release.UNSTARTED)
+        self.release_waiting()
+        if self._expiry is not None:
+            self._expiry.cancel()
+        for call in self.running:
             self._disarm(call)
-        tasks = [call.task for call in left if call.task is not None]
+            call.override = call.override or Release.INTERRUPTED
+        tasks = [slot.task for slot in (*self._running, *self._starting)]
         for task in tasks:
             task.cancel()
-        if tasks:
-            _, deaf = await asyncio.wait(tasks, timeout=CANCEL_WITHIN_S)
-            if deaf:
-                log.error(
-                    "%d handlers do not end although they were cancelled; left to themselves", len(deaf)
-                )
-        return sum(len(call.jobs) for call in left)
+        try:
+            if tasks:
+                await asyncio.wait(tasks, timeout=CANCEL_WITHIN_S)
+        finally:
+            for slot in [slot for slot in self._running if not slot.task.done()]:
+                self._abandon(slot)
 
-    def overdue(self, outcome: Again, every: bool) -> list[Ending]:
-        """How jobs end whose call's time is up, or all that are worked on; for another thread, if the loop stands."""
-        moment = time.monotonic()
-        late = [call for call in list(self._calls) if every or moment - call.begun_at > call.timeout_s]
-        return [self._ending(job, outcome) for call in late for job in call.jobs if job.lease.held]
+    def ending(self, job: HeldJob, outcome: Outcome) -> Ending:
+        """Return the settlement for an outcome. The lease is kept until the server confirms it."""
+        delay_ms = 0
+        if isinstance(outcome, Again):
+            delay_ms = self._policies.delay_of(job) if outcome.delay_ms is None else outcome.delay_ms
+        return Ending(job.id, job.token, outcome, delay_ms, job.max_attempts, job.lease)
 
     @property
     def _prefetch(self) -> int:
-        """Calls that may wait for others to end: as many as end in a moment, and of no more jobs than two claims."""
+        """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_S``."""
         if self._took_s > PREFETCH_S:
             return 0
-        most = max(1, MOST_PREFETCHED // self._per_call)
-        return min(int(self._calls_at_once * PREFETCH_S / max(self._took_s, 1e-6)), most)
-
-    def _start(self, place: _Place | None = None) -> None:
-        """Begin calls as long as there is room, the first of them at a place that has become free, if there is one."""
-        while self._waiting and len(self._calls) < self._calls_at_once:
-            call = self._waiting.popleft()
-            self._calls.add(call)
-            call.begun_at = time.monotonic()
-            name = f"emq-{call.jobs[0].id}"
-            if place is None:
-                place = _Place(call)
-                place.task = asyncio.create_task(self._run(place), name=name)
-                # Not at the end of what it runs: one that is cancelled before it began runs nothing.
-                place.task.add_done_callback(partial(self._note_result, place))
-            else:
-                place.call = call
-                place.task.set_name(name)
-            call.task, place = place.task, None
-            if call.timeout_s < math.inf:
-                self._arm(call, call.task, call.timeout_s, self._time_out)
+        return min(int(self.slots.size * PREFETCH_S / max(self._took_s, 1e-6)), self._most_prefetched)
 
     def _within_attempts(self, claims: Sequence[Claim]) -> tuple[Sequence[Claim], list[int], list[float]]:
         """Dead-letter the claims that have no attempt left. Return the others, with their limits and timeouts."""
@@ -203,94 +266,158 @@ class Dispatcher:
         for claim, limit in zip(claims, limits, strict=True):
             if claim.attempt > limit:
                 reason = (
-                    f"attempt {claim.attempt} of {limit}: "
-                    "its lease lapsed too often, so it may be killing its workers"
+                    f"no attempts left ({claim.attempt - 1} of {limit} used): "
+                    "its lease expired, so it may be crashing its workers"
                 )
                 self._completer.settle([Ending(claim.id, claim.token, Dead(reason))])
         return list(compress(claims, fit)), list(compress(limits, fit)), list(compress(timeouts, fit))
 
-    async def _run(self, place: _Place) -> Outcomes:
-        """Make a call, and the next ones while they are quick and leave nothing behind: a task for each costs more."""
+    def _calls_of(
+        self, claims: Sequence[Claim], limits: Sequence[int], timeouts: Sequence[float], leased_at: float
+    ) -> list[Call]:
+        size, start_by = self._per_call, min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._wait_s
+        calls = [Call(start_by) for _ in range(0, len(claims), size)]
+        on_lost = chain.from_iterable(repeat(partial(self._note_lost, call), size) for call in calls)
+        ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
+        leases = self._keeper.track_many(zip(ids, tokens, on_lost, strict=False), leased_at)
+        jobs = list(map(_held_job, claims, limits, leases, repeat(self._records)))
+        timed = min(timeouts) < math.inf
+        for at, call in zip(range(0, len(claims), size), calls, strict=True):
+            call.jobs = jobs[at : at + size]
+            if timed:
+                call.timeout_s = max(timeouts[at : at + size])
+        return calls
+
+    def _watch_waiting(self) -> None:
+        self._expiry = None
+        self.release_overdue()
+        with contextlib.suppress(IndexError):
+            wait_s = min(self._waiting[0].start_by - time.monotonic(), MAX_WAIT_S)
+            self._expiry = asyncio.get_running_loop().call_later(wait_s, self._watch_waiting)
+
+    def _fill_slots(self) -> None:
+        for _ in range(min(self.slots.free, len(self._waiting) - len(self._starting))):
+            slot = self.slots.take()
+            self._starting.add(slot)
+            slot.task = asyncio.create_task(self._run(slot), context=self._context.copy())
+            slot.task.add_done_callback(partial(self._note_exit, slot))
+
+    async def _run(self, slot: Slot) -> None:
+        """Make one call, and more while they are fast and leave no state behind: a task for each costs more."""
+        self._starting.discard(slot)
+        slot.enter()
         context, until = copy_context(), time.monotonic() + QUICK_S
-        while (call := place.call) is not None:
+        while (call := self._start_next(slot)) is not None:
             held = list(compress(call.jobs, held_of([job.lease for job in call.jobs])))
             outcomes = await self._work(held) if held else {}
+            self._end(slot, outcomes)
             if (
-                place.task.cancelling()
-                or call not in self._calls
+                slot.task.cancelling()
+                or slot.threads
+                or not slot.open
                 or time.monotonic() > until
                 or not _alike(copy_context(), context)
             ):
-                return outcomes
-            place.call = None
-            self._end(call, outcomes, place)
-        return {}
+                return
 
-    def _arm(self, call: _Call, task: _Task, seconds: float, then: Callable[[_Call, _Task], None]) -> None:
+    def _start_next(self, slot: Slot) -> Call | None:
+        """Take the next call at the last moment: a handler ahead of it may have blocked the loop."""
+        try:
+            call = self._waiting.popleft()
+        except IndexError:
+            return None
+        call.started_at = time.monotonic()
+        if call.started_at > call.start_by:
+            self._waiting.appendleft(call)
+            self.release_waiting()
+            return None
+        call.slot, self._running[slot], self._wait_s = slot, call, MAX_WAIT_S
+        slot.task.set_name(f"emq-{call.jobs[0].id}")
+        if call.timeout_s < math.inf:
+            self._arm(slot, call.timeout_s, self._time_out)
+        return call
+
+    def _arm(self, slot: Slot, seconds: float, then: Callable[[Slot], None]) -> None:
+        call = self._running[slot]
         self._disarm(call)
-        call.timer = asyncio.get_running_loop().call_later(seconds, then, call, task)
+        call.timer = asyncio.get_running_loop().call_later(seconds, then, slot)
 
-    def _disarm(self, call: _Call) -> None:
+    def _disarm(self, call: Call) -> None:
         if call.timer is not None:
             call.timer.cancel()
 
-    def _note_lost(self, call: _Call, lease: Lease) -> None:
-        """Stop working once nothing that is worked on is ours any more."""
+    def _note_lost(self, call: Call, lease: Lease) -> None:
+        """Cancel a call once it has lost all of its jobs."""
         call.lost += 1
-        if call.lost == len(call.jobs):
-            self._cancel(call)
+        if call.lost == len(call.jobs) and call.slot is not None and call.override is None:
+            self._cancel(call.slot)
 
-    def _time_out(self, call: _Call, task: _Task) -> None:
-        """A call takes longer than it may."""
-        if task.done():
+    def _time_out(self, slot: Slot) -> None:
+        call = self._running[slot]
+        if slot.task.done():
+            return
+        if (left_s := call.time_left_s) > 0:
+            self._arm(slot, left_s, self._time_out)
             return
         reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
-        stack = stack_of(task)
+        stack = stack_of(slot.task)
         log.warning("%s for %s, and is cancelled. It waited here:\n%s", reason, named(call.jobs), stack)
-        call.late = Again(error=reason, traceback=stack)
-        self._cancel(call)
+        call.override = Again(error=reason, traceback=stack)
+        self._cancel(slot)
 
-    def _cancel(self, call: _Call) -> None:
-        """Have a call end, and let it go when it does not."""
-        if call.task is not None and call in self._calls:
-            call.task.cancel()
-            within_s = min(CANCEL_WITHIN_S, self._options.lease_ms / 2000)
-            self._arm(call, call.task, within_s, self._let_go)
+    def _cancel(self, slot: Slot) -> None:
+        slot.task.cancel()
+        self._arm(slot, min(CANCEL_WITHIN_S, self._options.lease_ms / 2000), self._abandon)
 
-    def _let_go(self, call: _Call, task: _Task) -> None:
-        """A handler that ignores its cancellation keeps neither its jobs nor its place."""
-        log.error(
-            "the handler of %s does not end although it was cancelled; its place is free", named(call.jobs)
-        )
-        task.cancel()  # perhaps what hangs is its clean-up
-        jobs = call.jobs
-        self._end(call, {})
+    def _abandon(self, slot: Slot) -> None:
+        """Take the jobs and the slot away from a handler that ignores its cancellation."""
+        jobs = self._running[slot].jobs
+        log.error("the handler of %s ignored its cancellation and was abandoned", named(jobs))
+        slot.task.cancel()  # its cleanup may be what hangs
+        self._end(slot, {})
+        self.slots.close(slot)
         for job in jobs:
             job.lease.lose()
 
-    def _note_result(self, place: _Place, task: _Task) -> None:
-        error = None if task.cancelled() else task.exception()
-        if error is not None:
-            log.error("a worker's own fault; the jobs' leases will lapse", exc_info=error)
-        call = place.call
-        if call is not None and call in self._calls:
-            self._end(call, {} if task.cancelled() or error is not None else task.result())
-
-    def _end(self, call: _Call, outcomes: Outcomes, place: _Place | None = None) -> None:
-        """Pass on what a call came to, however it ended."""
-        self._disarm(call)
-        self._calls.discard(call)
-        if call.late is not None:
-            outcomes = dict.fromkeys([job.id for job in call.jobs], call.late)
-        # A slow call is believed at once, a quick one bit by bit.
-        took_s = time.monotonic() - call.begun_at
-        self._took_s = took_s if self._took_s == math.inf else max(took_s, 0.8 * self._took_s + 0.2 * took_s)
+    def _note_exit(self, slot: Slot, task: asyncio.Task[None]) -> None:
+        if not task.cancelled() and (error := task.exception()) is not None:
+            log.error("internal error in the worker; the leases of its jobs will expire", exc_info=error)
+        self._starting.discard(slot)
         try:
-            self._settle(call.jobs, outcomes)
-            call.jobs = []  # a lease knows its call: without this, each job would wait for the garbage collector
-            self._start(place)
+            self._end(slot, {})
         finally:
-            self.changed.set()
+            self.slots.close(slot)
+
+    def _note_free_slot(self) -> None:
+        self._fill_slots()
+        self.changed.set()
+
+    def _end(self, slot: Slot, outcomes: Outcomes) -> None:
+        """Settle the jobs of the slot's call, if it still has one."""
+        if (call := self._running.pop(slot, None)) is None:
+            return
+        self._disarm(call)
+        self.changed.set()
+        # One slow call stops prefetching at once; fast calls restore it gradually.
+        took_s = time.monotonic() - call.started_at
+        self._took_s = took_s if self._took_s == math.inf else max(took_s, 0.8 * self._took_s + 0.2 * took_s)
+        # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
+        jobs, call.jobs, call.slot = call.jobs, [], None
+        if slot.threads and slot.task.cancelling():
+            log.warning(
+                "the handler of %s was cancelled, but its thread keeps a slot until it returns", named(jobs)
+            )
+        if call.override is None:
+            self._settle(jobs, outcomes)
+            return
+        if isinstance(call.override, Release):
+            self._release(jobs, call.override)
+        else:
+            self._settle(jobs, dict.fromkeys([job.id for job in jobs], call.override))
+        if slot.threads or isinstance(call.override, Release):
+            self._keeper.untrack(*(job.lease for job in jobs))
+            for job in jobs:
+                job.lease.lose()  # a thread cannot be cancelled, but it can check its lease
 
     def _settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
         held_all = held_of([job.lease for job in jobs])
@@ -298,35 +425,45 @@ class Dispatcher:
             self._completer.complete(jobs)
             return
         endings: list[Ending] = []
-        left: list[Lease] = []
         for job, held in zip(jobs, held_all, strict=True):
             if held and job.id in outcomes:
-                endings.append(self._ending(job, outcomes[job.id]))
+                endings.append(self.ending(job, outcomes[job.id]))
             else:
-                self.cancelled += job.lease.cancelled
-                self.lost += not held and not job.lease.cancelled
-                left.append(job.lease)
+                self._drop(job, held)
         if endings:
             self._completer.settle(endings)
-        if left:
-            self._keeper.untrack(*left)
 
-    def _ending(self, job: HeldJob, outcome: Outcome) -> Ending:
-        delay_ms = 0
-        if isinstance(outcome, Again):
-            delay_ms = self._policies.delay_of(job) if outcome.delay_ms is None else outcome.delay_ms
-        # Its lease is kept until the server has said what became of it: settling may take longer than a lease.
-        return Ending(job.id, job.token, outcome, delay_ms, job.max_attempts, job.lease)
+    def _release(self, jobs: Sequence[HeldJob], how: Release) -> None:
+        endings: list[Ending] = []
+        for job, held in zip(jobs, held_of([job.lease for job in jobs]), strict=True):
+            self._drop(job, held)
+            if held:
+                endings.append(Ending(job.id, job.token, how))
+        self._completer.release(endings)
+
+    def _drop(self, job: HeldJob, held: bool) -> None:
+        self.cancelled += job.lease.cancelled
+        self.lost += not held and not job.lease.cancelled
+        self._keeper.untrack(job.lease)
+
+
+def _first_suspect(claims: Sequence[Claim], limits: Sequence[int]) -> int | None:
+    """Return the index of the first job that must run alone."""
+    if Suspect in map(type, claims):
+        for at, claim in enumerate(claims):
+            if isinstance(claim, Suspect) and claim.strikes >= min(STRIKES, limits[at]):
+                return at
+    return None
 
 
 def _alike(one: Context, other: Context) -> bool:
-    """Whether both hold the same objects; whether those are equal is their own business."""
+    """Return whether two contexts hold identical objects. Equality would call user code."""
     return len(one) == len(other) and all(other.get(var) is value for var, value in one.items())
 
 
 def _held_job(claim: Claim, max_attempts: int, lease: Lease, records: JobRecords) -> HeldJob:
     id, payload, token, group, uncounted = claim
-    # A named tuple's own constructor takes twice as long, and there is one for each job.
+    # A named tuple's own constructor takes twice as long, and this runs for every job.
     return tuple.__new__(
         HeldJob, (id, payload, token, token - uncounted, group, lease, max_attempts, records)
     )

@@ -33,13 +33,13 @@ Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awai
 
 
 class _Answers:
-    """Reads what a handler answers. A value that is no outcome, as in ``return await send()``, means done."""
+    """Interprets a handler's return value. Any other value than an outcome means done."""
 
     def __init__(self) -> None:
         self._told = False
 
     def outcome(self, answer: object) -> Outcome:
-        """What ``answer`` says about a job."""
+        """Return the outcome of one job."""
         if isinstance(answer, Result | Again | Later | Dead):
             return answer
         if answer is not DONE and answer is not None:
@@ -47,7 +47,7 @@ class _Answers:
         return DONE
 
     def outcomes(self, jobs: Sequence[HeldJob], answer: object) -> Outcomes:
-        """What ``answer`` says about each of many jobs."""
+        """Return the outcome of each job in a batch."""
         if not isinstance(answer, Mapping):
             return dict.fromkeys([job.id for job in jobs], self.outcome(answer))
         if not any(map(_is_outcome, answer.values())):
@@ -55,10 +55,10 @@ class _Answers:
         given = {job.id for job in jobs}
         unnamed: Outcome = DONE
         if unknown := [id for id in answer if id not in given]:
-            # One of them may be a job of these, misspelt: silence about a job no longer means that it is done.
+            # An unknown id may be a misspelt one, so a missing id no longer means that its job is done.
             sentence = (
-                f"the handler answered for {len(unknown)} jobs that it was not given, such as {unknown[0]!r:.80}; "
-                "those of which it said nothing are tried again. It must answer with the ids that it was given"
+                f"the handler returned {len(unknown)} ids that it was not given, such as {unknown[0]!r:.80}; "
+                "the jobs missing from its result are retried"
             )
             log.error(sentence)
             unnamed = Again(error=sentence)
@@ -68,8 +68,8 @@ class _Answers:
         if not self._told:
             self._told = True
             log.warning(
-                "the handler answers with a value of its own (%s), so its jobs are done; an outcome is emq.DONE, "
-                "emq.Result, emq.Again, emq.Later or emq.Dead",
+                "the handler returned a value that is not an outcome (%s), so its jobs are done; the outcomes are "
+                "emq.DONE, emq.Result, emq.Again, emq.Later and emq.Dead",
                 type(answer).__name__,
             )
 
@@ -81,13 +81,13 @@ def _is_outcome(answer: object) -> bool:
 def each(
     handler: EachHandler, middleware: Sequence[Middleware], delay_of: Callable[[HeldJob], int]
 ) -> Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]:
-    """Run ``handler`` for one job: returning means done, raising means again or dead.
+    """Wrap a handler of single jobs.
 
     Args:
         delay_of: returns the milliseconds until the next attempt of a job that failed.
 
     Raises:
-        MalformedArgument: it is a plain function, or some middleware is.
+        MalformedArgument: the handler or a middleware is not async.
     """
     require_async(handler, "handler")
     handler = _surrounded(handler, middleware)
@@ -106,10 +106,10 @@ def each(
 def batch(
     handler: BatchHandler, middleware: Sequence[Middleware] = ()
 ) -> Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]:
-    """Run ``handler`` for many jobs: what it does not name is done; raising is the outcome of all.
+    """Wrap a batch handler. Jobs missing from its result are done, and an exception applies to all jobs.
 
     Raises:
-        MalformedArgument: it is a plain function, or some middleware is.
+        MalformedArgument: the handler or a middleware is not async.
     """
     require_async(handler, "batch")
     handler = _surrounded(handler, middleware)
@@ -128,7 +128,7 @@ def batch(
 def _surrounded(
     handler: Callable[[Any], Awaitable[object]], middleware: Sequence[Middleware]
 ) -> Callable[[Any], Awaitable[object]]:
-    """The handler with all middleware around it, the first outermost; the handler itself where there is none."""
+    """Wrap the handler in its middleware, with the first outermost."""
     for outer in reversed(middleware):
         require_async(outer, "middleware")
         handler = partial(_call, outer, handler)
@@ -146,15 +146,15 @@ def require_async(handler: object, name: str) -> None:
     calls_async = callable(called) and iscoroutinefunction(type(called).__call__)
     if not calls_async and not iscoroutinefunction(called):
         raise MalformedArgument(
-            f"{name}={handler!r:.80} is no async function: begin it with `async def`, and call what blocks in it "
-            "with `await asyncio.to_thread(...)`"
+            f"{name} must be an async function, not {handler!r:.80}: define it with `async def`, "
+            "and run blocking code with `await asyncio.to_thread(...)`"
         )
 
 
 def _failure(
     error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
 ) -> Outcome:
-    """The outcome of a handler that raised; what is not the handler's own doing goes on up."""
+    """Return the outcome for a handler's exception. Re-raise an interrupt or a cancellation from outside."""
     _begin_with_the_handler(error)
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or _traceback(error)
@@ -168,14 +168,14 @@ def _failure(
             raise error
     if not isinstance(error, Exception):
         log.error(
-            "the handler of %s raised %s, which does not end a worker", named(jobs), type(error).__name__
+            "the handler of %s raised %s, which does not stop the worker", named(jobs), type(error).__name__
         )
     job, delay_ms, then = jobs[0], None, ""
     if job.attempt >= job.max_attempts:
-        then = ", the last: it is a dead letter"
-    elif delay_of is not None:  # else each of many jobs has its own
+        then = "; dead-lettering it"
+    elif delay_of is not None:  # in a batch, each job has its own delay
         delay_ms = delay_of(job)
-        then = f", again in {delay_ms / 1000:.1f} s"
+        then = f"; retrying in {delay_ms / 1000:.1f} s"
     log.warning(
         "the handler of %s failed in attempt %d of %d%s",
         named(jobs), job.attempt, job.max_attempts, then, exc_info=error,
@@ -184,21 +184,21 @@ def _failure(
 
 
 def _begin_with_the_handler(error: BaseException) -> None:
-    """Leave out of its traceback how a worker calls a handler, which is the same each time."""
+    """Remove the worker's own frames from the start of the traceback."""
     trace = error.__traceback__
     while trace is not None and trace.tb_frame.f_globals.get("__name__", "").startswith("emq.worker."):
         trace = trace.tb_next
-    if trace is not None:  # else it is a fault of a worker's own
+    if trace is not None:  # otherwise the error is the worker's own
         error.__traceback__ = trace
 
 
 def named(jobs: Sequence[HeldJob]) -> str:
-    """The jobs of one call, for the log."""
+    """Describe the jobs of one call for the log."""
     return jobs[0].id if len(jobs) == 1 else f"{len(jobs)} jobs from {jobs[0].id} on"
 
 
-def stack_of(task: asyncio.Task[Outcomes]) -> str:
-    """Where a task waits, in the form of a traceback."""
+def stack_of(task: asyncio.Task[Any]) -> str:
+    """Format the stack of a suspended task as a traceback."""
     frames: list[tuple[FrameType, int]] = []
     awaited: object = task.get_coro()
     while (frame := getattr(awaited, "cr_frame", None)) is not None:
@@ -208,5 +208,5 @@ def stack_of(task: asyncio.Task[Outcomes]) -> str:
 
 
 def _traceback(error: BaseException) -> str:
-    """What Python prints of it, at most 20 calls of each exception."""
+    """Format a traceback with at most 20 frames for each exception."""
     return "".join(traceback.format_exception(error, limit=-20))

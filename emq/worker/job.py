@@ -13,12 +13,12 @@ from .lease import Lease, now
 
 
 class JobRecords:
-    """Keeps it in the rows of the jobs, as long as they are ours; one for a worker.
+    """Stores progress, logs and checkpoints in the rows of one worker's jobs.
 
-    Each verb raises ``LeaseLost`` when the job is not ours any more, and the errors of the queue's own verbs.
+    The methods that write raise ``LeaseLost`` if the worker no longer holds the job.
 
     Args:
-        queue: the worker's.
+        queue: the worker's queue.
         lease_ms: the length of the worker's leases.
     """
 
@@ -40,28 +40,28 @@ class JobRecords:
         return self._queue
 
     async def progress(self, lease: Lease, value: str) -> None:
-        """How far the job has come."""
+        """Store the job's progress."""
         async with self._holding(lease):
             await self._queue.admin.update_progress(lease.id, value)
 
     async def log(self, lease: Lease, line: str) -> None:
-        """One more line of its log."""
+        """Append a line to the job's log."""
         async with self._holding(lease):
             await self._queue.admin.add_log(lease.id, line)
 
     async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
-        """What the next attempt may go on from; the lease ends a whole lease from now."""
+        """Store a checkpoint and extend the lease."""
         sent_at, lease_s = now(), self._lease_ms / 1000
         async with self._holding(lease):
             await self._queue.checkpoint(lease.id, lease.token, data, self._lease_ms)
         lease.renew(sent_at + lease_s, sent_at + lease_s / 3)
 
     async def restore(self, lease: Lease) -> bytes | None:
-        """The last of these."""
+        """Return the last checkpoint."""
         return await self._queue.restore(lease.id)
 
     async def children(self, lease: Lease) -> Children:
-        """What its children came to."""
+        """Return the results of the job's children."""
         return await self._queue.flows.children(lease.id)
 
     @contextlib.asynccontextmanager
@@ -77,7 +77,7 @@ class JobRecords:
 
 
 async def note_cancelled(queue: Queue, leases: Sequence[Lease]) -> None:
-    """Have leases that are about to be lost say whether their jobs were cancelled, if that can be learned now."""
+    """Set ``cancelled`` on leases that are about to be lost, if the server can be asked."""
     with contextlib.suppress(EmqError, OSError):
         states = await queue.admin.states([lease.id for lease in leases])
         for lease, state in zip(leases, states, strict=True):
@@ -95,17 +95,17 @@ class _NoRecords(JobRecords):
 
 
 class HeldJob(NamedTuple):
-    """A claimed job in the hands of a handler.
+    """A claimed job, as a handler receives it.
 
     Attributes:
         id: the JOB id.
         payload: the bytes it was enqueued with.
         token: the fencing token of this claim.
-        attempt: which attempt this is, from 1; lapsed leases count, delays do not.
-        group: the lane it belongs to, if any.
-        max_attempts: the job is dead when it fails in this attempt.
-        lease: asks whether the job is still ours: ``job.lease.held``, ``job.lease.check()``.
-        records: where the verbs below keep things.
+        attempt: the number of this attempt, from 1. Delays, releases and crashes of other jobs do not count.
+        group: its lane, if any.
+        max_attempts: the job is dead if this attempt number fails.
+        lease: whether the worker still holds the job: ``job.lease.held``, ``job.lease.check()``.
+        records: the storage behind the methods below.
     """
 
     id: str
@@ -136,8 +136,8 @@ class HeldJob(NamedTuple):
         """Store the job's progress as text, truncated at 1 MiB, and publish it as an event.
 
         Raises:
-            LeaseLost: the job is not ours any more: stop, and write nothing for it.
-            ServerRefused, NotSent, Uncertain: as their names say; repeating is safe.
+            LeaseLost: the worker no longer holds the job. Stop, and write nothing for it.
+            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
         """
         await self.records.progress(self.lease, str(value))
 
@@ -150,9 +150,9 @@ class HeldJob(NamedTuple):
         await self.records.log(self.lease, line)
 
     async def checkpoint(self, data: str | bytes) -> None:
-        """Keep what the next attempt may go on from, in place of what was kept before, and the job for a lease more.
+        """Replace the data that the next attempt can resume from, and extend the lease in the same step.
 
-        Both happen in one step, and only while the job is ours. It does not move ``timeout_ms``.
+        This does not extend ``timeout_ms``.
 
         Raises:
             LeaseLost, ServerRefused, NotSent, Uncertain: as for :meth:`progress`.
@@ -160,18 +160,18 @@ class HeldJob(NamedTuple):
         await self.records.checkpoint(self.lease, data)
 
     async def restore(self) -> bytes | None:
-        """What the last checkpoint kept, in whichever attempt; ``None`` when there was none.
+        """Return the last checkpoint of any attempt, or ``None``.
 
         Raises:
-            ServerRefused, NotSent, Uncertain: as their names say.
+            ServerRefused, NotSent, Uncertain: the call failed.
         """
         return await self.records.restore(self.lease)
 
     async def children(self) -> Children:
-        """What the children of the job came to; of one that is no parent of a flow, nothing.
+        """Return the results and failures of the job's children. Both are empty if it is not a parent.
 
         Raises:
-            ServerRefused, NotSent, Uncertain: as their names say.
+            ServerRefused, NotSent, Uncertain: the call failed.
         """
         return await self.records.children(self.lease)
 

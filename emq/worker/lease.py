@@ -1,4 +1,4 @@
-"""One lease: whether a claimed job is still this worker's, told by the clock alone."""
+"""A lease: whether this worker still holds a job, judged by the local clock."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from ..errors import LeaseLost
 OnLost = Callable[["Lease"], None]
 _Waiter = tuple[asyncio.AbstractEventLoop, "asyncio.Future[None]"]
 
-# One for all leases: it is held for a handful of instructions, and there may be thousands of leases a second.
+# One lock serves all leases: it is held only briefly, and thousands of leases may be created each second.
 _lock = threading.Lock()
 
 log: logging.Logger = logging.getLogger("emq.leases")
 
 
 def current_loop() -> asyncio.AbstractEventLoop | None:
-    """The event loop that a callback for a lost lease is called on: the one that runs here, if there is one."""
+    """Return the running event loop, if any. Callbacks for lost leases run on it."""
     try:
         return asyncio.get_running_loop()
     except RuntimeError:
@@ -30,10 +30,10 @@ def current_loop() -> asyncio.AbstractEventLoop | None:
 
 
 class Lease:
-    """The right to work on one claimed job, up to a moment that a lease keeper moves forward.
+    """The right to work on one claimed job until a deadline, which a lease keeper extends.
 
-    It is lost once that moment is past, or the server said that the job is no longer ours, and then it stays
-    lost. Ask it from any thread; nothing is sent.
+    It is lost permanently when the deadline passes or the server refuses an extension. Checking it is thread-safe and
+    sends nothing.
 
     Attributes:
         id: the job.
@@ -81,7 +81,7 @@ class Lease:
 
     @property
     def held(self) -> bool:
-        """Whether the job is surely still ours; once ``False`` it stays ``False``."""
+        """Whether the worker certainly still holds the job. Once ``False``, it stays ``False``."""
         if self._lost:
             return False
         if now() < self._until:
@@ -92,14 +92,14 @@ class Lease:
 
     @property
     def until(self) -> float:
-        """When it lapses unless it is renewed, in seconds of :func:`now`."""
+        """The deadline, in seconds of :func:`now`."""
         return self._until
 
     def check(self) -> None:
-        """Do nothing while the job is ours.
+        """Check that the worker still holds the job.
 
         Raises:
-            LeaseLost: it may be somebody else's: stop, and write nothing for it.
+            LeaseLost: another worker may have it. Stop, and write nothing for it.
         """
         if not self.held:
             raise LeaseLost(
@@ -122,7 +122,7 @@ class Lease:
                     waiting.remove(entry)
 
     def renew(self, until: float, renew_at: float) -> bool:
-        """Move the end forward, unless it came first; for the keeper."""
+        """Extend the deadline. Return false if the lease is already lost."""
         with _lock:
             if self._lost or now() >= self._until:
                 self._lost = True
@@ -132,7 +132,7 @@ class Lease:
             return True
 
     def lose(self) -> None:
-        """It is lost from now on, and those who want to know are told, once; for the keeper."""
+        """Mark the lease as lost, and notify its waiters and its callback once."""
         with _lock:
             self._lost = True
             if self._notified:
@@ -140,14 +140,14 @@ class Lease:
             self._notified = True
             waiting = list(self._waiting or ())
         for loop, future in waiting:
-            with contextlib.suppress(RuntimeError):  # that loop is closed: nobody waits there any more
+            with contextlib.suppress(RuntimeError):  # that loop is closed
                 loop.call_soon_threadsafe(_wake, future)
         if self._on_lost is None:
             return
         if self._loop is None:
             try:
                 self._call_back()
-            except BaseException:  # this is the keeper's thread, and if it ended, every lease would lapse
+            except BaseException:  # this is the keeper's thread, and if it ended, every lease would expire
                 log.exception("the callback for the lost lease of %s failed", self.id)
             return
         with contextlib.suppress(RuntimeError):
@@ -162,7 +162,7 @@ class Lease:
 
 
 def held_of(leases: Sequence[Lease]) -> list[bool]:
-    """``held`` of each, by one look at the clock for all that are."""
+    """Return ``held`` of each lease, reading the clock once."""
     moment = now()
     return [(moment < lease._until and not lease._lost) or lease.held for lease in leases]
 

@@ -9,7 +9,7 @@ import math
 import threading
 import time
 from collections import Counter
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from operator import attrgetter
 from typing import TypeAlias
 
@@ -29,14 +29,14 @@ _RENEW_AT = attrgetter("renew_at")
 
 
 class LeaseTable:
-    """The tracked leases of one keeper. Any thread may add and drop; one thread asks and settles.
+    """The leases that one keeper tracks. Any thread may add and drop; only the keeper's thread renews.
 
     Args:
-        lease_s: the length of a lease, seconds.
+        lease_s: the length of a lease in seconds.
 
     Attributes:
-        extended: how many leases were moved forward, counted each time.
-        lost: how many leases were lost while they were tracked.
+        extended: the number of extensions.
+        lost: the number of leases that were lost while tracked.
     """
 
     def __init__(self, lease_s: float) -> None:
@@ -51,19 +51,19 @@ class LeaseTable:
         return len(self._leases)
 
     def add(self, leases: Sequence[Lease]) -> bool:
-        """Track leases; whether one needs its renewal before the moment that ``next_wake`` told."""
+        """Track leases. Return whether one must be renewed before the time that ``next_wake`` returned."""
         with self._lock:
             self._leases.update(dict.fromkeys(leases))
             return min(map(_RENEW_AT, leases), default=math.inf) < self._wake_at
 
     def drop(self, leases: Iterable[Lease]) -> None:
-        """Track them no more, and never report them lost."""
+        """Stop tracking leases, without reporting them as lost."""
         with self._lock:
             for lease in leases:
                 self._leases.pop(lease, None)
 
     def next_wake(self, not_before: float) -> float:
-        """When there is something to do: a renewal (not earlier than ``not_before``) or a lapse."""
+        """Return the time of the next renewal, not earlier than ``not_before``, or of the next expiry."""
         with self._lock:
             renewal = min((lease.renew_at for lease in self._leases), default=math.inf)
             lapse = min((lease.until for lease in self._leases), default=math.inf)
@@ -71,7 +71,7 @@ class LeaseTable:
             return self._wake_at
 
     def renewable(self) -> list[Lease]:
-        """All that may be renewed; those that lapsed by the clock are lost and told."""
+        """Return the leases that are still held, and lose those that have expired."""
         with self._lock:
             self._wake_at = -math.inf  # awake now, so nothing needs to wake the keeper
             leases = list(self._leases)
@@ -96,10 +96,10 @@ class LeaseTable:
         self.lose(gone)
 
     def lose(self, leases: Sequence[Lease]) -> None:
-        """Track them no more: they are lost, and told."""
+        """Stop tracking leases and report them as lost."""
         for lease in leases:
             with self._lock:
-                # Dropped since it was asked for: its job was settled, and the server told the truth too late.
+                # If it was dropped during the call, its job was settled and the refusal is expected.
                 tracked = lease in self._leases
                 self._leases.pop(lease, None)
             if tracked:
@@ -113,30 +113,32 @@ STOP_WITHIN_S = 5.0
 _LOOK_EVERY_S = 0.005
 
 Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
-"""Awaited before each beat, on the keeper's thread: which of these leases are not to be extended, but lost."""
+"""Awaited on the keeper's thread before each extension. Returns the leases to give up."""
+
+Watch: TypeAlias = Callable[[Callable[[], Awaitable[Jobs]]], Coroutine[None, None, None]]
+"""Runs on the keeper's thread until the keeper stops. Its argument returns the queue on the keeper's connection."""
 
 
 class LeaseKeeper:
-    """Renews every tracked lease with one ``extend_locks`` each third of a lease; sends nothing when none is.
+    """Extends all tracked leases with one ``extend_locks`` call every third of a lease.
 
-    It beats on a thread, an event loop and a connection of its own, so that a handler that blocks its event
-    loop does not lose its job. A lease that the server does not extend is lost, dropped, and called back
-    once. A beat that fails is repeated soon; if that goes on until a lease has surely lapsed, it is lost too.
+    It has its own thread, event loop and connection. A lease that the server refuses to extend is lost, and its
+    callback is called once. A failed call is retried until the lease has expired by the local clock.
 
     Args:
         url: the queue server, as for ``emq.connect``.
         queue: the queue's name.
-        lease_ms: the length of a lease, milliseconds, the same that the jobs are claimed with.
+        lease_ms: the length of a lease, the same as in the claims.
         wire: as for ``emq.connect``.
 
     Attributes:
-        failed: how many beats the server did not answer.
-        executor: what ran the last beat, ``native`` or ``scripts``.
+        failed: the number of failed extension calls.
+        executor: what ran the last call, ``native`` or ``scripts``.
     """
 
     def __init__(self, url: str, queue: str, lease_ms: int = 30_000, *, wire: Wire = "auto") -> None:
         if lease_ms <= 0:
-            raise ValueError(f"lease_ms is {lease_ms}: give whole milliseconds, more than 0")
+            raise ValueError(f"lease_ms must be at least 1, not {lease_ms}")
         self._url = url
         self._queue = queue
         self._wire: Wire = wire
@@ -156,12 +158,12 @@ class LeaseKeeper:
 
     @property
     def beats(self) -> int:
-        """How many beats the server answered."""
+        """The number of successful extension calls."""
         return sum(self._answered.values())
 
     @property
     def stats(self) -> LeaseStats:
-        """What it did so far."""
+        """The counters since the keeper was created."""
         return LeaseStats(
             tracked=len(self._tracked),
             native=self._answered["native"],
@@ -176,39 +178,38 @@ class LeaseKeeper:
         """How many leases were lost while they were tracked."""
         return self._tracked.lost
 
-    def start(self, guard: Guard | None = None) -> None:
-        """Begin to beat; does nothing when it does already. Without a guard it keeps whatever it tracks."""
+    def start(self, guard: Guard | None = None, watch: Watch | None = None) -> None:
+        """Start the thread, unless it is running. Without a guard, every tracked lease is extended."""
         if self._beater is None:
-            self._beater = _Beater(self, self._tracked, self._lease_ms, guard)
+            self._beater = _Beater(self, self._tracked, self._lease_ms, guard, watch)
 
     def stop(self) -> None:
-        """Beat no more and close the connection; what is tracked lapses. Blocks for a moment at most."""
+        """Stop the thread and close its connection, blocking briefly. Tracked leases then expire."""
         beater, self._beater = self._beater, None
         if beater is not None:
             beater.signal()
             beater.thread.join(STOP_WITHIN_S)
 
     def signal(self) -> None:
-        """Begin to stop, at once and without waiting; then wait in :meth:`stopped`, or call :meth:`stop`."""
+        """Tell the thread to stop, without waiting. Follow with :meth:`stopped` or :meth:`stop`."""
         if self._beater is not None:
             self._beater.signal()
 
     async def stopped(self, within_s: float = STOP_WITHIN_S) -> None:
-        """Wait for that, ``within_s`` seconds at most, without a thread of the pool: handlers may hold them all."""
+        """Wait up to ``within_s`` seconds for the thread to end. This needs no executor thread."""
         beater, self._beater = self._beater, None
         deadline = time.monotonic() + within_s
         while beater is not None and beater.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110 a thread ends
             await asyncio.sleep(_LOOK_EVERY_S)
 
     def track(self, id: str, token: int, leased_at: float, on_lost: OnLost | None = None) -> Lease:
-        """Keep the lease of a claimed job from now on. From any thread, at once.
+        """Start extending the lease of a claimed job. Thread-safe and non-blocking.
 
         Args:
             id: the job.
             token: the fencing token that the claim returned.
             leased_at: ``time.monotonic()`` from before the claim was sent.
-            on_lost: called once when the lease is lost: on the event loop this is called in, or on the
-                keeper's thread when there is none.
+            on_lost: called once when the lease is lost, on the caller's event loop or else on the keeper's thread.
         """
         (lease,) = self.track_many([(id, token, on_lost)], leased_at)
         return lease
@@ -227,21 +228,21 @@ class LeaseKeeper:
         return leases
 
     def untrack(self, *leases: Lease) -> None:
-        """Renew them no more; they are not reported lost from now on. From any thread, at once."""
+        """Stop extending leases, without reporting them as lost. Thread-safe and non-blocking."""
         self._tracked.drop(leases)
 
     async def connect(self) -> tuple[Connector, Jobs]:
-        """A connection for one beating thread."""
+        """Open a connection for the keeper's thread."""
         conn = await open_connector(self._url, self._wire)
         try:
-            await conn.look_for_native()  # here, because a beat may be shorter than one exchange more
+            await conn.look_for_native()  # now, because an extension may have no time for another round trip
         except BaseException:
             await conn.close()
             raise
         return conn, Jobs(conn, self._queue)
 
     def note(self, failure: Exception | None, failures: int) -> None:
-        """Count a beat, and tell the log of the first failure in a row and of their end."""
+        """Count an extension call. Log the first of consecutive failures, and the recovery."""
         if failure is None:
             self._answered[self.executor] += 1
             if failures:
@@ -259,15 +260,21 @@ class LeaseKeeper:
 
 
 class _Beater:
-    """The beating thread of a keeper: its event loop, its connection, its failures in a row."""
+    """The keeper's thread, with its event loop and connection."""
 
     def __init__(
-        self, keeper: LeaseKeeper, tracked: LeaseTable, lease_ms: int, guard: Guard | None = None
+        self,
+        keeper: LeaseKeeper,
+        tracked: LeaseTable,
+        lease_ms: int,
+        guard: Guard | None,
+        watch: Watch | None,
     ) -> None:
         self._keeper = keeper
         self._tracked = tracked
         self._lease_ms = lease_ms
         self._guard = guard
+        self._watch = watch
         self._backoff = exponential(max(lease_ms // 30, 1), max(lease_ms // 10, 1))
         self._loop = asyncio.new_event_loop()
         self._woken = asyncio.Event()
@@ -303,21 +310,29 @@ class _Beater:
     async def _run(self) -> None:
         self._task = asyncio.current_task()
         not_before = -math.inf
+        watching = [] if self._watch is None else [asyncio.create_task(self._watch(self._queue))]
         try:
             while not self._stopping:
                 await self._sleep_until(self._tracked.next_wake(not_before))
                 leases = self._tracked.renewable()
                 if leases:
-                    self._connection()  # before the first beat is due: a slow line is open by then
+                    self._connection()  # early, so that a slow connection is open for the first extension
                 due = min((lease.renew_at for lease in leases), default=math.inf)
                 if max(due, not_before) <= now():
                     await self._beat(leases)
                     not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
         finally:
+            for task in watching:
+                task.cancel()
+            await asyncio.gather(*watching, return_exceptions=True)
             await self._disconnect(self._connecting)
 
+    async def _queue(self) -> Jobs:
+        _, jobs = await asyncio.shield(self._connection())
+        return jobs
+
     def _connection(self) -> asyncio.Task[tuple[Connector, Jobs]]:
-        """The connection, open or being opened; that is no part of a beat, it may take longer than one."""
+        """Return the task that opens the connection. Connecting may outlast one extension call."""
         connecting = self._connecting
         if connecting is None or (
             connecting.done() and (connecting.cancelled() or connecting.exception() is not None)
@@ -344,7 +359,7 @@ class _Beater:
                 await self._woken.wait()
 
     async def _beat(self, leases: Sequence[Lease]) -> None:
-        """One try to extend all; once a line is open never longer than a quarter of a lease, so that more fit in."""
+        """Try once to extend all leases. The call gets a quarter of a lease, which leaves time to retry."""
         sent_at = 0.0
         try:
             connecting = self._connection()
@@ -362,11 +377,11 @@ class _Beater:
                 self._keeper.executor = conn.executor
                 if failed:
                     await note_cancelled(jobs, [lease for lease in leases if lease.id in failed])
-        except Exception as error:  # whatever it is: if this thread ended, every lease would lapse
+        except Exception as error:  # if this thread ended, every lease would expire
             self._keeper.note(error, self._failures)
             self._failures += 1
             if sent_at and not isinstance(error, ServerRefused):
-                # Opening it again within a beat might never be done, on a slow line.
+                # Reconnect in the background: a slow network may need longer than one call allows.
                 self._connecting = asyncio.create_task(self._reconnect(connecting))
         else:
             self._keeper.note(None, self._failures)

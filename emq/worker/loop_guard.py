@@ -1,4 +1,4 @@
-"""Takes jobs away from a worker whose event loop is blocked."""
+"""Limits the damage of a blocked event loop to the job that blocks it."""
 
 from __future__ import annotations
 
@@ -7,83 +7,116 @@ import contextlib
 import logging
 import sys
 import threading
+import time
 import traceback
-from collections.abc import Callable, Sequence
-from types import FrameType
+from collections.abc import Awaitable, Callable, Sequence
 
 from ..errors import EmqError
 from ..queue.jobs import Queue
 from ..results import Again
-from .completer import Ending, give_back
-from .lease import Lease, now
+from .completer import Completer, Ending, give_back
+from .dispatcher import Call, Dispatcher
+from .lease import Lease
+from .slots import slot_of
+
+SAMPLE_S = 0.1
+"""How often the guard checks the loop."""
+
+BLOCKED_S = 0.2
+"""Once the loop has been blocked for this long, the guard settles and releases jobs in its place."""
 
 BLOCKED_LEASES = 3
-"""For so long a blocked event loop has its jobs. With fewer, a handler that computes for a while, or a machine that is
-short of memory, would lose jobs that are well; with more, those of a loop that never turns again wait for nothing."""
+"""One handler may block the loop for this many leases. Fewer would fail jobs that compute for a while, or that run on a
+machine that is swapping. More would delay the jobs of a loop that never recovers."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class LoopGuard:
-    """Asks a worker's event loop for a sign of life at each beat of its lease keeper, on the keeper's thread.
+    """Watches a worker's event loop from the lease keeper's thread. Create it on the loop that it is to watch.
 
-    A handler that blocks the loop cannot be cancelled: its timeout waits for the loop as well. So the jobs of calls
-    whose time is up are given back from here, with the stack of the loop's thread, and after three leases those of all
-    calls; then no lease of this worker is extended any more. Make it on the loop that it is to watch.
-
-    Args:
-        queue: its name, for the log.
-        lease_ms: the length of a lease.
-        overdue: how the calls end whose time is up, or all of them if it is told so; it is asked from the other thread.
+    While the loop is blocked, the guard settles finished jobs, releases those that have not started, and stops the
+    timeouts of the other running jobs. The blocking handler cannot be cancelled, so the guard fails its job when it
+    times out or has blocked for three leases. In the second case the worker's other leases are left to expire.
     """
 
-    def __init__(self, queue: str, lease_ms: int, overdue: Callable[[Again, bool], Sequence[Ending]]) -> None:
+    def __init__(self, queue: Queue, lease_ms: int, dispatcher: Dispatcher, completer: Completer) -> None:
         self._queue = queue
         self._lease_s = lease_ms / 1000
-        self._overdue = overdue
+        self._dispatcher = dispatcher
+        self._completer = completer
         self._loop = asyncio.get_running_loop()
         self._thread = threading.get_ident()
-        self._asked_at: float | None = None
-        self._told = False
+        self._pinged_at: float | None = None
+        self._sampled_at = self._stuck_since = time.monotonic()
+        self._stuck_in: tuple[object, Call | None] = (None, None)
+        self._logged = False
+
+    async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
+        """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
+        while True:
+            await asyncio.sleep(min(SAMPLE_S, self._lease_s / 6))
+            if self._sample() < BLOCKED_S:
+                continue
+            self._dispatcher.release_overdue()
+            if not len(self._completer):
+                continue
+            with contextlib.suppress(EmqError, OSError):  # the next sample retries, and so does the loop
+                async with asyncio.timeout(self._lease_s / 4):
+                    conn = (await connect()).conn
+                    queue = Queue(conn, self._queue.name, remember_ms=self._queue.remember_ms)
+                    await self._completer.flush_through(queue)
 
     async def __call__(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
-        """Give back what the loop has had for too long; returns those of ``leases`` that are not to be extended."""
-        silent_s = self._silent_s()
-        if silent_s < self._lease_s / 4:  # not even from one beat to the next
+        """Fail the job that has blocked the loop for too long. Return the leases that must not be extended."""
+        blocked_s = self._sample()
+        if blocked_s < self._lease_s / 4:
             return ()
-        hopeless = silent_s >= BLOCKED_LEASES * self._lease_s
-        stack = self._stack()
-        reason = f"the event loop of its worker was blocked, for {silent_s * 1000:.0f} ms or more"
-        endings = self._overdue(Again(error=reason, traceback=stack), hopeless)
-        if endings or (silent_s >= self._lease_s and not self._told):
-            self._told = True
+        hopeless = time.monotonic() - self._stuck_since >= BLOCKED_LEASES * self._lease_s
+        _, call = self._stuck_in
+        frame = sys._current_frames().get(self._thread)
+        stack = "".join(traceback.format_stack(frame)) if frame is not None else ""
+        endings: list[Ending] = []
+        if call is not None and (hopeless or call.time_left_s < 0):
+            reason = f"the event loop of its worker was blocked for at least {blocked_s * 1000:.0f} ms"
+            failure = Again(error=reason, traceback=stack)
+            endings = [self._dispatcher.ending(job, failure) for job in call.jobs if job.lease.held]
+        if endings or (blocked_s >= self._lease_s and not self._logged):
+            self._logged = True
             log.error(
-                "the event loop of the worker of %s has been blocked for %d ms or more, and %d jobs are taken from it. "
-                "Call what blocks with `await asyncio.to_thread(...)`. It is here:\n%s",
-                self._queue, silent_s * 1000, len(endings), stack,
+                "the event loop of the worker of %s has been blocked for at least %d ms; %d jobs were failed. "
+                "Run blocking code with `await asyncio.to_thread(...)`. The loop is here:\n%s",
+                self._queue.name, blocked_s * 1000, len(endings), stack,
             )  # fmt: skip
-        await asyncio.gather(*(self._give_back(jobs, ending) for ending in endings))
+        await asyncio.gather(*(self._fail(jobs, ending) for ending in endings))
         return leases if hopeless else [ending.lease for ending in endings if ending.lease is not None]
 
-    def _silent_s(self) -> float:
-        """For how long the loop has not answered; 0 if it has, and then it is asked anew."""
-        if self._asked_at is not None:
-            return now() - self._asked_at
-        self._asked_at = now()
-        with contextlib.suppress(RuntimeError):  # the loop is closed, and the keeper about to end
-            self._loop.call_soon_threadsafe(self._answer)
-        return 0.0
+    def _sample(self) -> float:
+        """Return how long the loop has been blocked, and exempt that time from the timeouts of innocent calls."""
+        previous, self._sampled_at = self._sampled_at, time.monotonic()
+        if (pinged_at := self._pinged_at) is None:
+            self._pinged_at = self._stuck_since = self._sampled_at
+            with contextlib.suppress(RuntimeError):  # the loop is closed, and the keeper is about to stop
+                self._loop.call_soon_threadsafe(self._pong)
+            return 0.0
+        task, calls = asyncio.current_task(self._loop), self._dispatcher.running
+        if task is not None and (slot := slot_of(task)) is not None:
+            culprit = next((call for call in calls if call.slot is slot), None)
+        else:  # possibly a task or callback that a handler created
+            culprit = calls[0] if len(calls) == 1 else None
+        if (task, culprit) != self._stuck_in:
+            self._stuck_in, self._stuck_since = (task, culprit), self._sampled_at
+        for call in calls:
+            if call is not culprit:
+                call.blocked_s += max(0.0, self._sampled_at - max(previous, call.started_at))
+        return self._sampled_at - pinged_at
 
-    def _answer(self) -> None:
-        self._asked_at = None
-        self._told = False
+    def _pong(self) -> None:
+        self._pinged_at = None
+        self._logged = False
 
-    def _stack(self) -> str:
-        frame: FrameType | None = sys._current_frames().get(self._thread)
-        return "".join(traceback.format_stack(frame)) if frame is not None else ""
-
-    async def _give_back(self, jobs: Queue, ending: Ending) -> None:
+    async def _fail(self, jobs: Queue, ending: Ending) -> None:
         try:
             await give_back(jobs, ending)
         except (EmqError, OSError) as error:
-            log.warning("%s could not be given back, so its lease will lapse: %s", ending.id, error)
+            log.warning("cannot fail %s, so its lease will expire: %s", ending.id, error)

@@ -1,4 +1,4 @@
-"""How a worker works, and what it did."""
+"""A worker's options and statistics."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .handlers import Middleware
 MAX_ATTEMPTS = 20
 SAFE_MS = 1_000
 LONGEST_MS = 10**14
-"""A delay as far as the wire carries one, some three thousand years."""
+"""The longest delay that the protocol accepts, about 3,000 years."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -61,33 +61,31 @@ def _require_lifespan(lifespan: Any) -> None:
 
 @dataclass(frozen=True, slots=True)
 class WorkerOptions:
-    """How a worker works.
+    """The options of a :class:`emq.Worker`.
 
     Attributes:
-        lease_ms: the length of a lease, kept alive for as long as a handler runs.
-        batch: the most jobs in one call of a batch handler, and in one claim, unless handlers are so quick that they
-            would wait for claims: then jobs are taken ahead, as many as are worked off in 20 ms, 400 at most.
-        concurrency: how many handler calls run at once; by default 16, and 1 of a ``batch`` handler.
-        beat_ms: about how often lapsed leases are reaped, due jobs of which nobody was told are looked for, and how
-            long an idle worker is parked at most.
-        max_attempts: after this many attempts, lapsed leases included, a job is dead; a number for all, or a
-            function that tells it of a claimed job (by its payload, its group ...). The row keeps no cap: EchoMQ
-            has none there, and whoever works on a job decides.
-        timeout_ms: a call of the handler that takes longer is cancelled, and its jobs are taken from it if it does not
-            end then. That is a failed attempt, whatever it still answers. A number for all, or a function that tells
-            it of a claimed job, ``None`` for one without a limit, as all are by default. A batch may take as long
-            as any of its jobs.
-        middleware: ``async (job, call_next) -> answer`` functions around the handler, the first outermost: each awaits
-            ``call_next(job)``, and sees what the handler answers and raises. Around a batch handler they are given its
-            jobs. What they answer and raise counts, and a timeout ends them as well.
-        backoff: attempts so far -> milliseconds until the next.
-        events: publish what jobs came to on the queue's events channel, when somebody listens.
-        grace_ms: after ``stop()``, how long handlers may still run and jobs be settled.
+        lease_ms: the length of a lease. The worker extends it for as long as the handler runs.
+        batch: the most jobs in one call of a batch handler, and in one claim unless the worker is prefetching.
+        concurrency: the number of handler calls at once, each with a thread for ``asyncio.to_thread``. The default is
+            16, or 1 for a batch handler.
+        beat_ms: about how often the worker reaps expired leases and checks for jobs that it was not woken for.
+        max_attempts: a job is dead after this many attempts. A number, or a function of the claim. An expired lease
+            counts only once the job has crashed a worker while running alone.
+        backoff: a function from the number of attempts to the milliseconds until the next.
+        grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled and released.
+        events: publish job outcomes on the queue's events channel when it has a subscriber.
+        timeout_ms: a call that takes longer is cancelled and counts as a failed attempt. A number, or a function of the
+            claim; ``None`` means no limit. A batch has the longest timeout of its jobs.
+        middleware: ``async (job, call_next)`` functions around the handler, outermost first. Around a batch handler
+            they receive the list of jobs. Their result is the outcome, and the timeout includes them.
         lifespan: a function without arguments that returns an async context manager. The worker enters it before the
             first claim and exits it after the last job. Handlers read the value that it yields as ``job.state``.
+        prefetch: the most jobs that may wait for a free slot, rounded down to whole batches; 0 turns prefetching off.
+            The default is 400, or one batch if that is larger. The worker prefetches only as many as it expects to
+            start in 20 ms, and releases them after 200 ms.
 
     Raises:
-        MalformedArgument: one of them cannot be; the sentence says which.
+        MalformedArgument: an option is invalid.
     """
 
     lease_ms: int = 30_000
@@ -101,6 +99,7 @@ class WorkerOptions:
     timeout_ms: int | Callable[[Claim], int | None] | None = None
     middleware: Sequence[Middleware] = ()
     lifespan: Lifespan | None = None
+    prefetch: int | None = None
 
     def __post_init__(self) -> None:
         for name in ("lease_ms", "batch", "concurrency", "beat_ms", "max_attempts", "grace_ms", "timeout_ms"):
@@ -109,12 +108,14 @@ class WorkerOptions:
                 continue
             if value is not None:
                 require_count(name, value)
+        if self.prefetch is not None:
+            require_count("prefetch", self.prefetch, least=0)
         require_backoff(self.backoff)
         if self.lifespan is not None:
             _require_lifespan(self.lifespan)
 
     def delay_of(self, attempt: int) -> int:
-        """Milliseconds until the attempt after ``attempt``; a backoff that fails is told to the log and means 1 s."""
+        """Return the milliseconds until the attempt after ``attempt``, or 1 s if the backoff raises."""
         try:
             return min(max(0, round(self.backoff(attempt))), LONGEST_MS)
         except Exception:
@@ -122,41 +123,41 @@ class WorkerOptions:
             return SAFE_MS
 
     def attempts_of(self, claim: Claim) -> int:
-        """How many attempts this job has; a function that fails is told to the log and means 20."""
+        """Return a job's attempt limit, or 20 if the function fails."""
         return self._ask("max_attempts", claim) or MAX_ATTEMPTS
 
     def timeout_of(self, claims: Sequence[Claim]) -> float:
-        """How many seconds a call with these jobs may take; a function that fails is told and means any."""
+        """Return the timeout in seconds of a call with these jobs, or ``inf`` if the function fails."""
         longest = 0.0
         for claim in claims:
             longest = max(longest, (self._ask("timeout_ms", claim) or math.inf) / 1000)
         return longest
 
     def _ask(self, name: str, claim: Claim) -> int | None:
-        """What an option says of a job, ``None`` where it fails."""
+        """Return an option's value for a job. If its function fails, log that and return ``None``."""
         option: int | Callable[[Claim], int | None] | None = getattr(self, name)
         if not callable(option):
             return option
         try:
             said = option(claim)
             if (type(said) is not int or said <= 0) and (said is not None or name == "max_attempts"):
-                raise ValueError(f"{name} said {said!r:.40}: a whole number above 0 is what it must say")
+                raise ValueError(f"{name} must return an integer of at least 1, not {said!r:.40}")
         except Exception:
-            log.exception("%s failed for %s, which has what it has by default", name, claim.id)
+            log.exception("%s failed for %s; using the default", name, claim.id)
             return None
         return said
 
 
 @dataclass(frozen=True, slots=True)
 class LeaseStats:
-    """What a lease keeper did since it was made.
+    """The counters of a lease keeper.
 
     Attributes:
-        tracked: leases that it keeps now.
-        native, scripts: beats that the server answered, by the executor that ran them.
-        failed: beats that it did not answer.
-        extended: leases moved forward, counted each time.
-        lost: leases lost while they were tracked.
+        tracked: leases that it is extending now.
+        native, scripts: successful extension calls, by executor.
+        failed: failed extension calls.
+        extended: extensions of single leases.
+        lost: leases that were lost while tracked.
     """
 
     tracked: int = 0
@@ -169,19 +170,19 @@ class LeaseStats:
 
 @dataclass(frozen=True, slots=True)
 class WorkerStats:
-    """What a worker did since it was made, and what it holds now.
+    """The counters of a worker.
 
     Attributes:
-        held: jobs in its hands now.
-        claimed_at: when a claim was last answered, with jobs or without, in seconds of ``time.monotonic()``;
-            ``None`` before the first.
-        delayed: jobs that were given back for a while, an attempt that does not count.
-        lost: jobs whose lease was lost in its hands; nothing was settled for them.
-        cancelled: jobs that were cancelled in its hands.
-        gone: jobs that had no row any more when they were settled.
-        stale: jobs that were somebody else's when they were settled.
-        refused: jobs that the server would not settle; their leases lapse.
-        executor: what ran the last extension of leases, ``native`` or ``scripts``; all else runs as scripts.
+        held: jobs that are running or prefetched now.
+        claimed_at: ``time.monotonic()`` of the last reply to a claim, even an empty one; ``None`` before the first.
+        delayed: jobs postponed with :class:`emq.Later`.
+        released: jobs returned to the queue unstarted or interrupted, without losing an attempt.
+        lost: jobs whose lease was lost. Nothing was settled for them.
+        cancelled: jobs that were cancelled while held.
+        gone: jobs that no longer had a row when they were settled.
+        stale: jobs that had another holder when they were settled.
+        refused: jobs that the server refused to settle. Their leases expire.
+        executor: what ran the last lease extension, ``native`` or ``scripts``.
     """
 
     claimed: int = 0
@@ -200,3 +201,4 @@ class WorkerStats:
     held: int = 0
     claimed_at: float | None = None
     leases: LeaseStats = field(default_factory=LeaseStats)
+    released: int = 0

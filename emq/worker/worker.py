@@ -1,4 +1,4 @@
-"""A worker: it claims jobs, keeps their leases, hands them out, settles them, and keeps the queue moving."""
+"""The worker's claim loop, startup and shutdown."""
 
 from __future__ import annotations
 
@@ -18,8 +18,9 @@ from ..errors import Closed, EmqError, MalformedArgument, Uncertain
 from ..keys import Keyspace
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
-from . import handlers
-from .completer import Completer
+from . import handlers, isolation
+from .cancellations import watch_cancellations
+from .completer import Completer, Release
 from .dispatcher import Dispatcher
 from .handlers import BatchHandler, EachHandler
 from .job import JobRecords
@@ -33,6 +34,8 @@ from .relay import Relay
 
 HURRY_S = 0.1
 KEEPER_WITHIN_S = 0.5
+RELEASE_WITHIN_S = 1.0
+"""How long a stopping worker waits for the server to confirm its last releases."""
 
 First: TypeAlias = Literal["lanes", "pending"]
 _OTHER: dict[First, First] = {"lanes": "pending", "pending": "lanes"}
@@ -41,26 +44,24 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Worker:
-    """Works on one queue, lanes and all, until it is stopped; nothing that happens to the server ends it.
+    """Processes one queue, including its lanes, until it is stopped. It survives any outage of the server.
 
-    Give it one handler. ``handler`` is called with one job: returning means that it is done, raising that it is
-    tried again with backoff; ``emq.Again``, ``emq.Later`` and ``emq.Dead`` say so on purpose. ``batch`` is
-    called with many and answers a mapping of id to outcome; what it does not name is done, unless it names a job
-    that it was not given; raising means all again. Half of each claim comes from the lanes, half from outside of
-    them, and one that lacks jobs leaves its half to the other; no more of a lane are in hand than its limit.
+    Pass exactly one handler. ``handler`` receives one job: returning completes it, and raising retries it with backoff.
+    ``batch`` receives a list and may return a mapping of id to outcome; raising retries all of its jobs. Both can use
+    ``emq.Again``, ``emq.Later`` and ``emq.Dead`` to choose another outcome. Each claim is split evenly between lanes
+    and plain jobs, as far as both have some.
 
-    A job is handed out at least once, and may be again: make the handler's effects happen once, by the job's
-    id. When a lease is lost, ``job.lease.held`` turns false, a call with nothing left to work on is
-    cancelled, and nothing is settled.
+    Delivery is at least once, so make handlers idempotent by job id. When a lease is lost, ``job.lease.held`` becomes
+    false and nothing is settled for that job. A call that has lost all of its jobs is cancelled.
 
     Args:
-        queue: from ``conn.queue``; the worker also opens a connection of its own for the leases.
-        handler: ``async (job) -> None``.
+        queue: from ``conn.queue``. The worker opens one more connection to extend leases.
+        handler: ``async (job) -> outcome or None``.
         batch: ``async (jobs) -> mapping of id to outcome, or None``.
-        options: how it works.
+        options: see :class:`emq.WorkerOptions`.
 
     Raises:
-        MalformedArgument: not exactly one handler was given, or one that is no async function.
+        MalformedArgument: there is not exactly one handler, or it is not an async function.
     """
 
     @overload
@@ -93,16 +94,15 @@ class Worker:
         options: WorkerOptions | None = None,
     ) -> None:
         if not isinstance(queue, Queue):
-            raise MalformedArgument(
-                f"a worker works on a queue, as conn.queue(name) makes it, not on {queue!r:.80}"
-            )
+            raise MalformedArgument(f"queue must be a Queue from conn.queue(name), not {queue!r:.80}")
         options = WorkerOptions() if options is None else options
         if not isinstance(options, WorkerOptions):
             raise MalformedArgument(
-                f"options are emq.WorkerOptions, as emq.WorkerOptions(max_attempts=3), not {options!r:.80}"
+                f"options must be emq.WorkerOptions, such as emq.WorkerOptions(max_attempts=3), not {options!r:.80}"
             )
         self._options = replace(options, concurrency=options.concurrency or (16 if handler else 1))
         self._conn = conn = queue.conn
+        self._queue = queue
         self._jobs = queue.lanes
         self._keys = Keyspace(queue.name)
         self._outage = Outage(f"the worker of {queue.name}", log)
@@ -120,7 +120,7 @@ class Worker:
             work, per_call = handlers.batch(batch, options.middleware), self._options.batch
         else:
             raise MalformedArgument(
-                "a worker has one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
+                "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
             )
         self._records = JobRecords(queue, self._options.lease_ms)
         self._dispatcher = Dispatcher(
@@ -130,21 +130,23 @@ class Worker:
         self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
         self._begun = False
         self._uncertain = False
+        self._after_suspect = False
         self._claimed_at: float | None = None
         self._first: First = "lanes"
-        self._free_in_s: float | None = None  # until rates let the next job through
+        self._free_in_s: float | None = None  # until a rate limit admits the next job
         self._fault: BaseException | None = None
         self._waiting: asyncio.Future[bytes | None] | None = None
         self._grace: asyncio.Timeout | None = None
         self._stopping = asyncio.Event()
         self._ended = asyncio.Event()
+        self._isolator = isolation.Isolator(queue, self._dispatcher, self._options.lease_ms, self._stopping)
 
     def __repr__(self) -> str:
-        return f"<Worker of {self._jobs.name}, {self._dispatcher.held} jobs in hand>"
+        return f"<Worker of {self._jobs.name}, {self._dispatcher.held} jobs held>"
 
     @property
     def stats(self) -> WorkerStats:
-        """What it did so far."""
+        """The counters since the worker was created."""
         dispatcher, maintenance = self._dispatcher, self._maintenance
         return WorkerStats(
             claimed=dispatcher.claimed,
@@ -160,23 +162,24 @@ class Worker:
         )
 
     async def run(self, *, until_empty: bool = False) -> None:
-        """Work until ``stop()``. Cancelling it stops at once: jobs in hand are left, and their leases lapse.
+        """Process jobs until ``stop()``. Cancelling this skips the grace period and releases the running jobs.
 
         Args:
-            until_empty: also end once everything is settled and nothing can be claimed: what is due later, held back by
-                a pause or in the hands of others stays. What a rate holds back is waited for.
+            until_empty: also return once every job is settled and none can be claimed. It waits for jobs that a rate
+                limit holds back, but not for those that are due later, paused or held by another worker.
 
         Raises:
-            Closed: the connector was closed underneath it.
-            EmqError: it ran before.
+            Closed: the connector was closed.
+            EmqError: the worker has already run.
         """
         if self._begun:
-            raise EmqError("a worker runs once: make another")
+            raise EmqError("a worker runs once: create a new one")
         self._begun = True
         try:
             async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:
                 try:
-                    await self._serve(until_empty)
+                    with self._dispatcher.slots.serving(), self._isolator.registered():
+                        await self._serve(until_empty)
                 finally:
                     if self._handler_cleanup is not None:
                         await self._handler_cleanup()
@@ -184,31 +187,37 @@ class Worker:
             self._ended.set()
 
     async def _serve(self, until_empty: bool) -> None:
-        self._keeper.start(LoopGuard(self._jobs.name, self._options.lease_ms, self._dispatcher.overdue))
+        guard = LoopGuard(self._queue, self._options.lease_ms, self._dispatcher, self._completer)
+        self._keeper.start(guard, guard.watch)
         helpers = [
             asyncio.create_task(helper.run())
             for helper in (self._maintenance, self._relay, self._completer, self._publisher)
         ]
+        helpers.append(asyncio.create_task(watch_cancellations(self._queue, self._dispatcher)))
         for helper in helpers:
             helper.add_done_callback(self._note_end)
         try:
             await self._work(until_empty)
         finally:
             try:
-                await self._abandon()
+                await self._release_the_rest()
             finally:
                 await self._end_helpers(helpers)
         if self._fault is not None:
             raise self._fault
 
     def stop(self) -> None:
-        """Claim nothing more; ``run()`` returns once the jobs in hand are settled, or after ``grace_ms``."""
+        """Shut down gracefully: stop claiming and release the jobs that have not started.
+
+        Running jobs have ``grace_ms`` to finish. Then they are cancelled and released without losing an attempt.
+        """
         self._stopping.set()
+        self._dispatcher.release_waiting()
         self._dispatcher.changed.set()
         if self._waiting is not None:
             self._waiting.cancel()
         if self._grace is not None and self._grace.when() is None:
-            # From now on, whatever it is doing: a claim that a hanging server keeps waiting is given up, too.
+            # The deadline also ends a claim that is waiting for an unresponsive server.
             self._grace.reschedule(asyncio.get_running_loop().time() + self._options.grace_ms / 1000)
 
     async def stopped(self) -> None:
@@ -216,12 +225,13 @@ class Worker:
         await self._ended.wait()
 
     async def _work(self, until_empty: bool) -> None:
-        """Until everything is settled after a stop, or the grace since then is over."""
+        """Run until every job is settled after a stop, or until the grace period ends."""
         try:
             async with asyncio.timeout(None) as self._grace:
                 if self._stopping.is_set():
                     self.stop()
                 await self._claim_until_stopped(until_empty)
+                self._dispatcher.give_up_suspect(Release.UNSTARTED)
                 await self._dispatcher.idle()
                 await self._completer.drained()
                 await self._publisher.finish(HURRY_S)
@@ -235,18 +245,25 @@ class Worker:
         woken = False
         while not self._stopping.is_set():
             self._dispatcher.changed.clear()
-            # Before the claim: what is given back during it may be due at once.
+            # Check before the claim, because a job that is retried during it may be due at once.
             idle = until_empty and not self._dispatcher.held and not len(self._completer)
             if idle:
                 idle = await self._relay.deliver()
                 await self._maintenance.promote_now()
             capacity = self._dispatcher.capacity
-            if not capacity:
+            if (suspect := self._dispatcher.suspect) is not None:
+                await self._isolator.run(suspect.jobs[0])
+            elif isolation.in_progress():
+                await self._pause(isolation.POLL_S)
+            elif not capacity:
+                # Threads that outlived their jobs may occupy every slot.
+                if idle and not self._dispatcher.slots.free and await self._is_empty():
+                    return
                 await self._dispatcher.changed.wait()
             elif await self._claim(capacity) or (woken and await self._look_for_due_work()):
                 woken = False
             elif self._free_in_s is not None:
-                if woken:  # by a job that has to wait as well, and the next one may come at once
+                if woken:  # by a job that is also rate limited; more such tokens may follow
                     await self._pause(min(self._free_in_s, HURRY_S))
                 woken = await self._wait_for_work(self._free_in_s)
             elif idle and not self._outage.lasts:
@@ -256,25 +273,30 @@ class Worker:
             else:
                 woken = await self._wait_for_work()
 
+    async def _is_empty(self) -> bool:
+        try:
+            return not (await self._queue.counts()).waiting
+        except (EmqError, OSError):
+            return False
+
     async def _look_for_due_work(self) -> bool:
         """Follow up a wake token that led to no claim. Return whether any job became ready."""
         self._relay.wake()
         return await self._maintenance.promote_now()
 
     async def _claim(self, capacity: int) -> bool:
-        """Take up to ``room`` jobs in hand; false when none waits."""
+        """Claim up to ``capacity`` jobs and dispatch them. Return false if none were waiting."""
         leased_at = time.monotonic()
         try:
-            # After a claim whose reply was lost, up to a batch of jobs waits for its leases to lapse: until
-            # the line proves good again, no more than one at a time is put at that risk.
-            size = 1 if self._uncertain else capacity
+            # The jobs of a lost reply wait for their leases to expire, so risk only one until a claim succeeds.
+            size = 1 if self._uncertain or self._after_suspect else capacity
             first, self._first = self._first, _OTHER[self._first]
             claims, wait_ms = await self._jobs.claim_any_and_look(
-                size, lease_ms=self._options.lease_ms, first=first
+                size, lease_ms=self._options.lease_ms, first=first, review=True
             )
         except Closed:
             raise
-        except Exception as error:  # a worker outlives whatever happens here
+        except Exception as error:  # no error here may stop the worker
             self._uncertain = self._uncertain or isinstance(error, Uncertain)
             await self._pause(self._outage.failed("claiming", error))
             return True
@@ -282,11 +304,13 @@ class Worker:
         self._uncertain = False
         self._claimed_at = time.monotonic()
         self._outage.succeeded("claiming")
-        self._dispatcher.dispatch(claims, leased_at)
+        start = not self._stopping.is_set() and not isolation.in_progress()
+        self._dispatcher.dispatch(claims, leased_at, start=start)
+        self._after_suspect = self._dispatcher.suspect is not None  # suspects tend to be adjacent
         return bool(claims)
 
     async def _wait_for_work(self, most_s: float = math.inf) -> bool:
-        """Wait for a wake token, for about a beat and at most ``most_s``, or for ``stop()``; whether it was a token."""
+        """Wait for a wake token, a tick, ``most_s`` or ``stop()``. Return whether a token arrived."""
         if self._stopping.is_set():
             return False
         self._waiting = asyncio.ensure_future(
@@ -307,21 +331,26 @@ class Worker:
         return isinstance(result, bytes)
 
     async def _wait_for_settlement(self) -> None:
-        """Wait until something in hand is settled, or for about a beat."""
+        """Wait until a held job is settled, or for about one tick."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(self._maintenance.jittered_s()):
                 await self._dispatcher.changed.wait()
 
-    async def _abandon(self) -> None:
-        left = await self._dispatcher.cancel()
-        if left or len(self._completer):
+    async def _release_the_rest(self) -> None:
+        """Interrupt the jobs that are still running, and give the server a moment to confirm their release."""
+        await self._dispatcher.interrupt()
+        if len(self._completer) and self._fault is None:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(RELEASE_WITHIN_S):
+                    await self._completer.drained()
+                    await self._publisher.finish(HURRY_S)
+        if left := len(self._completer):
             log.warning(
-                "%d jobs were left unsettled: they come back when their leases lapse",
-                left + len(self._completer),
+                "%d jobs were left unsettled; they return to the queue when their leases expire", left
             )
 
     async def _end_helpers(self, helpers: Sequence[asyncio.Task[None]]) -> None:
-        """All are told before any is waited for: a second cancellation leaves nothing running either."""
+        """Signal all helpers before awaiting any, so that a second cancellation leaves none running."""
         for helper in helpers:
             helper.cancel()
         self._keeper.signal()
@@ -329,7 +358,7 @@ class Worker:
         await self._keeper.stopped(KEEPER_WITHIN_S)
 
     async def _pause(self, seconds: float) -> None:
-        """Wait, but not for long once the worker is to stop."""
+        """Sleep, but only briefly once the worker is stopping."""
         with contextlib.suppress(TimeoutError):
             if self._stopping.is_set():
                 await asyncio.sleep(min(seconds, HURRY_S))

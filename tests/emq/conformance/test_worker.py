@@ -168,10 +168,11 @@ async def test_the_number_of_attempts_may_be_each_jobs_own(conn: emq.Connector, 
 
 
 async def test_lapsed_leases_count_towards_the_attempts(conn: emq.Connector, lanes: emq.Lanes) -> None:
-    # given a job whose lease lapsed twice
+    # given a job whose lease expired twice while it ran alone
     (id,) = await fill(lanes, A, 1)
-    for _ in range(2):
+    for token in (1, 2):
         await lanes.claim()
+        await lanes.isolate(id, token)
         await conn.command("ZADD", Keyspace(lanes.name).active, 1, id)
         await lanes.reap()
     attempts: list[int] = []
@@ -203,7 +204,7 @@ async def test_one_slow_lane_holds_up_no_other(conn: emq.Connector, lanes: emq.L
     async with running(emq.Worker(conn.queue(lanes.name), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 50)
 
-    assert await lanes.depths() == {A: 49}
+        assert await lanes.depths() == {A: 49}
 
 
 @pytest.mark.usefixtures("starts_processes")

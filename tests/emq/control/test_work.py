@@ -285,7 +285,7 @@ async def test_a_task_is_a_handler_as_several_are(
         ("lettres:send", "no module lettres is installed or in {folder}"),
         ("letters.more:send", "no module letters.more is installed"),
         ("letters:sned", "{folder}/letters.py has no sned"),
-        ("letters:plain", "is no async function: begin it with `async def`"),
+        ("letters:plain", "must be an async function"),
     ],
 )
 def test_what_is_wrong_with_a_handler_is_said(here: Path, handler: str, sentence: str) -> None:

@@ -36,7 +36,7 @@ async def test_what_has_a_connection_names_its_queue_and_its_server(valkey_url: 
         assert repr(mail.dead_letters) == f"<DeadLetters of mail on {here}>"
         assert repr(mail.admin) == f"<Admin of mail on {here}>"
         assert repr(mail.events) == f"<Events of mail on {here}>"
-        assert repr(emq.Worker(mail, handle)) == "<Worker of mail, 0 jobs in hand>"
+        assert repr(emq.Worker(mail, handle)) == "<Worker of mail, 0 jobs held>"
         assert repr(LeaseKeeper(conn.url, "mail")) == "<LeaseKeeper of mail, 0 leases>"
         assert repr(conn._node) == f"<NodeKeeper of node {process_minter().node}>"
     assert repr(conn) == f"<Connector to {here}, closed>"

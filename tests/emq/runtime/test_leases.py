@@ -394,7 +394,7 @@ def test_a_keeper_stopped_before_it_began_ends(valkey_url: str, queue: str) -> N
 
 
 def test_a_lease_length_of_nothing_is_refused() -> None:
-    with pytest.raises(ValueError, match="more than 0"):
+    with pytest.raises(ValueError, match="at least 1"):
         LeaseKeeper("redis://127.0.0.1", "q", 0)
 
 

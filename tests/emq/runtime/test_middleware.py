@@ -103,5 +103,5 @@ def test_a_plain_function_is_refused_when_the_worker_is_made(conn: emq.Connector
 
     async def handle(job: HeldJob) -> None: ...
 
-    with pytest.raises(MalformedArgument, match=r"^middleware=.* is no async function"):
+    with pytest.raises(MalformedArgument, match=r"^middleware must be an async function"):
         Worker(conn.queue(queue), handle, options=WorkerOptions(middleware=[plain]))  # type: ignore[list-item]

@@ -169,10 +169,11 @@ async def test_failures_wait_longer_each_time_up_to_a_cap() -> None:
 async def test_a_job_whose_leases_lapsed_too_often_is_dead_without_being_handed_out(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # given: it was claimed three times, and each time its worker died
+    # given: it ran alone three times, and each time its worker died
     (id,) = await enqueued(jobs, 1)
-    for _ in range(3):
+    for token in (1, 2, 3):
         assert await jobs.claim() is not None
+        await jobs.isolate(id, token)
         await lapse(conn, queue, id)
         await jobs.reap()
     given: list[str] = []
@@ -188,7 +189,7 @@ async def test_a_job_whose_leases_lapsed_too_often_is_dead_without_being_handed_
     buried = await row(conn, queue, id)
     assert given == []
     assert buried["state"] == "dead"
-    assert buried["last_error"].startswith("attempt 4 of 3: its lease lapsed too often")
+    assert buried["last_error"].startswith("no attempts left (3 of 3 used)")
 
 
 async def test_a_parked_worker_is_woken_by_a_plain_enqueue(
@@ -403,7 +404,7 @@ async def test_stopping_a_parked_worker_is_prompt(conn: emq.Connector, queue: st
     await asyncio.wait_for(run, 60)
 
 
-async def test_a_job_that_does_not_finish_in_its_grace_is_left_and_comes_back(
+async def test_a_job_that_does_not_finish_in_its_grace_is_released(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     # given
@@ -421,9 +422,8 @@ async def test_a_job_that_does_not_finish_in_its_grace_is_left_and_comes_back(
     await run
 
     # then
-    assert (await row(conn, queue, id))["state"] == "active"
-    await lapse(conn, queue, id)
-    assert await jobs.reap() == 1
+    assert (await row(conn, queue, id))["state"] == "pending"
+    assert worker.stats.released == 1
 
 
 async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(

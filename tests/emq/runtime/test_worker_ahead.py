@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
+import pytest
+
 import emq
 from tests.emq.runtime.conftest import enqueued, steal, until
 from tests.emq.runtime.working import running
@@ -53,17 +55,18 @@ async def test_a_worker_with_quick_handlers_has_jobs_in_hand_and_not_many(
         await until(lambda: len(handler.given) == 1_000)
         await asyncio.sleep(0.1)
 
-        # then what is in hand is bounded, and it is worked on when its turn comes
-        assert 0 <= worker.stats.claimed - 1_000 <= 400
+        # then prefetching is bounded, and every job runs once
+        assert 0 <= worker.stats.claimed - worker.stats.released - 1_000 <= 400
         handler.go.set()
         await until(lambda: worker.stats.completed == 2_000)
     assert len(set(handler.given)) == len(handler.given) == 2_000
 
 
 async def test_a_job_that_was_lost_before_its_turn_is_not_handed_out(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given a job taken ahead, behind one that takes its time
+    # given a prefetched job whose lease is extended before it would be released
+    monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
     ids = await enqueued(jobs, 400)
     handler = Stops(at=150)
     options = emq.WorkerOptions(concurrency=1, lease_ms=600, beat_ms=600_000)
@@ -86,7 +89,7 @@ async def test_a_job_that_was_lost_before_its_turn_is_not_handed_out(
     await jobs.complete(again.id, again.token)
 
 
-async def test_what_was_taken_ahead_is_settled_before_a_worker_stops(
+async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 1_000)
@@ -102,5 +105,10 @@ async def test_what_was_taken_ahead_is_settled_before_a_worker_stops(
         await worker.run()
 
     counts = await jobs.counts()
-    assert worker.stats.claimed == worker.stats.completed == len(given) == counts.completed
+    assert (
+        worker.stats.claimed - worker.stats.released
+        == worker.stats.completed
+        == len(given)
+        == counts.completed
+    )
     assert (counts.active, counts.pending) == (0, 1_000 - len(given))

@@ -75,6 +75,7 @@ async def test_a_child_that_kills_its_workers_is_told_to_its_parent(conn: emq.Co
     parent, child = job(), job()
     await here.flows.enqueue(emq.Flow(parent, [emq.Child(child, on_death="ignore")]))
     assert await here.claim() is not None
+    await here.isolate(child[0], 1)
     await lapse(conn, queue, child[0])
     heard: list[Children] = []
 
@@ -86,7 +87,7 @@ async def test_a_child_that_kills_its_workers_is_told_to_its_parent(conn: emq.Co
         await until(lambda: worker.stats.completed == 1)
 
     # then
-    assert "its lease lapsed too often" in heard[0].failures[child[0]]
+    assert "its lease expired" in heard[0].failures[child[0]]
 
 
 async def test_a_handler_of_a_parent_can_be_tested_without_a_server() -> None:

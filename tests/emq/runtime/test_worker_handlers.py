@@ -110,7 +110,7 @@ async def test_a_value_of_a_handlers_own_means_done_and_is_told_once(
         await until(lambda: worker.stats.completed == 3)
 
     # then
-    assert caplog.text.count(f"a value of its own ({type(garbage).__name__})") == 1
+    assert caplog.text.count(f"not an outcome ({type(garbage).__name__})") == 1
     assert worker.stats.retried == 0
 
 
@@ -129,7 +129,7 @@ async def test_a_value_of_its_own_beside_outcomes_means_done_as_well(
 
     # then
     assert worker.stats.retried == 1
-    assert "a value of its own (str)" in caplog.text
+    assert "not an outcome (str)" in caplog.text
     assert third
 
 
@@ -151,7 +151,7 @@ async def test_an_id_that_was_not_given_is_refused_and_silence_about_a_job_means
 
     # then what it named is done, and those of which it said nothing came again
     assert (worker.stats.retried, worker.stats.dead) == (2, 0)
-    assert f"answered for 2 jobs that it was not given, such as '{stranger}'" in caplog.text
+    assert f"returned 2 ids that it was not given, such as '{stranger}'" in caplog.text
     assert {second, third}
 
 
@@ -162,7 +162,7 @@ async def test_a_handler_that_is_a_plain_function_is_refused_when_the_worker_is_
     def handle(given: object) -> None: ...
 
     for plain in (handle, print, functools.partial(handle), object()):
-        with pytest.raises(MalformedArgument, match=f"^{name}=.* is no async function: begin it with"):
+        with pytest.raises(MalformedArgument, match=f"^{name} must be an async function"):
             Worker(conn.queue(queue), **{name: plain})  # type: ignore[arg-type]
 
 
@@ -432,4 +432,4 @@ async def test_a_failure_is_logged_with_its_attempt_and_the_next(
     # then
     told = [record.getMessage().partition(" failed ")[2] for record in caplog.records if record.exc_info]
     assert "emq/worker" not in caplog.text
-    assert told == ["in attempt 1 of 2, again in 0.0 s", "in attempt 2 of 2, the last: it is a dead letter"]
+    assert told == ["in attempt 1 of 2; retrying in 0.0 s", "in attempt 2 of 2; dead-lettering it"]

@@ -99,8 +99,10 @@ async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
                 await asyncio.sleep(0.02)
 
     done: list[str] = []
+    started = asyncio.Barrier(8)  # a job that has not started would be released
 
     async def each(job: emq.HeldJob) -> None:
+        await started.wait()
         time.sleep(0.1)
         done.append(job.id)
 

@@ -195,7 +195,8 @@ async def test_a_claim_whose_reply_was_lost_is_not_repeated_blindly(
 
     # then: the second was of one job only; those six came back when their leases lapsed
     assert sorted(job.id for job in given) == ids
-    assert {job.id for job in given if job.attempt == 2} == set(ids[:6])
+    assert {job.id for job in given if job.token == 2} == set(ids[:6])
+    assert {job.attempt for job in given} == {1}
     assert worker.stats.reaped == 6
 
 
@@ -317,4 +318,4 @@ async def test_a_server_error_on_one_job_leaves_the_others_settled(
         await until(lambda: worker.stats.completed == 2 and worker.stats.refused == 1)
 
     # then
-    assert f"{ids[1]} cannot be settled" in caplog.text
+    assert f"cannot settle {ids[1]}" in caplog.text

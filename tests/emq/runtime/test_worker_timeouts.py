@@ -93,7 +93,7 @@ async def test_a_handler_that_ignores_its_cancellation_keeps_neither_its_job_nor
         # then both jobs were done beside it, and it can know that its job is not its own any more
         assert sorted(given) == [(first, 1), (first, 2), (second, 1)]
         assert not deaf[0].lease.held
-        assert f"the handler of {first} does not end although it was cancelled" in caplog.text
+        assert f"the handler of {first} ignored its cancellation" in caplog.text
 
         # and what it answers after all changes nothing
         ended.set()
@@ -260,6 +260,6 @@ async def test_a_loop_that_is_blocked_for_a_lease_is_told_and_keeps_its_jobs(
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
-    assert "0 jobs are taken from it" in caplog.text
+    assert "0 jobs were failed" in caplog.text
     assert "in handle" in caplog.text
     assert worker.stats.lost == 0

@@ -1,0 +1,45 @@
+"""Stops running jobs that have been cancelled or removed.
+
+The worker polls, because an event can be lost and not every client publishes one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+
+from ..errors import EmqError
+from ..keys import Keyspace
+from ..queue.jobs import Queue
+from .dispatcher import Dispatcher
+
+POLL_S = 0.25
+"""The polling interval. Younger calls are skipped, so a worker with fast jobs sends nothing."""
+
+SLICE = 1_000
+
+
+async def watch_cancellations(queue: Queue, dispatcher: Dispatcher) -> None:
+    """Poll until cancelled. Losing a job's lease is what cancels its handler."""
+    while True:
+        await asyncio.sleep(POLL_S)
+        with contextlib.suppress(EmqError, OSError):  # the lease keeper reports outages
+            await _check(queue, dispatcher)
+
+
+async def _check(queue: Queue, dispatcher: Dispatcher) -> None:
+    started_by, active = time.monotonic() - POLL_S, Keyspace(queue.name).active
+    calls = [
+        call for call in (*dispatcher.running, dispatcher.suspect) if call and call.started_at <= started_by
+    ]
+    jobs = [(call, job) for call in calls for job in call.jobs if job.lease.held]
+    for at in range(0, len(jobs), SLICE):
+        some = jobs[at : at + SLICE]
+        deadlines = await queue.conn.command("ZMSCORE", active, *(job.id for _, job in some))
+        if missing := [entry for entry, deadline in zip(some, deadlines, strict=True) if deadline is None]:
+            states = await queue.admin.states([job.id for _, job in missing])
+            for (call, job), state in zip(missing, states, strict=True):
+                if call.jobs and state in ("cancelled", "absent"):  # a call without jobs has ended meanwhile
+                    job.lease.cancelled = state == "cancelled"
+                    job.lease.lose()

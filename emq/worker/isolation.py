@@ -1,0 +1,121 @@
+"""Runs a job that is suspected of crashing workers while nothing else runs in the process.
+
+A crash expires the lease of every job in the process, so it proves nothing about any one of them. Only a crash during
+such a run counts as a failed attempt; see lua/shared/review.lua.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import os
+import threading
+import time
+from collections.abc import Iterator
+
+from ..errors import Closed, EmqError
+from ..queue.verbs import QueueVerbs
+from ..results import Later
+from .completer import Release
+from .dispatcher import Dispatcher
+from .job import HeldJob
+
+POLL_S = 0.01
+"""The workers of a process may run on different event loops, so they poll each other."""
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+_lock = threading.Lock()
+_dispatchers: set[Dispatcher] = set()
+
+
+def in_progress() -> bool:
+    """Return whether a worker in this process is isolating a job. No worker may start another job meanwhile."""
+    return _lock.locked()
+
+
+class Isolator:
+    """Runs the suspects of one worker.
+
+    Args:
+        jobs: the queue.
+        dispatcher: the worker's dispatcher.
+        lease_ms: also how long a suspect first waits for the running jobs to finish.
+        stopping: set when the worker is stopping.
+    """
+
+    def __init__(
+        self, jobs: QueueVerbs, dispatcher: Dispatcher, lease_ms: int, stopping: asyncio.Event
+    ) -> None:
+        self._jobs = jobs
+        self._dispatcher = dispatcher
+        self._lease_ms = self._patience_ms = lease_ms
+        self._stopping = stopping
+
+    @contextlib.contextmanager
+    def registered(self) -> Iterator[None]:
+        """Make the suspects of all workers in this process wait for this worker's jobs."""
+        _dispatchers.add(self._dispatcher)
+        try:
+            yield
+        finally:
+            _dispatchers.discard(self._dispatcher)
+
+    async def run(self, job: HeldJob) -> None:
+        """Run the dispatcher's suspect alone, or return it to the queue."""
+        deadline = time.monotonic() + self._patience_ms / 1000
+        with contextlib.ExitStack() as locked:
+            owner = False
+            while not (owner and self._process_is_idle()):
+                if not owner and (owner := _lock.acquire(blocking=False)):
+                    locked.callback(_lock.release)
+                elif self._stopping.is_set() or not job.lease.held:
+                    self._dispatcher.give_up_suspect(Release.UNSTARTED)
+                    return
+                elif time.monotonic() > deadline:
+                    self._postpone(job)
+                    return
+                else:
+                    await asyncio.sleep(POLL_S)
+            self._patience_ms = self._lease_ms
+            await self._run_alone(job)
+
+    def _process_is_idle(self) -> bool:
+        return self._dispatcher.slots.free > 0 and not any(other.busy for other in list(_dispatchers))
+
+    def _postpone(self, job: HeldJob) -> None:
+        """Resume normal work, since a running job may be waiting for a queued one. The next wait is twice as long."""
+        log.warning(
+            "%s must run alone but other jobs are still running; postponed by %d ms",
+            job.id,
+            self._patience_ms,
+        )
+        self._dispatcher.give_up_suspect(Later(self._patience_ms))
+        self._patience_ms *= 2
+
+    async def _run_alone(self, job: HeldJob) -> None:
+        try:
+            await self._jobs.isolate(job.id, job.token)
+        except Closed:
+            raise
+        except (EmqError, OSError) as error:
+            log.warning("cannot isolate %s: %s", job.id, error)
+            self._dispatcher.give_up_suspect(Later(self._lease_ms // 10))
+            return
+        if self._stopping.is_set():
+            self._dispatcher.give_up_suspect(Release.UNSTARTED)
+            return
+        log.warning("running %s alone because its lease expired on an earlier run", job.id)
+        self._dispatcher.start_suspect()
+        await self._dispatcher.idle()
+
+
+def _after_fork() -> None:
+    global _lock
+    _lock = threading.Lock()
+    _dispatchers.clear()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -1,0 +1,140 @@
+"""Concurrency slots, and the threads that handlers start in them.
+
+``asyncio.to_thread`` uses the event loop's default executor, which may have fewer threads than the worker has slots.
+Jobs would queue there while their timeouts run. Replacing that executor would affect the host application, so the
+worker wraps ``loop.run_in_executor`` instead and diverts only the calls that its handlers make.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable, Iterator
+from concurrent.futures import Executor, Future, ThreadPoolExecutor
+from contextvars import ContextVar
+from typing import Any
+
+_current: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
+_by_task: dict[asyncio.Task[Any], Slot] = {}
+
+
+class Slot:
+    """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished."""
+
+    __slots__ = ("open", "pool", "task", "threads")
+
+    task: asyncio.Task[None]
+
+    def __init__(self, pool: SlotPool) -> None:
+        self.pool = pool
+        self.open = True
+        self.threads: set[Future[Any]] = set()
+
+    def enter(self) -> None:
+        """Make this the slot of the current task and of the tasks that it creates."""
+        _current.set(self)
+        _by_task[self.task] = self
+
+
+def slot_of(task: asyncio.Task[Any]) -> Slot | None:
+    """Return the slot that a task belongs to. Tasks created by a handler are recognized from Python 3.12."""
+    if task not in _by_task and hasattr(task, "get_context"):
+        slot: Slot | None = task.get_context().get(_current)
+        return slot
+    return _by_task.get(task)
+
+
+class SlotPool:
+    """The slots of one worker, with a thread for each.
+
+    Args:
+        size: the worker's concurrency.
+        on_free: called when a slot becomes free.
+    """
+
+    def __init__(self, size: int, on_free: Callable[[], None]) -> None:
+        self.size = size
+        self._on_free = on_free
+        self._occupied: set[Slot] = set()
+        self._threads = ThreadPoolExecutor(size, "emq-job")
+        # A handler that starts several threads at once must not take the thread of another slot.
+        self._extra_threads = ThreadPoolExecutor(None, "emq-job-extra")
+
+    @property
+    def free(self) -> int:
+        """The number of free slots."""
+        return self.size - len(self._occupied)
+
+    def take(self) -> Slot:
+        """Occupy a slot."""
+        slot = Slot(self)
+        self._occupied.add(slot)
+        return slot
+
+    def close(self, slot: Slot) -> None:
+        """Free a slot whose task has finished or was abandoned, as soon as its threads have finished."""
+        slot.open = False
+        _by_task.pop(slot.task, None)
+        self._free_if_unused(slot)
+
+    def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
+        """Run a function in a thread that counts against ``slot``."""
+        loop = asyncio.get_running_loop()
+
+        def finished(thread: Future[Any]) -> None:
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                loop.call_soon_threadsafe(self._forget, slot, thread)
+
+        thread = (self._extra_threads if slot.threads else self._threads).submit(function, *args)
+        slot.threads.add(thread)
+        thread.add_done_callback(finished)
+        return asyncio.wrap_future(thread)
+
+    @contextlib.contextmanager
+    def serving(self) -> Iterator[None]:
+        """Divert the threads of handlers on the running loop to this pool. Leaving does not wait for them."""
+        try:
+            with _Router.installed(asyncio.get_running_loop()):
+                yield
+        finally:
+            self._threads.shutdown(wait=False)
+            self._extra_threads.shutdown(wait=False)
+
+    def _forget(self, slot: Slot, thread: Future[Any]) -> None:
+        slot.threads.discard(thread)
+        self._free_if_unused(slot)
+
+    def _free_if_unused(self, slot: Slot) -> None:
+        if not slot.open and not slot.threads and slot in self._occupied:
+            self._occupied.remove(slot)
+            self._on_free()
+
+
+class _Router:
+    """Stands in for a loop's ``run_in_executor`` while at least one worker runs on that loop."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
+        self._original = loop.run_in_executor
+        self._workers = 0
+
+    def __call__(
+        self, executor: Executor | None, func: Callable[..., Any], *args: Any
+    ) -> asyncio.Future[Any]:
+        slot = _current.get()
+        if executor is None and slot is not None and slot.open and slot.task.get_loop() is self._loop:
+            return slot.pool.submit(slot, func, *args)
+        return self._original(executor, func, *args)
+
+    @classmethod
+    @contextlib.contextmanager
+    def installed(cls, loop: Any) -> Iterator[None]:
+        if not isinstance(router := loop.run_in_executor, cls):
+            router = loop.run_in_executor = cls(loop)
+        router._workers += 1
+        try:
+            yield
+        finally:
+            router._workers -= 1
+            if not router._workers and loop.run_in_executor is router:
+                loop.run_in_executor = router._original

@@ -1,0 +1,149 @@
+"""Handlers that use threads or block the event loop harm no other job."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import redis
+
+import emq
+from emq.keys import Keyspace
+from tests.emq.runtime.conftest import enqueued, until
+from tests.emq.runtime.processes import eventually
+from tests.emq.runtime.working import running
+
+
+async def test_every_slot_has_a_thread_and_the_host_keeps_its_executor(jobs: emq.Jobs) -> None:
+    await enqueued(jobs, 40)
+    loop, together = asyncio.get_running_loop(), threading.Barrier(41, timeout=60)
+    loop.set_default_executor(ThreadPoolExecutor(1, "host"))
+    original = loop.run_in_executor
+
+    async def handle(job: emq.HeldJob) -> None:
+        await asyncio.to_thread(together.wait)
+
+    def host() -> str:
+        together.wait()
+        return threading.current_thread().name
+
+    async with running(emq.Worker(jobs, handle, options=emq.WorkerOptions(concurrency=40))) as worker:
+        assert (await asyncio.to_thread(host)).startswith("host")
+        await until(lambda: worker.stats.completed == 40)
+    assert loop.run_in_executor == original
+
+
+async def test_a_job_with_many_threads_does_not_take_the_thread_of_another(jobs: emq.Jobs) -> None:
+    greedy, _ = await enqueued(jobs, 2)
+    go = threading.Event()
+
+    async def handle(job: emq.HeldJob) -> None:
+        if job.id == greedy:
+            await asyncio.gather(*(asyncio.to_thread(go.wait, 90) for _ in range(50)))
+        else:
+            await asyncio.sleep(0.01)
+            await asyncio.to_thread(go.set)
+
+    async with running(emq.Worker(jobs, handle, options=emq.WorkerOptions(concurrency=2))) as worker:
+        await until(lambda: worker.stats.completed == 2)
+
+
+async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: emq.Jobs) -> None:
+    hung, *_ = await enqueued(jobs, 4)
+    go, given = threading.Event(), list[emq.HeldJob]()
+
+    async def handle(job: emq.HeldJob) -> None:
+        given.append(job)
+        await asyncio.to_thread(go.wait, 90)
+
+    options = emq.WorkerOptions(
+        concurrency=1, max_attempts=1, timeout_ms=lambda claim: 50 if claim.id == hung else None
+    )
+    async with running(emq.Worker(jobs, handle, options=options)) as worker:
+        await until(lambda: worker.stats.dead == 1)
+        await asyncio.sleep(0.1)
+        assert (worker.stats.claimed, given[0].lease.held) == (1, False)
+        go.set()
+        await until(lambda: worker.stats.completed == 3)
+
+
+async def test_until_empty_does_not_wait_for_a_hung_thread(jobs: emq.Jobs) -> None:
+    await enqueued(jobs, 1)
+    go = threading.Event()
+
+    async def handle(job: emq.HeldJob) -> None:
+        await asyncio.to_thread(go.wait, 90)
+
+    worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(concurrency=1, max_attempts=1, timeout_ms=50))
+    async with asyncio.timeout(60):
+        await worker.run(until_empty=True)
+    go.set()
+
+    assert worker.stats.dead == 1
+
+
+def block_until(url: str, condition: Callable[[redis.Redis], bool]) -> None:
+    """Block the event loop until the server is in some state."""
+    with redis.Redis.from_url(url) as client:
+        eventually(lambda: condition(client), 20)
+
+
+async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_ones(
+    valkey_url: str, queue: str
+) -> None:
+    keys, started = Keyspace(queue), list[str]()
+
+    async def handle(job: emq.HeldJob) -> None:
+        started.append(job.id)
+        if job.id == ids[1]:
+            block_until(valkey_url, lambda client: client.zcard(keys.active) == 1)
+            block_until(valkey_url, lambda client: not client.exists(keys.job(ids[0])))
+
+    async with emq.connect(valkey_url) as conn:
+        jobs = emq.Queue(conn, queue, remember_ms=0)
+        ids = await enqueued(jobs, 6)
+        worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(max_attempts=1))
+        await worker.run(until_empty=True)
+
+    assert started == ids
+    assert (worker.stats.completed, worker.stats.gone, worker.stats.stale) == (6, 0, 0)
+    assert worker.stats.released >= 4
+
+
+async def test_jobs_that_block_in_turn_are_each_completed_once(jobs: emq.Jobs) -> None:
+    ids, done, together = await enqueued(jobs, 8), list[str](), asyncio.Barrier(8)
+
+    async def handle(job: emq.HeldJob) -> None:
+        await together.wait()
+        time.sleep(0.4)  # more than three leases in all, without a turn of the loop
+        done.append(job.id)
+
+    options = emq.WorkerOptions(max_attempts=1, lease_ms=900, timeout_ms=2_000)
+    async with running(emq.Worker(jobs, handle, options=options)) as worker:
+        await until(lambda: worker.stats.completed == 8)
+
+    assert sorted(done) == ids
+
+
+async def test_a_job_does_not_time_out_while_another_blocks_the_loop(jobs: emq.Jobs) -> None:
+    innocent, _ = await enqueued(jobs, 2)
+    unblocked = asyncio.Event()
+
+    async def handle(job: emq.HeldJob) -> None:
+        if job.id == innocent:
+            await unblocked.wait()
+            await asyncio.sleep(0.01)
+        else:
+            time.sleep(1.5)
+            unblocked.set()
+
+    options = emq.WorkerOptions(
+        max_attempts=1, timeout_ms=lambda claim: 1_000 if claim.id == innocent else None
+    )
+    worker = emq.Worker(jobs, handle, options=options)
+    await worker.run(until_empty=True)
+
+    assert worker.stats.completed == 2
