@@ -333,5 +333,11 @@ class Completer:
         else:
             counts.refused += 1
             message = getattr(answer, "message", "")
-            log.error("cannot settle %s, so its lease will expire: %s %s", ending.id, answer, message)
+            log.error(
+                "cannot settle %s, so its lease will expire: %s %s",
+                ending.id,
+                answer,
+                message,
+                extra={"event_key": "emq.worker.settle_refused"},
+            )
         return None

@@ -361,7 +361,13 @@ class Dispatcher:
             return
         reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
         stack = stack_of(slot.task)
-        log.warning("%s for %s, and is cancelled. It waited here:\n%s", reason, named(call.jobs), stack)
+        log.warning(
+            "%s for %s, and is cancelled. It waited here:\n%s",
+            reason,
+            named(call.jobs),
+            stack,
+            extra={"event_key": "emq.worker.timeout"},
+        )
         call.override = Again(error=reason, traceback=stack)
         self._cancel(slot)
 
@@ -372,7 +378,11 @@ class Dispatcher:
     def _abandon(self, slot: Slot) -> None:
         """Take the jobs and the slot away from a handler that ignores its cancellation."""
         jobs = self._running[slot].jobs
-        log.error("the handler of %s ignored its cancellation and was abandoned", named(jobs))
+        log.error(
+            "the handler of %s ignored its cancellation and was abandoned",
+            named(jobs),
+            extra={"event_key": "emq.worker.handler_abandoned"},
+        )
         slot.task.cancel()  # its cleanup may be what hangs
         self._end(slot, {})
         self.slots.close(slot)
@@ -381,7 +391,11 @@ class Dispatcher:
 
     def _note_exit(self, slot: Slot, task: asyncio.Task[None]) -> None:
         if not task.cancelled() and (error := task.exception()) is not None:
-            log.error("internal error in the worker; the leases of its jobs will expire", exc_info=error)
+            log.error(
+                "internal error in the worker; the leases of its jobs will expire",
+                exc_info=error,
+                extra={"event_key": "emq.worker.internal_error"},
+            )
         self._starting.discard(slot)
         try:
             self._end(slot, {})
@@ -397,7 +411,6 @@ class Dispatcher:
         if (call := self._running.pop(slot, None)) is None:
             return
         self._disarm(call)
-        self.changed.set()
         # One slow call stops prefetching at once; fast calls restore it gradually.
         took_s = time.monotonic() - call.started_at
         self._took_s = took_s if self._took_s == math.inf else max(took_s, 0.8 * self._took_s + 0.2 * took_s)
@@ -405,16 +418,24 @@ class Dispatcher:
         jobs, call.jobs, call.slot = call.jobs, [], None
         if slot.threads and slot.task.cancelling():
             log.warning(
-                "the handler of %s was cancelled, but its thread keeps a slot until it returns", named(jobs)
+                "the handler of %s was cancelled, but its thread keeps a slot until it returns",
+                named(jobs),
+                extra={"event_key": "emq.worker.thread_still_running"},
             )
-        if call.override is None:
-            self._settle(jobs, outcomes)
-            return
-        if isinstance(call.override, Release):
-            self._release(jobs, call.override)
+        try:
+            if call.override is None:
+                self._settle(jobs, outcomes)
+            else:
+                self._settle_cancelled(jobs, call.override, bool(slot.threads))
+        finally:
+            self.changed.set()  # last, so that the settlement is sent before the next claim
+
+    def _settle_cancelled(self, jobs: Sequence[HeldJob], outcome: Again | Release, has_threads: bool) -> None:
+        if isinstance(outcome, Release):
+            self._release(jobs, outcome)
         else:
-            self._settle(jobs, dict.fromkeys([job.id for job in jobs], call.override))
-        if slot.threads or isinstance(call.override, Release):
+            self._settle(jobs, dict.fromkeys([job.id for job in jobs], outcome))
+        if has_threads or isinstance(outcome, Release):
             self._keeper.untrack(*(job.lease for job in jobs))
             for job in jobs:
                 job.lease.lose()  # a thread cannot be cancelled, but it can check its lease

@@ -60,7 +60,7 @@ class _Answers:
                 f"the handler returned {len(unknown)} ids that it was not given, such as {unknown[0]!r:.80}; "
                 "the jobs missing from its result are retried"
             )
-            log.error(sentence)
+            log.error(sentence, extra={"event_key": "emq.worker.unknown_ids"})
             unnamed = Again(error=sentence)
         return {job.id: self.outcome(answer.get(job.id, unnamed)) for job in jobs}
 
@@ -71,6 +71,7 @@ class _Answers:
                 "the handler returned a value that is not an outcome (%s), so its jobs are done; the outcomes are "
                 "emq.DONE, emq.Result, emq.Again, emq.Later and emq.Dead",
                 type(answer).__name__,
+                extra={"event_key": "emq.worker.unknown_outcome"},
             )
 
 
@@ -168,7 +169,10 @@ def _failure(
             raise error
     if not isinstance(error, Exception):
         log.error(
-            "the handler of %s raised %s, which does not stop the worker", named(jobs), type(error).__name__
+            "the handler of %s raised %s, which does not stop the worker",
+            named(jobs),
+            type(error).__name__,
+            extra={"event_key": "emq.worker.base_exception"},
         )
     job, delay_ms, then = jobs[0], None, ""
     if job.attempt >= job.max_attempts:
@@ -178,8 +182,13 @@ def _failure(
         then = f"; retrying in {delay_ms / 1000:.1f} s"
     log.warning(
         "the handler of %s failed in attempt %d of %d%s",
-        named(jobs), job.attempt, job.max_attempts, then, exc_info=error,
-    )  # fmt: skip
+        named(jobs),
+        job.attempt,
+        job.max_attempts,
+        then,
+        exc_info=error,
+        extra={"event_key": "emq.worker.handler_failed"},
+    )
     return Again(delay_ms, error=described(error), traceback=_traceback(error))
 
 

@@ -90,6 +90,7 @@ class Isolator:
             "%s must run alone but other jobs are still running; postponed by %d ms",
             job.id,
             self._patience_ms,
+            extra={"event_key": "emq.worker.isolation_postponed"},
         )
         self._dispatcher.give_up_suspect(Later(self._patience_ms))
         self._patience_ms *= 2
@@ -100,13 +101,19 @@ class Isolator:
         except Closed:
             raise
         except (EmqError, OSError) as error:
-            log.warning("cannot isolate %s: %s", job.id, error)
+            log.warning(
+                "cannot isolate %s: %s", job.id, error, extra={"event_key": "emq.worker.isolation_failed"}
+            )
             self._dispatcher.give_up_suspect(Later(self._lease_ms // 10))
             return
         if self._stopping.is_set():
             self._dispatcher.give_up_suspect(Release.UNSTARTED)
             return
-        log.warning("running %s alone because its lease expired on an earlier run", job.id)
+        log.warning(
+            "running %s alone because its lease expired on an earlier run",
+            job.id,
+            extra={"event_key": "emq.worker.isolating"},
+        )
         self._dispatcher.start_suspect()
         await self._dispatcher.idle()
 

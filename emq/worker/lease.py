@@ -148,7 +148,11 @@ class Lease:
             try:
                 self._call_back()
             except BaseException:  # this is the keeper's thread, and if it ended, every lease would expire
-                log.exception("the callback for the lost lease of %s failed", self.id)
+                log.exception(
+                    "the callback for the lost lease of %s failed",
+                    self.id,
+                    extra={"event_key": "emq.leases.callback_failed"},
+                )
             return
         with contextlib.suppress(RuntimeError):
             self._loop.call_soon_threadsafe(self._call_back)
@@ -158,7 +162,11 @@ class Lease:
         try:
             self._on_lost(self)
         except Exception:
-            log.exception("the callback for the lost lease of %s failed", self.id)
+            log.exception(
+                "the callback for the lost lease of %s failed",
+                self.id,
+                extra={"event_key": "emq.leases.callback_failed"},
+            )
 
 
 def held_of(leases: Sequence[Lease]) -> list[bool]:

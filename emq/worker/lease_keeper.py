@@ -246,7 +246,12 @@ class LeaseKeeper:
         if failure is None:
             self._answered[self.executor] += 1
             if failures:
-                log.info("the leases of %s are renewed again, after %d failed beats", self._queue, failures)
+                log.info(
+                    "the leases of %s are renewed again, after %d failed calls",
+                    self._queue,
+                    failures,
+                    extra={"event_key": "emq.leases.extension_recovered"},
+                )
             return
         self.failed += 1
         if failures == 0:
@@ -256,6 +261,7 @@ class LeaseKeeper:
                 self._queue,
                 reason_of(failure),
                 exc_info=not expected,
+                extra={"event_key": "emq.leases.extension_failed"},
             )
 
 

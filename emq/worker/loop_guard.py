@@ -86,8 +86,12 @@ class LoopGuard:
             log.error(
                 "the event loop of the worker of %s has been blocked for at least %d ms; %d jobs were failed. "
                 "Run blocking code with `await asyncio.to_thread(...)`. The loop is here:\n%s",
-                self._queue.name, blocked_s * 1000, len(endings), stack,
-            )  # fmt: skip
+                self._queue.name,
+                blocked_s * 1000,
+                len(endings),
+                stack,
+                extra={"event_key": "emq.worker.loop_blocked"},
+            )
         await asyncio.gather(*(self._fail(jobs, ending) for ending in endings))
         return leases if hopeless else [ending.lease for ending in endings if ending.lease is not None]
 
@@ -119,4 +123,9 @@ class LoopGuard:
         try:
             await give_back(jobs, ending)
         except (EmqError, OSError) as error:
-            log.warning("cannot fail %s, so its lease will expire: %s", ending.id, error)
+            log.warning(
+                "cannot fail %s, so its lease will expire: %s",
+                ending.id,
+                error,
+                extra={"event_key": "emq.worker.settle_failed"},
+            )

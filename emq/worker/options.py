@@ -119,7 +119,12 @@ class WorkerOptions:
         try:
             return min(max(0, round(self.backoff(attempt))), LONGEST_MS)
         except Exception:
-            log.exception("the backoff failed for attempt %d; the next one is in %d ms", attempt, SAFE_MS)
+            log.exception(
+                "the backoff failed for attempt %d; the next one is in %d ms",
+                attempt,
+                SAFE_MS,
+                extra={"event_key": "emq.worker.backoff_failed"},
+            )
             return SAFE_MS
 
     def attempts_of(self, claim: Claim) -> int:
@@ -143,7 +148,12 @@ class WorkerOptions:
             if (type(said) is not int or said <= 0) and (said is not None or name == "max_attempts"):
                 raise ValueError(f"{name} must return an integer of at least 1, not {said!r:.40}")
         except Exception:
-            log.exception("%s failed for %s; using the default", name, claim.id)
+            log.exception(
+                "%s failed for %s; using the default",
+                name,
+                claim.id,
+                extra={"event_key": "emq.worker.option_failed"},
+            )
             return None
         return said
 

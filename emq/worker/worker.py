@@ -346,7 +346,9 @@ class Worker:
                     await self._publisher.finish(HURRY_S)
         if left := len(self._completer):
             log.warning(
-                "%d jobs were left unsettled; they return to the queue when their leases expire", left
+                "%d jobs were left unsettled; they return to the queue when their leases expire",
+                left,
+                extra={"event_key": "emq.worker.left_unsettled"},
             )
 
     async def _end_helpers(self, helpers: Sequence[asyncio.Task[None]]) -> None:
