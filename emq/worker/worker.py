@@ -18,6 +18,7 @@ from ..errors import Closed, EmqError, MalformedArgument, Uncertain
 from ..keys import Keyspace
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
+from ..results import Claim
 from . import handlers, isolation
 from .cancellations import watch_cancellations
 from .completer import Completer, Release
@@ -131,6 +132,7 @@ class Worker:
         self._begun = False
         self._uncertain = False
         self._after_suspect = False
+        self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_at: float | None = None
         self._first: First = "lanes"
         self._free_in_s: float | None = None  # until a rate limit admits the next job
@@ -202,7 +204,7 @@ class Worker:
             try:
                 await self._release_the_rest()
             finally:
-                await self._end_helpers(helpers)
+                await self._end_helpers([*helpers, self._claiming] if self._claiming else helpers)
         if self._fault is not None:
             raise self._fault
 
@@ -291,9 +293,11 @@ class Worker:
             # The jobs of a lost reply wait for their leases to expire, so risk only one until a claim succeeds.
             size = 1 if self._uncertain or self._after_suspect else capacity
             first, self._first = self._first, _OTHER[self._first]
-            claims, wait_ms = await self._jobs.claim_any_and_look(
-                size, lease_ms=self._options.lease_ms, first=first, review=True
+            self._claiming = asyncio.create_task(
+                self._jobs.claim_any_and_look(size, lease_ms=self._options.lease_ms, first=first, review=True)
             )
+            claims, wait_ms = await asyncio.shield(self._claiming)  # if interrupted, its jobs are released
+            self._claiming = None
         except Closed:
             raise
         except Exception as error:  # no error here may stop the worker
@@ -339,9 +343,10 @@ class Worker:
     async def _release_the_rest(self) -> None:
         """Interrupt the jobs that are still running, and give the server a moment to confirm their release."""
         await self._dispatcher.interrupt()
-        if len(self._completer) and self._fault is None:
+        if self._fault is None:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(RELEASE_WITHIN_S):
+                    await self._release_interrupted_claim()
                     await self._completer.drained()
                     await self._publisher.finish(HURRY_S)
         if left := len(self._completer):
@@ -351,7 +356,14 @@ class Worker:
                 extra={"event_key": "emq.worker.left_unsettled"},
             )
 
-    async def _end_helpers(self, helpers: Sequence[asyncio.Task[None]]) -> None:
+    async def _release_interrupted_claim(self) -> None:
+        if self._claiming is not None:
+            await asyncio.wait([self._claiming])
+            if not self._claiming.cancelled() and self._claiming.exception() is None:
+                claims, _ = self._claiming.result()
+                self._dispatcher.dispatch(claims, time.monotonic(), start=False)
+
+    async def _end_helpers(self, helpers: Sequence[asyncio.Task[object]]) -> None:
         """Signal all helpers before awaiting any, so that a second cancellation leaves none running."""
         for helper in helpers:
             helper.cancel()

@@ -58,4 +58,5 @@ async def test_a_worker_can_be_cancelled_at_any_moment(real_server_url: str, que
             async with asyncio.timeout(60):
                 await cancel_after(steps, run)
             assert asyncio.all_tasks() == {asyncio.current_task()}
+            assert (await conn.queue(queue).counts()).active == 0
     gc.collect()
