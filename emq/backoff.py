@@ -7,8 +7,10 @@ import logging
 import random
 import time
 from collections.abc import Awaitable, Callable
+from datetime import timedelta
 from typing import TypeAlias, TypeVar
 
+from .durations import as_ms
 from .errors import EmqError, HandshakeRefused, Uncertain, Unreachable, reason_of
 from .results import Refused
 
@@ -34,15 +36,16 @@ class _Named:
         return self._name
 
 
-def fixed(ms: int) -> Backoff:
+def fixed(ms: int | timedelta) -> Backoff:
     """Return a backoff that always waits ``ms`` milliseconds.
 
     Raises:
         ValueError: ``ms`` is negative.
     """
-    if ms < 0:
+    delay_ms = as_ms(ms, "a backoff")
+    if delay_ms < 0:
         raise ValueError(f"a backoff must be at least 0 ms, not {ms}")
-    return _Named(f"fixed({ms})", lambda _attempts: ms)
+    return _Named(f"fixed({delay_ms})", lambda _attempts: delay_ms)
 
 
 def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) -> Backoff:
@@ -55,16 +58,19 @@ def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) ->
     return _Named(f"full_jitter({inner!r})", lambda attempts: round(inner(attempts) * dice()))
 
 
-def doubling(first_ms: int, cap_ms: int) -> Backoff:
+def doubling(first_ms: int | timedelta, cap_ms: int | timedelta) -> Backoff:
     """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, without jitter.
 
     Raises:
         ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
     """
+    first_ms, cap_ms = as_ms(first_ms, "first_ms"), as_ms(cap_ms, "cap_ms")
     return _Named(f"doubling({first_ms}, {cap_ms})", exponential(first_ms, cap_ms, dice=lambda: 1.0))
 
 
-def exponential(first_ms: int, cap_ms: int, *, dice: Callable[[], float] = random.random) -> Backoff:
+def exponential(
+    first_ms: int | timedelta, cap_ms: int | timedelta, *, dice: Callable[[], float] = random.random
+) -> Backoff:
     """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, with jitter.
 
     Each delay is a random 50 to 100% of that value, so jobs that failed together do not retry together.
@@ -77,6 +83,7 @@ def exponential(first_ms: int, cap_ms: int, *, dice: Callable[[], float] = rando
     Raises:
         ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
     """
+    first_ms, cap_ms = as_ms(first_ms, "first_ms"), as_ms(cap_ms, "cap_ms")
     if not 0 <= first_ms <= cap_ms:
         raise ValueError(f"a backoff must have 0 <= first_ms <= cap_ms, not {first_ms} and {cap_ms}")
 

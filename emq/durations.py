@@ -29,3 +29,8 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
             f"{name} must be {least} and at most {LONGEST_S:,} seconds, not {duration!r:.60}"
         )
     return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
+
+
+def as_ms(duration: int | timedelta, name: str) -> int:
+    """Convert a `timedelta` for a parameter that counts in milliseconds. A number is returned unchecked."""
+    return to_ms(duration, name) if isinstance(duration, timedelta) else duration

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from datetime import timedelta
 from enum import Enum
 from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
 
+from .durations import as_ms
 from .errors import MalformedPayload, Picklable
 from .limits import VALUE_BYTES, ellipsized
 
@@ -249,8 +251,9 @@ class Result:
         return f"<Result {brief(self.value)}>"
 
 
-def _checked(delay_ms: int) -> int:
+def _checked(delay_ms: int | timedelta) -> int:
     """Validate ``delay_ms`` early: a value that the server rejects would leave the job unsettled."""
+    delay_ms = as_ms(delay_ms, "delay_ms")
     if type(delay_ms) is not int or not 0 <= delay_ms < 10**15:
         raise ValueError(f"delay_ms must be an integer of at least 0 and below 10**15, not {delay_ms!r:.40}")
     return delay_ms
@@ -268,7 +271,11 @@ class Again(Picklable):
     """
 
     def __init__(
-        self, delay_ms: int | None = None, *, error: str = "asked to try again", traceback: str = ""
+        self,
+        delay_ms: int | timedelta | None = None,
+        *,
+        error: str = "asked to try again",
+        traceback: str = "",
     ) -> None:
         super().__init__(error)
         self.delay_ms: int | None = None if delay_ms is None else _checked(delay_ms)
@@ -286,7 +293,8 @@ class Later(Picklable):
         delay_ms: milliseconds until the job can be claimed again, at least 0.
     """
 
-    def __init__(self, delay_ms: int) -> None:
+    def __init__(self, delay_ms: int | timedelta) -> None:
+        delay_ms = as_ms(delay_ms, "delay_ms")
         super().__init__(f"asked to wait {delay_ms} ms")
         self.delay_ms: int = _checked(delay_ms)
 

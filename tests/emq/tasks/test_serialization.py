@@ -25,6 +25,9 @@ import emq
 from emq.errors import MalformedArgument, ResultError
 from emq.testing import held_job
 
+# On Python 3.14, Hypothesis cannot see who holds its random generator while `tests.tiers` has frozen the collector.
+pytestmark = pytest.mark.filterwarnings("ignore:It looks like `register_random` was passed")
+
 
 class Size(Enum):
     SMALL = "s"
