@@ -308,7 +308,7 @@ class Dispatcher:
         slot.enter()
         context, until = copy_context(), time.monotonic() + QUICK_S
         while (call := self._start_next(slot)) is not None:
-            held = list(compress(call.jobs, held_of([job.lease for job in call.jobs])))
+            held = call.jobs if len(call.jobs) == 1 and call.jobs[0].lease.held else _still_held(call.jobs)
             outcomes = await self._work(held) if held else {}
             self._end(slot, outcomes)
             if (
@@ -441,6 +441,9 @@ class Dispatcher:
                 job.lease.lose()  # a thread cannot be cancelled, but it can check its lease
 
     def _settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
+        if len(jobs) == 1 and outcomes.get(jobs[0].id) is DONE and jobs[0].lease.held:
+            self._completer.complete(jobs)
+            return
         held_all = held_of([job.lease for job in jobs])
         if all(held_all) and list(outcomes.values()).count(DONE) == len(jobs):
             self._completer.complete(jobs)
@@ -477,9 +480,15 @@ def _first_suspect(claims: Sequence[Claim], limits: Sequence[int]) -> int | None
     return None
 
 
+def _still_held(jobs: Sequence[HeldJob]) -> list[HeldJob]:
+    return list(compress(jobs, held_of([job.lease for job in jobs])))
+
+
 def _alike(one: Context, other: Context) -> bool:
     """Return whether two contexts hold identical objects. Equality would call user code."""
-    return len(one) == len(other) and all(other.get(var) is value for var, value in one.items())
+    if len(one) != len(other):
+        return False
+    return len(one) == 1 or all(other.get(var) is value for var, value in one.items())  # one is the slot
 
 
 def _held_job(claim: Claim, max_attempts: int, lease: Lease, records: JobRecords) -> HeldJob:
