@@ -483,7 +483,7 @@ async def test_a_worker_can_be_made_wrong_in_a_few_ways_and_says_so(conn: emq.Co
         Worker(conn.queue(queue))
     with pytest.raises(emq.EmqError, match="one handler"):
         Worker(conn.queue(queue), handle, batch=handle)
-    with pytest.raises(emq.EmqError, match=r"as conn\.queue\(name\) makes it, not on <Lanes of "):
+    with pytest.raises(emq.EmqError, match=r"from conn\.queue\(name\), not <Lanes of "):
         Worker(conn.queue(queue).lanes, handle)  # type: ignore[arg-type]
     with pytest.raises(MalformedQueue):
         Worker(conn.queue("a b"), handle)

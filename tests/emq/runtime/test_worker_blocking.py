@@ -60,7 +60,7 @@ async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: 
         await asyncio.to_thread(go.wait, 90)
 
     options = emq.WorkerOptions(
-        concurrency=1, max_attempts=1, timeout_ms=lambda claim: 50 if claim.id == hung else None
+        concurrency=1, max_attempts=1, timeout_ms=lambda claim: 300 if claim.id == hung else None
     )
     async with running(emq.Worker(jobs, handle, options=options)) as worker:
         await until(lambda: worker.stats.dead == 1)
