@@ -18,7 +18,7 @@ from emq.backoff import Outage
 from emq.connection.wire import Wire
 from emq.errors import HandshakeRefused, VersionMismatch
 from emq.worker.lease_keeper import LeaseKeeper
-from tests.emq.core.makers import pairs
+from tests.emq.core.makers import load_scripts, pairs
 
 
 class Relay:
@@ -177,7 +177,7 @@ async def test_the_log_of_a_worker_tells_what_happened_without_the_advice_for_a_
     Outage("the worker of mail", logging.getLogger("emq.worker")).failed("claiming", lost.value)
 
     (line,) = caplog.messages
-    assert line.startswith("the worker of mail: claiming failed, trying again: bytes were sent and")
+    assert line.startswith("the worker of mail: claiming failed; retrying: ")
     assert line.endswith("no reply within 2 s")
 
 
@@ -206,7 +206,8 @@ async def test_a_call_that_waited_for_its_turn_does_not_run_after_the_close(
 async def test_leases_are_kept_over_a_slow_line(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, lease_ms: int, cut: bool
 ) -> None:
-    # given a lease ten or fifteen times as long as a round trip
+    # given a lease ten or fifteen times as long as a round trip, whichever tests ran before
+    await load_scripts(conn.url)
     await jobs.enqueue_many(pairs(1))
     leased_at = time.monotonic()
     claim = await jobs.claim(lease_ms=lease_ms)
