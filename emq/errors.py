@@ -165,6 +165,8 @@ class Cancelled(Gone):
 class Died(EmqError):
     """The job whose result was requested failed permanently and is a dead letter.
 
+    This is not :class:`Dead`, which would also dead-letter the job of a handler that awaits the result.
+
     Attributes:
         reason: the error of its last attempt.
     """

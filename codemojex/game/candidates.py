@@ -1,9 +1,9 @@
-"""Which codes are still possible after guesses and their answers, counted exactly.
+"""Count exactly the codes that are still possible after a series of guesses.
 
-The codes of a keyboard lie in a fixed order, and a set of them is one whole number with a bit for each. There is such a
-set of every symbol at every place, so an answer is compared with all codes at once, by adding these numbers up digit by
-digit. Codes that begin with one symbol differ from those that begin with another in the names of the others alone, so
-both share the sets of a code that is a place shorter.
+A set of codes is an integer with one bit per code, for up to 13 million codes. There is such a set for each symbol at
+each place, so bitwise addition compares an answer with all codes at once. A NumPy array would take a byte per code.
+Codes with different first symbols differ only in the names of the remaining symbols, so they share the sets of a code
+that is one place shorter. That keeps the tables at about a fifth of their size.
 """
 
 from __future__ import annotations

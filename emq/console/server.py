@@ -1,4 +1,7 @@
-"""The console's HTTP server: authentication, requests and live updates."""
+"""The console's HTTP server: authentication, requests and live updates.
+
+It uses only the standard library, so that the console works wherever emq is installed.
+"""
 
 from __future__ import annotations
 

@@ -34,8 +34,8 @@ end
 
 local looks = 4 -- for lanes in the rota, until one is where it should be
 
--- A lane that had work has a job more, or one less in flight. So it should be in the rota, and may be missing there, by
--- whatever hand. A few lanes are looked for in each call, in a rota that is not long, and when one is missing, all.
+-- Restores a lane that has work but is missing from the ring, for example after another client removed it.
+-- LPOS is linear, so a call checks only a few lanes, and none in a ring of more than 200. Once one is missing, it checks all.
 local function look_for(base, group, in_flight)
   looks = looks - 1
   if looks < 0 or not is_open(base, group, in_flight) then

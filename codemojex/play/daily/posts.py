@@ -1,7 +1,7 @@
-"""The puzzle of the day in a group: a post at an hour that its admins have chosen, with who has finished it.
+"""A group's daily post: sent at the hour its admins chose, and updated with the players who have finished.
 
-Whoever presses its button plays the puzzle in their own chat, and stands on the post from then on. A group has one post
-a day and topic, whoever looks and however often the hour is changed.
+The post lists only players who pressed its button that day. Listing everyone who ever played in the group would reveal
+their private activity. A unique row limits a group to one post per day and topic, even if the hour changes.
 """
 
 from __future__ import annotations

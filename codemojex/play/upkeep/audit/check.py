@@ -1,7 +1,7 @@
-"""What a check is, the few shapes its query takes, and what it can pass over because it was verified before.
+"""Audit checks: their definition, their query shapes, and the scope of an incremental audit.
 
-Where the tables themselves refuse a broken row (unique and foreign keys) there is a check all the same: a
-restored or hand-mended database may have lost them.
+An incremental audit keeps one timestamp, before which everything was consistent. A fixed window of days would skip
+rows that were never checked. Unique and foreign keys are checked too, because a restored database may lack them.
 """
 
 from __future__ import annotations
