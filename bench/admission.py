@@ -20,10 +20,10 @@ from telegram import Bot, User
 import emq
 from bench.rig import Round, Section, compare
 from codemojex.bot.intake import AfterCommit, Intake
-from codemojex.bot.turn import Rules
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.context.rules import Rules
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
 from codemojex.store import revision

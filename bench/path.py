@@ -23,7 +23,6 @@ import emq
 from bench.admission import databases
 from bench.rig import Line, Section
 from codemojex.bot.intake import AfterCommit, Intake
-from codemojex.bot.turn import Rules
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
 from codemojex.outbound.messages import Sent
@@ -31,6 +30,7 @@ from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.schedule import Budgets, NotifierOptions
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.context.rules import Rules
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.rooms.game_options import Wishes

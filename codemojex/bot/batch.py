@@ -20,9 +20,10 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 from telegram import Bot, Update
 
-from codemojex.bot.filters import AdminIds
+from codemojex.bot.admins import AdminIds
+from codemojex.bot.costs import actor_of, acts_of, acts_of_words, time_of
 from codemojex.bot.handlers import Handler, handlers
-from codemojex.bot.rate_limits import Act, RateCheck, actor_of, acts_of, acts_of_words, time_of
+from codemojex.bot.language import ChatLanguage
 from codemojex.bot.raw_updates import (
     RawUpdate,
     as_json,
@@ -39,23 +40,15 @@ from codemojex.bot.raw_updates import (
     read_plain,
     text_of,
 )
-from codemojex.bot.turn import (
-    BatchCache,
-    ChatLanguage,
-    Effects,
-    Press,
-    Rules,
-    Turn,
-    answer_refusal,
-    guessers,
-    is_plain,
-    unanswered,
-)
+from codemojex.bot.turn import BatchCache, Press, Turn, answer_refusal, guessers, is_plain, unanswered
 from codemojex.game.refusals import Banned, GameRefused, GuessRefused, TooFast, TooMuch
 from codemojex.logs import named
 from codemojex.play.admission import updates
 from codemojex.play.admission.batches import Context, Left, PlainMessage, Reading, admit_plain
 from codemojex.play.admission.guesses import Receipt, Submission
+from codemojex.play.context.effects import Effects
+from codemojex.play.context.rate_limits import Act, RateCheck
+from codemojex.play.context.rules import Rules
 from codemojex.play.outbox.once import first_time
 from codemojex.play.people.access import Gate
 from codemojex.store.engine import TryAgain, is_outage

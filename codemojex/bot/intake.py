@@ -26,34 +26,28 @@ from structlog.contextvars import bound_contextvars
 from telegram import Bot
 
 from codemojex.background.retry import rest
+from codemojex.bot.admins import AdminIds, Admins
 from codemojex.bot.batch import Batch, Outcome, Reader, set_aside
-from codemojex.bot.filters import AdminIds, Admins
-from codemojex.bot.rate_limits import Act, RateLimiter, acts_of_words, rates
+from codemojex.bot.maintenance import tell_maintenance
 from codemojex.bot.raw_updates import (
     RawUpdate,
     as_json,
-    chat_of,
     concerned,
     is_id,
     key_of,
-    kind_of,
-    own_topic,
     part,
-    text_of,
 )
-from codemojex.bot.turn import Rules, unanswered
+from codemojex.bot.turn import unanswered
 from codemojex.game.admission import Rate
 from codemojex.logs import named, traced
 from codemojex.metrics import Histogram
 from codemojex.play.admission import updates
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.outbox import outbox
-from codemojex.play.outbox.addressees import known
+from codemojex.play.context.rate_limits import RateLimiter, rates
+from codemojex.play.context.rules import Rules
 from codemojex.play.outbox.buttons import Answer
-from codemojex.play.outbox.once import first_time
-from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people.access import Gate, gate
-from codemojex.play.people.languages import language_for
 from codemojex.play.rooms import preferences
 from codemojex.store.deployment import prove_writable
 from codemojex.store.driver_errors import explained
@@ -61,31 +55,8 @@ from codemojex.store.engine import Store, is_cut_off, is_locked
 from codemojex.store.errors import StoreError, StoreLocked
 from codemojex.store.locks import locked_players
 from codemojex.store.statements import chunks
-from codemojex.texts import texts_in
 
 log = structlog.get_logger(__name__)
-
-
-def tell_maintenance(
-    tx: Connection, batch: Sequence[RawUpdate], since: datetime, rules: Rules
-) -> list[NoticeRef]:
-    """Tell the chats that wait for an answer to one of these updates, and have not been told since then."""
-    asking = {chat_of(raw)["id"]: raw for raw in batch if is_id(chat_of(raw).get("id")) and _asks(raw)}
-    now, languages, drafts = rules.clock(), known(tx, asking), []
-    for chat_id, raw in sorted(asking.items()):
-        if first_time(tx, chat_id, f"maintenance {since.isoformat()}", now):
-            theirs = language_for(part(part(raw, kind_of(raw)), "from").get("language_code"))
-            said = texts_in(languages.get(chat_id, theirs)).maintenance()
-            drafts.append(Draft(chat_id, "text", {"text": said}, thread_id=own_topic(raw)[1]))
-    return outbox.write_many(tx, rules.mint, now, drafts)
-
-
-def _asks(raw: RawUpdate) -> bool:
-    """Whether somebody expects an answer: in private always, in a group to a command, a guess or a tap."""
-    text, private = text_of(raw), chat_of(raw).get("type") == "private"
-    if part(raw, "callback_query") or text.startswith("/"):
-        return True
-    return bool(part(raw, "message")) and (private or Act.GUESS in acts_of_words(text, private=False))
 
 
 # An update that fails alone fails so often before it is to blame: a database may be restarted more than once.

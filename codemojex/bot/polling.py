@@ -15,8 +15,7 @@ import json
 import math
 import random
 import time
-from collections.abc import Awaitable, Callable, Sequence
-from typing import Any
+from collections.abc import Sequence
 from urllib.parse import urlencode
 
 import structlog
@@ -24,6 +23,7 @@ from telegram.error import Conflict, InvalidToken, TelegramError
 
 from codemojex.background.retry import Retry, rest, worth_telling
 from codemojex.bot.commit_watch import CommitWatch
+from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
 from codemojex.store.engine import StoreDown
@@ -98,48 +98,7 @@ _INSISTS = 5
 _FORGET_S = 5.0
 _STANDBY_S = (12.0, 20.0)
 _LOOK_S = 0.5  # whether the other has left
-_LEFT_MS = 30_000
 _BEAT_S = 1.0
-_SILENT_MS = 4_000  # after the last beat
-
-
-class Handover:
-    """How the bot that polls tells the one that stands by that it leaves, or is gone; keys on the queue server.
-
-    Without that server whoever stands by goes by time.
-
-    Args:
-        command: `emq.Connector.command`.
-        bot_id: names the keys; the token is in none.
-    """
-
-    def __init__(self, command: Callable[..., Awaitable[Any]], bot_id: int) -> None:
-        self._command = command
-        self._left, self._polls = (f"codemojex:{{telegram.{bot_id}}}:{word}" for word in ("left", "polls"))
-        self._heard = False
-
-    async def beat(self) -> None:
-        """Say that this bot polls; said no more, it is gone."""
-        await self._ask("SET", self._polls, "", "PX", _SILENT_MS)
-
-    async def leave(self) -> None:
-        """Say that this bot polls no more."""
-        await self._ask("SET", self._left, "left", "PX", _LEFT_MS)
-
-    async def has_left(self) -> bool:
-        """Whether a bot has said so since this was last asked, by anybody."""
-        return bool(await self._ask("SET", self._left, "", "PX", 1, "GET"))
-
-    async def has_gone_silent(self) -> bool:
-        """Whether a bot that polled when this was last asked does not say so any more."""
-        before, self._heard = self._heard, await self._ask("EXISTS", self._polls) == 1
-        return before and not self._heard
-
-    async def _ask(self, *words: str | int) -> object:
-        with contextlib.suppress(Exception):
-            async with asyncio.timeout(1):
-                return await self._command(*words)
-        return None
 
 
 class Poller:

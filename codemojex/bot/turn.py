@@ -5,9 +5,7 @@ The turns of a batch share what they have read, so that a hundred messages do no
 
 from __future__ import annotations
 
-import random
-import secrets
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
@@ -15,27 +13,25 @@ from typing import Any
 from sqlalchemy import Connection
 from telegram import Chat, Message, Update, User
 
-from codemojex.bot.filters import AdminIds
-from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, part, text_of
+from codemojex.bot.admins import AdminIds
+from codemojex.bot.raw_updates import RawUpdate, is_id, part, text_of
 from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver, GameRefused, GuessRefused, NoGame
 from codemojex.play.admission import drafts
-from codemojex.play.admission.batches import Sender, senders
-from codemojex.play.admission.guesses import Guesses, GuessJob, Limits, Source
+from codemojex.play.admission.guesses import Source
+from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.context.effects import Effects
+from codemojex.play.context.rules import Rules
 from codemojex.play.daily import daily
-from codemojex.play.outbox import addressees, outbox
-from codemojex.play.outbox.addressees import Addressee
+from codemojex.play.outbox import outbox
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer, Removal
 from codemojex.play.outbox.outbox import Draft, NoticeRef
 from codemojex.play.people import players, pseudonyms
 from codemojex.play.people.players import Player
-from codemojex.play.rooms import games, preferences, rooms
-from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room
-from codemojex.play.views.boards import SharedBoard
-from codemojex.store.clock import machine_time
-from codemojex.texts import Texts, texts_in
+from codemojex.texts import Texts
 from codemojex.texts.markup import plain
 
 
@@ -82,64 +78,6 @@ def guessers(batch: Iterable[RawUpdate]) -> frozenset[int]:
 
 # Telegram shows no more of the answer to a button.
 _TOAST = 200
-
-
-@dataclass(frozen=True, slots=True)
-class Rules:
-    """What is the same for every update.
-
-    Attributes:
-        limits: how often and how many times a player may guess.
-        mint: makes the next id of a namespace.
-        dice: draws secrets, codes and hints; the system's secure random in production.
-        usual: what a `/new` opens whose words leave something open, and nobody's settings say it.
-        fixed_secret: the secret of every new game, for play on one machine only.
-        clock: aware UTC.
-        tz: DAILY_TZ, whose days the daily and the boards go by.
-        acts_per_second: how often one person may act beside guessing, see `acts`; 0 lifts it.
-        boards: of games that very many play, kept for some seconds.
-        key: with which people who were forgotten are marked; the same in each process of a bot, and after a restart.
-    """
-
-    limits: Limits
-    mint: Callable[[str], str]
-    dice: random.Random
-    usual: Wishes = field(default_factory=Wishes)
-    fixed_secret: tuple[str, ...] | None = None
-    clock: Callable[[], datetime] = machine_time
-    tz: str = "UTC"
-    acts_per_second: float = 0.0
-    boards: dict[tuple[int, bool], SharedBoard] = field(default_factory=dict, repr=False)
-    key: bytes = field(default_factory=lambda: secrets.token_bytes(32), repr=False)
-
-    def admission(self, tx: Connection, now: datetime) -> Guesses:
-        """Admits guesses in a transaction."""
-        return Guesses(tx, now, self.mint, self.limits, self.tz)
-
-    def mark(self, player_id: int) -> str:
-        """What is kept of somebody who is forgotten, see `pseudonyms`."""
-        return pseudonyms.mark_of(player_id, self.key)
-
-
-@dataclass(slots=True)
-class Effects:
-    """What has to happen once the transaction is committed: guesses to queue, chats to tell, taps to answer.
-
-    Attributes:
-        requests: somebody has asked for what is done beside the game, see `play.privacy.requests`.
-    """
-
-    guesses: list[GuessJob] = field(default_factory=list)
-    notices: list[NoticeRef] = field(default_factory=list)
-    answers: list[Answer] = field(default_factory=list)
-    requests: bool = False
-
-    def add(self, other: Effects) -> None:
-        """Append another turn's effects."""
-        self.guesses += other.guesses
-        self.notices += other.notices
-        self.answers += other.answers
-        self.requests |= other.requests
 
 
 @dataclass(frozen=True, slots=True)
@@ -355,43 +293,3 @@ def unanswered(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:
     if not isinstance(query_id, str) or query_id in given:
         return []
     return [CallbackAnswer(query_id)]
-
-
-def _addressed(raw: RawUpdate) -> RawUpdate:
-    """The chat that is spoken to; what somebody asks in a chat unknown to the bot is answered to them alone."""
-    asker = part(part(raw, "inline_query"), "from")
-    return {"id": asker.get("id"), "type": "private"} if asker else chat_of(raw)
-
-
-@dataclass(frozen=True, slots=True)
-class ChatLanguage:
-    """Who is spoken to in which language, and who wants little said.
-
-    Attributes:
-        chats: those that are known, by id.
-    """
-
-    chats: Mapping[int, Addressee]
-
-    @classmethod
-    def of(cls, tx: Connection, batch: Sequence[RawUpdate]) -> ChatLanguage:
-        """What the database says about the chats of ``batch``."""
-        ids = {id for raw in batch if is_id(id := _addressed(raw).get("id"))}
-        return cls(addressees.addressees(tx, ids))
-
-    def quiet(self, raw: RawUpdate) -> bool:
-        """Whether an update comes from a group in quiet mode."""
-        id = chat_of(raw).get("id")
-        chat = self.chats.get(id) if is_id(id) else None
-        return chat is not None and preferences.is_chosen(chat, "quiet", "on")
-
-    def texts(self, raw: RawUpdate) -> Texts:
-        """The sentences for the chat of an update; a person met for the first time is believed."""
-        chat = _addressed(raw)
-        id = chat.get("id")
-        known = self.chats.get(id) if is_id(id) else None
-        code = None if known is None else known.language
-        if code is None and chat.get("type") == "private":
-            told = part(part(raw, kind_of(raw)), "from").get("language_code")
-            code = told if isinstance(told, str) else None
-        return texts_in(code)

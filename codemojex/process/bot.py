@@ -14,16 +14,17 @@ from telegram import Bot
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.background.retry import Retry, worth_telling
+from codemojex.bot.failover import Handover
 from codemojex.bot.intake import AfterCommit, Intake
-from codemojex.bot.polling import Handover, Poller, UpdateSource
+from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
-from codemojex.bot.turn import Rules
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.ops.readiness import BotParts, OutboundParts
 from codemojex.outbound.extras import Answers
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.schedule import NotifierOptions
 from codemojex.outbound.wakeups import NoticeIntake, SharedBudgets
+from codemojex.play.context.rules import Rules
 from codemojex.process.connections import make_bot
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App

@@ -15,10 +15,10 @@ from telegram.request import HTTPXRequest
 
 import emq
 from codemojex.bot.intake import AfterCommit, Intake
-from codemojex.bot.turn import Rules
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, Limits
+from codemojex.play.context.rules import Rules
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.buttons import CallbackAnswer
 from codemojex.play.outbox.outbox import NoticeRef

@@ -7,8 +7,8 @@ import asyncio
 import pytest
 from telegram.error import NetworkError, TimedOut
 
-from codemojex.bot import filters as admins_
-from codemojex.bot.filters import Admins, wanted
+from codemojex.bot import admins as admins_
+from codemojex.bot.admins import Admins, wanted
 from tests.bot.desk import ADA, BO, FRUIT, NEAR
 
 

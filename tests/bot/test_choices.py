@@ -8,7 +8,7 @@ import json
 
 import pytest
 
-from codemojex.bot.handlers.preferences import read_setting
+from codemojex.bot.handlers.settings import read_setting
 from codemojex.game.refusals import NotASetting
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.store import schema

@@ -7,9 +7,9 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from codemojex.bot import rate_limits
-from codemojex.bot.rate_limits import Act, RateLimiter, rates
 from codemojex.game.refusals import TooMuch
+from codemojex.play.context import rate_limits
+from codemojex.play.context.rate_limits import Act, RateLimiter, rates
 
 NOW = datetime(2026, 12, 1, 12, tzinfo=UTC)
 

@@ -8,7 +8,7 @@ import time
 import pytest
 
 import emq
-from codemojex.bot.filters import wanted
+from codemojex.bot.admins import wanted
 from codemojex.bot.raw_updates import read_plain
 from codemojex.scoring.bursts import BurstLimits, Bursts
 from codemojex.scoring.guess_lanes import GuessLanes

@@ -14,7 +14,8 @@ from telegram.error import InvalidToken, RetryAfter, TelegramError
 import emq
 from codemojex.background.retry import Retry
 from codemojex.bot import polling
-from codemojex.bot.polling import Handover, Poller, UpdateSource
+from codemojex.bot.failover import Handover
+from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.raw_updates import RawUpdate
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.errors import StoreDown

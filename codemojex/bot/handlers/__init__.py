@@ -11,8 +11,8 @@ from codemojex.bot.handlers import (
     greetings,
     guessing,
     hints,
-    preferences,
     records,
+    settings,
 )
 
 __all__ = ["Handler", "handlers"]
@@ -27,7 +27,7 @@ def handlers() -> list[Handler]:
         *friend_rooms.handlers(),
         *daily.handlers(),
         *records.handlers(),
-        *preferences.handlers(),
+        *settings.handlers(),
         *greetings.handlers(),
         *guessing.buttons(),
         *chats.handlers(),

@@ -7,15 +7,19 @@ What never counts: edited messages, and those of people who do not write as them
 
 from __future__ import annotations
 
-from telegram import Chat, ChatMember, ChatMemberRestricted, ChatMemberUpdated, Message, Update
+from telegram import Chat, ChatMember, ChatMemberRestricted, ChatMemberUpdated, Update
 from telegram.ext import filters
 
 from codemojex.bot.filters import EDITED, IN_DISGUISE, ChatMemberHandler, Handler, MessageHandler, command
+from codemojex.bot.handlers.ignored import (
+    _FOR_PLAYERS,
+    edited,
+    in_disguise,
+    in_disguise_text,
+)
 from codemojex.bot.turn import Turn
-from codemojex.game.keyboards import LENGTHS
-from codemojex.game.parsing import MAX_CODE_POINTS, clusters, looks_like_guess
 from codemojex.play.lifecycle import migration
-from codemojex.play.outbox import addressees, once
+from codemojex.play.outbox import addressees
 from codemojex.play.outbox.buttons import Removal
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.people import languages, players
@@ -97,65 +101,6 @@ def _is_in(member: ChatMember) -> bool:
     if isinstance(member, ChatMemberRestricted):
         return member.is_member
     return member.status not in (ChatMember.LEFT, ChatMember.BANNED)
-
-
-# What takes a player; an anonymous admin's own commands are handled before.
-_FOR_PLAYERS = (
-    "new",
-    "again",
-    "guess",
-    "pin",
-    "unpin",
-    "hint",
-    "coach",
-    "giveup",
-    "daily",
-    "share",
-    "stats",
-    "settings",
-    "rules",
-)
-
-
-def edited(update: Update, turn: Turn) -> None:
-    """Somebody edited a message, maybe to correct a guess."""
-    message = update.edited_message
-    if message is None or message.from_user is None:
-        return
-    words = message.text or ""
-    private = message.chat.type == Chat.PRIVATE
-    meant = words.startswith("/") or looks_like_guess(words) if private else _is_as_long(words)
-    subject = once.subject_for("edited", message.from_user.id)
-    if meant and not turn.quiet and once.first_time(turn.tx, message.chat_id, subject, turn.now):
-        turn.reply(message, turn.texts.edited_hint())
-
-
-def in_disguise(update: Update, turn: Turn) -> None:
-    """An anonymous admin, or somebody writing as a channel, wants to play."""
-    if update.message is not None:
-        _tell_who_cannot(update.message, turn)
-
-
-def in_disguise_text(update: Update, turn: Turn) -> None:
-    """The same without a command: only what looks like a guess is meant for the game."""
-    message = update.message
-    if message is not None and _is_as_long(message.text or ""):
-        _tell_who_cannot(message, turn)
-
-
-def _tell_who_cannot(message: Message, turn: Turn) -> None:
-    # Whoever stands behind a chat is not known; that chat stands for them.
-    sender = message.sender_chat
-    if sender is None or turn.quiet:
-        return
-    subject = once.subject_for("disguise", sender.id)
-    if once.first_time(turn.tx, message.chat_id, subject, turn.now):
-        turn.reply(message, turn.texts.anonymous_hint())
-
-
-def _is_as_long(words: str) -> bool:
-    """Nothing but emojis, and as many as some code has."""
-    return looks_like_guess(words) and len(clusters(words[:MAX_CODE_POINTS])) in LENGTHS
 
 
 def handlers() -> list[Handler]:

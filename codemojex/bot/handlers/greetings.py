@@ -8,7 +8,7 @@ from telegram import Update
 
 from codemojex.bot.deep_links import DAILY, challenge_in, code_in, group_link
 from codemojex.bot.filters import GROUP, IN_DISGUISE, PERSON, PRIVATE, Handler, command, parts
-from codemojex.bot.handlers import daily, friend_rooms, games
+from codemojex.bot.handlers import daily, friend_rooms, games, sharing
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
 from codemojex.play.rooms import rooms
@@ -25,7 +25,7 @@ def start(update: Update, turn: Turn) -> None:
     if code is not None:
         friend_rooms.enter(message, user, code, turn)
     elif (sent := challenge_in(payload)) is not None:
-        daily.accept_challenge(message, user, sent, turn)
+        sharing.accept_challenge(message, user, sent, turn)
     elif payload == DAILY:
         daily.begin(message, user, turn)
     else:

@@ -14,18 +14,19 @@ from enum import Enum, auto
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, exists, literal, select, update
+from sqlalchemy import Connection, bindparam, literal, select, update
 
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level, keyboard_of
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
+from codemojex.play.admission.senders import Sender, senders
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Person, told_of
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store.predicates import IS_OPEN
-from codemojex.store.schema import AnyRow, AnySelect, chats, games, members, pins, players, rooms
+from codemojex.store.schema import AnyRow, AnySelect, chats, games, players, rooms
 from codemojex.store.statements import listed, upsert
 
 
@@ -44,48 +45,6 @@ class PlainMessage:
     at: datetime
     update_id: int
     symbols: Sequence[str]
-
-
-@dataclass(frozen=True, slots=True)
-class Sender:
-    """Somebody who writes, and what decides where their guesses go.
-
-    Attributes:
-        told: what Telegram tells of them, as it is stored; None of somebody new.
-        reachable: they have not blocked the bot.
-        daily: the day whose puzzle their private guesses go to; None for none.
-        joined: they are in a room of friends, where their private guesses go else.
-        pinned: they have pins in an open game.
-    """
-
-    told: Mapping[str, Any] | None = None
-    reachable: bool = True
-    daily: str | None = None
-    joined: bool = False
-    pinned: bool = False
-
-    def is_ordinary(self, person: Person) -> bool:
-        """Nothing about them has changed, and their guesses are what they write, where they write it."""
-        return self.reachable and not (self.joined or self.pinned) and self.told == told_of(person)
-
-
-def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict[int, Sender]:
-    """Who of these people is known; one statement for all.
-
-    Args:
-        lock: their rows, in the order of their ids; see `store.statements`.
-    """
-    found = tx.execute(_LOCKED_SENDERS if lock else _SENDERS, {"players": sorted(ids)})
-    return {
-        row.id: Sender(
-            {name: getattr(row, name) for name in ("first_name", "last_name", "username", "language")},
-            row.unreachable_at is None,
-            row.daily,
-            row.joined,
-            row.pinned,
-        )
-        for row in found
-    }
 
 
 class Left(Enum):
@@ -219,22 +178,6 @@ def _meeting(dialect: str) -> Any:
     return upsert(dialect, players).on_conflict_do_nothing()
 
 
-def _senders() -> AnySelect:
-    joined = exists().where(members.c.player_id == players.c.id, members.c.left_at.is_(None))
-    pinned = exists().where(
-        pins.c.player_id == players.c.id, games.c.id == pins.c.game_id, games.c.state == IS_OPEN
-    )
-    row = players.c
-    return (
-        select(
-            row.id, row.first_name, row.last_name, row.username, row.language, row.unreachable_at, row.daily
-        )
-        .add_columns(joined.label("joined"), pinned.label("pinned"))
-        .where(listed(row.id, "players"))
-        .order_by(row.id)
-    )
-
-
 def _with_games() -> AnySelect:
     return (
         select(rooms.c.chat_id, rooms.c.day, rooms.c.title)
@@ -247,8 +190,6 @@ def _with_games() -> AnySelect:
     )
 
 
-_SENDERS = _senders()
-_LOCKED_SENDERS = _SENDERS.with_for_update(of=players, key_share=True)
 _OF_CHATS = _with_games().where(listed(rooms.c.chat_id, "chats"), rooms.c.thread_id == literal(0))
 _OF_DAYS = _with_games().where(listed(rooms.c.day, "days"))
 _SEEN = update(players).where(listed(players.c.id, "players")).values(seen_at=bindparam("now"))

@@ -13,19 +13,18 @@ from telegram import Chat, Message, Update, User
 
 from codemojex.bot.filters import ANONYMOUS, GROUP, PERSON, PRIVATE, Handler, command, parts
 from codemojex.bot.handlers.friend_rooms import only_in_private
+from codemojex.bot.handlers.privacy import privacy
 from codemojex.bot.turn import Turn, thread_of
 from codemojex.game.calendar import clock, minute_of
 from codemojex.game.refusals import AdminsOnly, NotASetting
 from codemojex.play.lifecycle import schedules
 from codemojex.play.outbox import addressees
-from codemojex.play.privacy import requests
-from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.play.rooms import preferences
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.preferences import Setting
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.buttons import grid, menu
-from codemojex.texts.markup import Html, plain
+from codemojex.texts.markup import plain
 from codemojex.texts.options import option
 
 
@@ -123,33 +122,6 @@ def _show_one(message: Message, chat_id: int, setting: Setting, turn: Turn) -> N
     back = (turn.texts.back(), "/settings")
     shows = clock(minute_of(turn.now, turn.rules.tz))
     turn.show(message, turn.texts.setting(setting.name, shows), menu(*grid(buttons), [back]))
-
-
-def privacy(update: Update, turn: Turn) -> None:
-    """Say what is stored; `export` hands it over, `forget` asks, `forget yes` forgets."""
-    message, user = parts(update)
-    match [word.lower() for word in turn.args]:
-        case ["export"]:
-            turn.show(message, _ask(user, RequestKind.EXPORT, turn))
-        case ["forget", "yes"]:
-            turn.show(message, _ask(user, RequestKind.FORGET, turn))
-        case ["forget", "no"]:
-            turn.show(message, turn.texts.privacy_kept())
-        case ["forget", *_]:
-            forget, keep = turn.texts.privacy_buttons()
-            buttons = menu([(forget, "/privacy forget yes"), (keep, "/privacy forget no")])
-            turn.show(message, turn.texts.privacy_ask(), buttons)
-        case _:
-            turn.reply(message, turn.texts.privacy())
-
-
-def _ask(user: User, kind: RequestKind, turn: Turn) -> Html:
-    """Have it done beside the game, however much there is; say so, or how far it is."""
-    player = turn.player(user)
-    answer = turn.texts.forgotten() if kind is RequestKind.FORGET else ""
-    going_on = requests.ask(turn.tx, Request(player.id, kind, answer), turn.now)
-    turn.effects.requests = True
-    return turn.texts.requested(kind) if going_on is None else turn.texts.working_on_it(going_on.rows)
 
 
 def handlers() -> list[Handler]:

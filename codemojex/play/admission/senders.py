@@ -1,0 +1,76 @@
+"""The facts about a player that decide where their guesses go."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from sqlalchemy import Connection, exists, select
+
+from codemojex.play.people.players import Person, told_of
+from codemojex.store.predicates import IS_OPEN
+from codemojex.store.schema import AnySelect, games, members, pins, players
+from codemojex.store.statements import listed
+
+
+@dataclass(frozen=True, slots=True)
+class Sender:
+    """Somebody who writes, and what decides where their guesses go.
+
+    Attributes:
+        told: what Telegram tells of them, as it is stored; None of somebody new.
+        reachable: they have not blocked the bot.
+        daily: the day whose puzzle their private guesses go to; None for none.
+        joined: they are in a room of friends, where their private guesses go else.
+        pinned: they have pins in an open game.
+    """
+
+    told: Mapping[str, Any] | None = None
+    reachable: bool = True
+    daily: str | None = None
+    joined: bool = False
+    pinned: bool = False
+
+    def is_ordinary(self, person: Person) -> bool:
+        """Nothing about them has changed, and their guesses are what they write, where they write it."""
+        return self.reachable and not (self.joined or self.pinned) and self.told == told_of(person)
+
+
+def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict[int, Sender]:
+    """Who of these people is known; one statement for all.
+
+    Args:
+        lock: their rows, in the order of their ids; see `store.statements`.
+    """
+    found = tx.execute(_LOCKED_SENDERS if lock else _SENDERS, {"players": sorted(ids)})
+    return {
+        row.id: Sender(
+            {name: getattr(row, name) for name in ("first_name", "last_name", "username", "language")},
+            row.unreachable_at is None,
+            row.daily,
+            row.joined,
+            row.pinned,
+        )
+        for row in found
+    }
+
+
+def _senders() -> AnySelect:
+    joined = exists().where(members.c.player_id == players.c.id, members.c.left_at.is_(None))
+    pinned = exists().where(
+        pins.c.player_id == players.c.id, games.c.id == pins.c.game_id, games.c.state == IS_OPEN
+    )
+    row = players.c
+    return (
+        select(
+            row.id, row.first_name, row.last_name, row.username, row.language, row.unreachable_at, row.daily
+        )
+        .add_columns(joined.label("joined"), pinned.label("pinned"))
+        .where(listed(row.id, "players"))
+        .order_by(row.id)
+    )
+
+
+_SENDERS = _senders()
+_LOCKED_SENDERS = _SENDERS.with_for_update(of=players, key_share=True)
