@@ -118,7 +118,7 @@ async def _play(store: Store, now: datetime, numbers: Iterator[int]) -> AsyncIte
                 sent.append(
                     Submission(game_id, player_id, symbols, Source(player_id, number, now, 0, number))
                 )
-            ids = [each.id for each in Guesses(tx, now, emq.mint, _LIMITS).admit(sent)]  # type: ignore[union-attr]
+            ids = [each.id for each in Guesses(tx, now, emq.mint, _LIMITS).submit_many(sent)]  # type: ignore[union-attr]
             enqueued.mark_enqueued(tx, ids, now)
             scored = scores.score(tx, ids, now, emq.mint)
             settlement.settle_all(tx, scored.to_settle, now, emq.mint)

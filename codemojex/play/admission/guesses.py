@@ -128,16 +128,19 @@ class Guesses:
             TryAgain: another transaction admitted this message meanwhile; let it pass up to `Store.transact`.
         """
         guess = "".join(check_guess(symbols, game.keyboard))
-        [result] = self.admit([Submission(game.id, player.id, guess, source)])
+        [result] = self.submit_many([Submission(game.id, player.id, guess, source)])
         if isinstance(result, GuessRefused):
             raise result
         return result
 
-    def admit(self, submissions: Sequence[Submission]) -> list[Receipt | GuessRefused]:
-        """Admit guesses of different messages in their order, or refuse them one by one, as `submit` says.
+    def submit_many(self, submissions: Sequence[Submission]) -> list[Receipt | GuessRefused]:
+        """Admit the guesses of distinct messages in order, in a constant number of statements.
+
+        Returns:
+            For each submission, its receipt or the refusal that `submit` would raise.
 
         Raises:
-            TryAgain: another transaction admitted one of the messages meanwhile.
+            TryAgain: another transaction admitted one of the messages first.
         """
         progress = _Progress(
             lock_games(self.tx, {each.game_id for each in submissions}, self.now),
@@ -171,6 +174,8 @@ class Guesses:
         self._remember(progress.paces)
         self._insert(admitted)
         return results
+
+    admit = submit_many  # its name in release 2272a5b
 
     def _before(self, ids: set[str]) -> dict[str, AnyRow]:
         """Guesses that some of those submitted repeat, as most do not."""

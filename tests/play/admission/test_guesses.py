@@ -319,10 +319,14 @@ async def _admit(table, *entries, limits=makers.EASY_GOING):
             Submission(table.game.id, person.id, symbols, Source(ADA.id, next(table.messages), T0))
             for symbols, person in entries
         ]
-        return Guesses(tx, T0, mint, limits).admit(submissions)
+        return Guesses(tx, T0, mint, limits).submit_many(submissions)
 
     results = await table.store.transact(admit)
     return [each.number if isinstance(each, Receipt) else each.reason for each in results]
+
+
+def test_admit_is_an_alias_of_submit_many():
+    assert Guesses.admit is Guesses.submit_many
 
 
 async def test_each_of_many_guesses_is_judged_as_if_those_before_it_were_written(store):
