@@ -19,11 +19,12 @@ from telegram import Bot, User
 
 import emq
 from bench.rig import Round, Section, compare
-from codemojex.bot.intake import AfterCommit, Intake
+from codemojex.bot.intake import Intake
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
+from codemojex.play.actions.runner import Runner
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.context.rules import Rules
+from codemojex.play.context import AfterCommit, Rules
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
 from codemojex.store import revision
@@ -61,7 +62,7 @@ class Players:
         usual = Wishes(Level.HARD, Mode.CLASSIC)
         rules = Rules(limits, emq.mint, random.Random(1), usual, acts_per_second=1.0)
         after = AfterCommit(admitted, _nothing, _nothing, lambda: None, lambda: None)
-        self._intake = Intake(store, bot, rules, after)
+        self._intake = Intake(Runner(store, rules, after), bot)
         self._numbers = itertools.count(1)
         self._dice = random.Random(2)
         self._ids = itertools.cycle(range(_FIRST, _FIRST + PLAYERS))

@@ -22,15 +22,16 @@ from telegram import Bot, User
 import emq
 from bench.admission import databases
 from bench.rig import Line, Section
-from codemojex.bot.intake import AfterCommit, Intake
+from codemojex.bot.intake import Intake
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
 from codemojex.outbound.messages import Sent
 from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.schedule import Budgets, NotifierOptions
+from codemojex.play.actions.runner import Runner
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.context.rules import Rules
+from codemojex.play.context import AfterCommit, Rules
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.rooms.game_options import Wishes
@@ -85,7 +86,7 @@ class Walk:
         usual = Wishes(Level.HARD, Mode.CLASSIC)
         rules = Rules(Limits(alone=_GUESSES, group=1_000, per_second=0.0), emq.mint, random.Random(1), usual)
         after = AfterCommit(self._jobs.extend, self._told, lambda _: None, lambda: None, lambda: None)
-        self._intake = Intake(store, bot, rules, after)
+        self._intake = Intake(Runner(store, rules, after), bot)
         self._outbox = Outbox(store, texts_in, Clock(), NotifierOptions(Budgets.loopback()))
         self._numbers = itertools.count(1)
         self._dice = random.Random(2)

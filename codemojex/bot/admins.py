@@ -1,100 +1,89 @@
-"""Look up the admins of groups."""
+"""Look up the admins of groups. This happens before a batch is handled, never inside its transaction."""
 
 from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 
 import structlog
 from telegram import Bot
 from telegram.error import TelegramError
 
-from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, pressed_command, text_of
+from codemojex.bot.actors import AdminIds
+from codemojex.bot.commands import AdminLookup
+from codemojex.bot.handlers import command_table
+from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, command_name, is_id
 from codemojex.telegram_http import trouble
 
 log = structlog.get_logger(__name__)
 
-
-# What an admin may do in a group, and others may not, or only together.
-FOR_ADMINS = frozenset({"giveup", "settings"})
-# What only admins may do in groups that have chosen so.
-FOR_ADMINS_BY_CHOICE = frozenset({"new", "again"})
-
-AdminIds = Mapping[int, frozenset[int]]
-
-_GROUPS = ("group", "supergroup")  # no set: a raw update may say something that cannot be in one
 _KEPT_S = 60.0
 _LIMIT_S = 2.0
-_MOST = 1_000
+_MAX_GROUPS = 1_000
 
 
 class Admins:
-    """The admins of the groups in which a batch holds something that only they may do.
+    """A cache of the admins of groups.
 
     Args:
-        strict: which of these groups have chosen that only admins begin games.
+        restricted: returns those of the given groups that let only admins start games.
         clock: monotonic seconds.
     """
 
     def __init__(
         self,
         bot: Bot,
-        strict: Callable[[Collection[int]], Awaitable[Collection[int]]],
+        restricted: Callable[[Collection[int]], Awaitable[Collection[int]]],
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._bot = bot
-        self._strict = strict
+        self._restricted = restricted
         self._clock = clock
         self._known: dict[int, tuple[float, frozenset[int]]] = {}
 
     async def of(self, batch: Sequence[RawUpdate]) -> AdminIds:
-        """The ids of the admins of each group where ``batch`` needs them.
+        """Return the admins of each group in which a command of ``batch`` needs them.
 
-        A list is a minute old at most. All are asked for at once, for two seconds in all: a group for which
-        Telegram does not answer is missing, and has no admins this time.
+        A list is at most a minute old. Groups are queried concurrently, for two seconds in total. A group
+        for which Telegram does not answer is left out, and so has no admins for this batch.
         """
         chats = wanted(batch)
-        if beginning := set(wanted(batch, FOR_ADMINS_BY_CHOICE)) - set(chats):
-            chats += sorted(await self._strict(beginning))
+        if starting := set(wanted(batch, AdminLookup.IF_RESTRICTED)) - set(chats):
+            chats += sorted(await self._restricted(starting))
         if not chats:
             return {}
         now = self._clock()
         self._known = {chat: known for chat, known in self._known.items() if now - known[0] < _KEPT_S}
-        unknown = [chat for chat in chats if chat not in self._known][:_MOST]
+        unknown = [chat for chat in chats if chat not in self._known][:_MAX_GROUPS]
         if unknown:
-            await self._ask(unknown, now)
+            await self._fetch_all(unknown, now)
         return {chat: self._known[chat][1] for chat in chats if chat in self._known}
 
-    async def _ask(self, chats: Iterable[int], now: float) -> None:
-        tasks = [asyncio.create_task(self._one(chat)) for chat in chats]
+    async def _fetch_all(self, chats: Iterable[int], now: float) -> None:
+        tasks = [asyncio.create_task(self._fetch(chat)) for chat in chats]
         done, late = await asyncio.wait(tasks, timeout=_LIMIT_S)
         for task in late:
             task.cancel()
         await asyncio.gather(*late, return_exceptions=True)
         if late:
-            log.warning("Telegram does not say in time who the admins are", chats=len(late))
+            log.warning("admin lookup timed out", chats=len(late))
         for chat, ids in (task.result() for task in done):
-            if ids is not None and len(self._known) < _MOST:
+            if ids is not None and len(self._known) < _MAX_GROUPS:
                 self._known[chat] = now, ids
 
-    async def _one(self, chat: int) -> tuple[int, frozenset[int] | None]:
+    async def _fetch(self, chat: int) -> tuple[int, frozenset[int] | None]:
         try:
             members = await self._bot.get_chat_administrators(chat, read_timeout=_LIMIT_S)
         except TelegramError as error:
-            log.warning("Telegram does not say who the admins are", error=trouble(error))
+            log.warning("admin lookup failed", error=trouble(error))
             return chat, None
         return chat, frozenset(member.user.id for member in members)
 
 
-def wanted(batch: Iterable[RawUpdate], commands: Collection[str] = FOR_ADMINS) -> list[int]:
-    """The groups in which somebody asks for one of these commands, which only an admin may do; each once."""
-    chats = (chat_of(raw) for raw in batch if _command(raw) in commands)
-    found = (chat["id"] for chat in chats if chat.get("type") in _GROUPS and is_id(chat.get("id")))
-    return list(dict.fromkeys(found))
-
-
-def _command(raw: RawUpdate) -> str:
-    """The command of an update, like ``new``; empty where there is none."""
-    first = (text_of(raw) or pressed_command(raw))[:64].partition(" ")[0]
-    return first[1:].partition("@")[0].lower() if first.startswith("/") else ""
+def wanted(batch: Iterable[RawUpdate], lookup: AdminLookup = AdminLookup.ALWAYS) -> list[int]:
+    """Return the distinct groups in which ``batch`` has a command with this kind of lookup."""
+    find = command_table().find
+    chats = (chat_of(raw) for raw in batch if (found := find(command_name(raw))) and found.admins is lookup)
+    groups = (chat["id"] for chat in chats if chat.get("type") in GROUP_TYPES and is_id(chat.get("id")))
+    return list(dict.fromkeys(groups))

@@ -46,6 +46,11 @@ def challenge_in(payload: str) -> str | None:
     return payload.removeprefix(_CHALLENGE) if _SENT.fullmatch(payload) else None
 
 
+def has_code(payload: str) -> bool:
+    """Return whether a ``/start`` payload claims to carry the code of a room or a challenge."""
+    return payload.startswith((_ROOM, _CHALLENGE))
+
+
 def group_link(bot: Bot) -> str:
     """Asks whoever opens it to which of their groups the bot is to be added."""
     return f"https://t.me/{bot.username}?startgroup=hello"

@@ -103,6 +103,12 @@ def pressed_command(raw: RawUpdate) -> str:
     return command if own else ""
 
 
+def command_name(raw: RawUpdate) -> str:
+    """Return the name of a typed or pressed command, such as ``new``; empty if there is none."""
+    text = (text_of(raw) or pressed_command(raw))[:64]
+    return text.split()[0][1:].partition("@")[0].lower() if text.startswith("/") else ""
+
+
 def as_typed(raw: RawUpdate, at: datetime) -> RawUpdate:
     """An update as the handlers read it: a command that was pressed is one that its person has typed.
 
@@ -201,7 +207,7 @@ def _is_flat(raw: object) -> bool:
 _UPDATE = frozenset({"update_id", "message"})
 _MESSAGE = frozenset({"message_id", "from", "chat", "date", "text"})
 _USER = frozenset({"id", "is_bot", "first_name", "last_name", "username", "language_code", "is_premium"})
-_GROUPS = ("group", "supergroup")  # no set: a raw update may say something that cannot be in one
+GROUP_TYPES = ("group", "supergroup")  # no set: a raw update may say something that cannot be in one
 _LATEST = 2**32  # of dates: seconds
 
 
@@ -253,7 +259,7 @@ def _chat(raw: Any) -> ChatRef | None:
         first, last = raw.get("first_name"), raw.get("last_name")
         if isinstance(first, str) and _is_text(last):
             return ChatRef(id, kind, full_name(first, last))
-    elif kind in _GROUPS and id < 0 and isinstance(raw.get("title"), str):
+    elif kind in GROUP_TYPES and id < 0 and isinstance(raw.get("title"), str):
         return ChatRef(id, kind, raw["title"])
     return None
 

@@ -11,11 +11,11 @@ from telegram import Bot, BotCommand, BotCommandScope, BotCommandScopeAllGroupCh
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.background.retry import rest
+from codemojex.bot.handlers import command_table
 from codemojex.bot.webhook import Webhook
 from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.telegram_http import trouble
-from codemojex.texts import commands, texts_in
-from codemojex.texts.commands import IN_GROUPS
+from codemojex.texts import texts_in
 
 log = structlog.get_logger(__name__)
 
@@ -48,8 +48,8 @@ async def _show(bot: Bot, code: str) -> None:
     """Have Telegram show this bot to whoever speaks a language, as far as it does not do so already."""
     # What is shown without a language is for everybody who speaks another one.
     spoken, texts = None if code == DEFAULT else code, texts_in(code)
-    everywhere = commands(code)
-    in_groups = [command for command in everywhere if command[0] in IN_GROUPS]
+    table = command_table()
+    everywhere, in_groups = texts.commands(table.menu()), texts.commands(table.menu(group=True))
     await asyncio.gather(
         _heed(_show_commands(bot, everywhere, None, spoken)),
         _heed(_show_commands(bot, in_groups, BotCommandScopeAllGroupChats(), spoken)),

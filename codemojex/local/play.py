@@ -16,8 +16,8 @@ from typing import Any
 from pydantic import SecretStr
 from sqlalchemy import Connection
 
-from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, Level, keyboard
-from codemojex.game.modes import Mode
+from codemojex.bot.handlers import command_table
+from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, keyboard
 from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver
 from codemojex.local import saved_games
@@ -28,18 +28,15 @@ from codemojex.local.terminal import ChatContext, Key, chat, lettered
 from codemojex.local.web import People, Site, Storage, Symbols
 from codemojex.logs import start_logs
 from codemojex.outbound.schedule import Budgets
-from codemojex.play.admission import drafts
-from codemojex.play.daily import daily
+from codemojex.play.admission import drafts, routing
 from codemojex.play.outbox import addressees
 from codemojex.play.people import languages
 from codemojex.play.rooms import game_options, games, rooms
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.upkeep.backlog import unfinished
 from codemojex.play.views import boards
-from codemojex.play.views.leaderboards import Period
 from codemojex.process import run, wiring
 from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import App
@@ -120,7 +117,7 @@ class CurrentGame:
         now = datetime.now(UTC)
         room = rooms.enter(tx, ChatRef(id=self._id, type="private", title=self._name), now)
         with contextlib.suppress(DayOver):
-            room = daily.where(tx, self._id, room, now, self._app.settings.daily_tz)
+            room = routing.find_room(tx, self._id, room, now, self._app.settings.daily_tz)
         return games.running(tx, room)
 
 
@@ -132,15 +129,6 @@ def locale_language(environ: Mapping[str, str]) -> str:
 
 _START_S = 30.0
 _ANSWER_S = 60.0
-_CHOICES = {
-    "new": (tuple(Level), tuple(Mode), tuple(THEMES)),
-    "top": (tuple(Period),),
-    "settings": (tuple(PERSONAL),),
-    **{f"settings {name}": (tuple(setting.words),) for name, setting in PERSONAL.items()},
-    "privacy": (("export", "forget"),),
-    "daily": (("remind", "clock"),),
-    "daily remind": (("usual", "off"),),
-}
 
 
 async def play_here(options: PlayOptions) -> int:
@@ -240,7 +228,7 @@ async def _terminal(
                 context=ChatContext(
                     current.pins, vocabulary().names, current.words, await current.greeting(), folder
                 ),
-                choices=_CHOICES,
+                choices=command_table().completions(),
                 stdin=sys.stdin,
                 stdout=sys.stdout,
                 tty=sys.stdin.isatty() and sys.stdout.isatty(),

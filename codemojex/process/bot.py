@@ -15,7 +15,7 @@ from telegram.error import InvalidToken, TelegramError
 
 from codemojex.background.retry import Retry, worth_telling
 from codemojex.bot.failover import Handover
-from codemojex.bot.intake import AfterCommit, Intake
+from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
@@ -24,7 +24,8 @@ from codemojex.outbound.extras import Answers
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.schedule import NotifierOptions
 from codemojex.outbound.wakeups import NoticeIntake, SharedBudgets
-from codemojex.play.context.rules import Rules
+from codemojex.play.actions.runner import Runner
+from codemojex.play.context import AfterCommit, Rules
 from codemojex.process.connections import make_bot
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
@@ -136,7 +137,7 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> list[Part]:
         questions.wake()
 
     after = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
-    intake = Intake(app.store, bot, rules, after)
+    intake = Intake(Runner(app.store, rules, after), bot)
     entry: Poller | Webhook
     if source is None:
         entry = Webhook(bot, intake.handle, WebhookAddress.of(settings))

@@ -81,13 +81,14 @@ class ConsoleTexts:
         """Keys, buttons and links."""
         return f"{self._say('terminal-help-keys')}\n{self._say('terminal-help-buttons')}"
 
-    def commands(self) -> Mapping[str, str]:
-        """What each command does, those of the terminal included."""
+    def commands(self, names: Sequence[str]) -> Mapping[str, str]:
+        """Return descriptions of the terminal's own commands, and of those ``names`` that the catalog has."""
         own = {
             "help": self._say("terminal-command-help"),
             "press": self._say("terminal-command-press"),
         }
-        return own | dict(commands_in(self._language))
+        known = [name for name in names if self._language.knows(f"command-{name}")]
+        return own | dict(commands_in(self._language, known))
 
     def symbol(self, char: str) -> str:
         """What an emoji is called."""

@@ -116,11 +116,3 @@ class GameTexts(Topic):
         """Whether words with a whole guess among them were one, and the button that makes it one."""
         symbols = "".join(guess)
         return self._say("perhaps"), menu([(symbols, f"/guess {symbols}")])
-
-    def not_your_game(self) -> Html:
-        """A tap on the buttons of a game that the person is not in."""
-        return self._say("not-your-game")
-
-    def button_failed(self) -> Html:
-        """A tap that cannot be made sense of."""
-        return self._say("button-failed")

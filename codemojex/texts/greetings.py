@@ -74,8 +74,11 @@ class GreetingTexts(Topic):
         how = self._say("greet-sees-all" if sees_all else "greet-privacy")
         return rows(self._say("greet"), how)
 
-    def help(self, tab: HelpTab = HelpTab.START) -> Html:
-        """A page of the help; the first is how to play, in a few lines."""
+    def help(self, tab: HelpTab = HelpTab.START, commands: Sequence[str] = ()) -> Html:
+        """Return a page of the help. ``commands`` are the names that the page of commands lists."""
+        if tab is HelpTab.COMMANDS:
+            listed = rows(*(f"/{name} – {what}" for name, what in commands_in(self._language, commands)))
+            return self._say("help-commands", commands=listed)
         return _TABS[tab](self._language)
 
     def help_buttons(self, shown: HelpTab) -> dict[str, Any]:
@@ -163,11 +166,6 @@ def _levels(language: Language) -> Html:
     )
 
 
-def _commands(language: Language) -> Html:
-    listed = rows(*(f"/{name} – {what}" for name, what in commands_in(language)))
-    return language.say("help-commands", commands=listed)
-
-
 _TABS: Mapping[HelpTab, Callable[[Language], Html]] = {
     HelpTab.START: _start,
     HelpTab.PLAYING: lambda language: language.say("help-playing"),
@@ -175,5 +173,4 @@ _TABS: Mapping[HelpTab, Callable[[Language], Html]] = {
     HelpTab.SCORE: lambda language: language.say("help-score", cost=HINT_COST),
     HelpTab.DAILY: lambda language: language.say("help-daily"),
     HelpTab.GROUPS: lambda language: language.say("help-groups"),
-    HelpTab.COMMANDS: _commands,
 }

@@ -178,6 +178,10 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
             else language.say("refused-no-code")
         ),
         "no_such_challenge": _simple("refused-no-such-challenge"),
+        "no_such_game": _simple("button-failed"),
+        "not_your_game": _simple("not-your-game"),
+        "private_only": _simple("only-in-private-nameless"),
+        "under_maintenance": _simple("maintenance"),
         "code_known": _simple("refused-code-known"),
         "nothing_to_share": _simple("refused-nothing-to-share"),
         "day_over": lambda language, refusal: language.say(

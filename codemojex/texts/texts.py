@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import lru_cache
 from typing import Any
 
@@ -129,6 +129,14 @@ class Texts(
         made = self._buttons.get(kind)
         return None if made is None else made(data)
 
+    def say(self, key: str, n: int | None = None, /, **values: object) -> Html:
+        """Return a catalog entry with its values filled in and escaped; see `Language.say`."""
+        return self._say(key, n, **values)
+
+    def commands(self, names: Iterable[str]) -> list[tuple[str, str]]:
+        """Return each command name with its description, in plain text."""
+        return commands_in(self._language, names)
+
     def name(self, name: str | None, player_id: int) -> Html:
         """A player's name as it may stand in any sentence; "Player 1234" for one that looks blank."""
         return self._language.name(name, player_id)
@@ -155,11 +163,6 @@ class Texts(
             return said
         who = self._say("vote-named", name=self.name(data["name"], data["player_id"]))
         return Html(f"{who}\n{said}")
-
-
-def commands(code: str = DEFAULT) -> list[tuple[str, str]]:
-    """The commands of the bot's menu and what each does, in plain words of the language ``code``."""
-    return commands_in(language(code))
 
 
 def texts_in(code: str | None) -> Texts:

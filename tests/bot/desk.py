@@ -14,11 +14,12 @@ from telegram import Bot, ChatMember, ChatMemberMember, User
 from telegram.request import HTTPXRequest
 
 import emq
-from codemojex.bot.intake import AfterCommit, Intake
+from codemojex.bot.intake import Intake
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
+from codemojex.play.actions.runner import Runner
 from codemojex.play.admission.guesses import GuessJob, Limits
-from codemojex.play.context.rules import Rules
+from codemojex.play.context import AfterCommit, Rules
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox.buttons import CallbackAnswer
 from codemojex.play.outbox.outbox import NoticeRef
@@ -101,7 +102,7 @@ class Desk:
         after = AfterCommit(
             self.queued.extend, self.told.extend, self.answers.extend, self._reread, lambda: None
         )
-        self.intake = Intake(self.store, self.bot, rules, after)
+        self.intake = Intake(Runner(self.store, rules, after), self.bot)
         self.requester = Requester(self.store, self.told.extend, rules.mark, self.tz, lambda: self.now)
 
     def _reread(self) -> None:

@@ -13,6 +13,7 @@ from structlog.testing import capture_logs
 
 from codemojex.bot.batch import Batch
 from codemojex.play.admission import batches, updates
+from codemojex.play.admission.senders import senders
 from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, TryAgain
@@ -101,11 +102,11 @@ async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_
     # given
     together = []
 
-    def noted(admission, context, shots):
+    def noted(admission, snapshot, shots):
         together.append([message.person.id for message, _ in shots])
-        return batches.admit_plain(admission, context, shots)
+        return batches.submit_plain(admission, snapshot, shots)
 
-    monkeypatch.setattr("codemojex.bot.batch.admit_plain", noted)
+    monkeypatch.setattr("codemojex.bot.batch.submit_plain", noted)
     await desk.take(*(desk.message(who, "/new") for who in (ADA, BO, CY)), desk.message(ADA, "/new", FRUIT))
 
     # when: Ada's first game ends, somebody asks for the board in the group, and a stranger greets
@@ -165,9 +166,9 @@ async def test_whose_guesses_are_special_is_asked_once_for_a_batch(desk, monkeyp
 
     def noted(tx, ids):
         asked.append(sorted(ids))
-        return batches.senders(tx, ids)
+        return senders(tx, ids)
 
-    monkeypatch.setattr("codemojex.bot.turn.senders", noted)
+    monkeypatch.setattr("codemojex.play.context.context.senders", noted)
     await desk.private(ADA, "/new")
     await desk.private(BO, "/new")
     asked.clear()
@@ -197,7 +198,7 @@ async def test_what_a_command_changes_is_not_remembered_wrongly(desk):
 async def test_an_update_that_is_set_aside_is_forgotten_with_all_it_had_found_out(desk, monkeypatch):
     # given: a guess of Ada's fails, in company and by itself
     monkeypatch.setattr("codemojex.play.admission.batches.check_guess", lambda *_: 1 / 0)
-    monkeypatch.setattr("codemojex.bot.handlers.guessing.read_guess", lambda *_: 1 / 0)
+    monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
     poison = desk.message(ADA, SECRET)
     await desk.private(ADA, "/new")
     await desk.take(poison)
@@ -222,7 +223,7 @@ async def test_a_player_met_in_an_update_that_is_set_aside_is_met_again(desk, mo
             raise RuntimeError("a bug")
         return (None,) * 6
 
-    monkeypatch.setattr("codemojex.bot.turn.Turn.pinned", fails_once)
+    monkeypatch.setattr("codemojex.play.context.Context.pinned", fails_once)
 
     # when: Ada's first message fails after she was written down
     await desk.group(ADA, SECRET, SECRET)

@@ -18,11 +18,11 @@ def _passes(kept: RateLimiter, act: Act, times: int, actor: int = 1, at: datetim
     """How many of these acts pass, each in a batch of its own."""
     passed = 0
     for _ in range(times):
-        weighing = kept.weighing()
+        check = kept.begin()
         with contextlib.suppress(TooMuch):
-            weighing.weigh(actor, [act], at)
+            check.charge(actor, [act], at)
             passed += 1
-        kept.keep(weighing)
+        kept.keep(check)
     return passed
 
 
@@ -40,20 +40,20 @@ def test_a_batch_that_is_not_committed_costs_nothing():
 
     # when
     for _ in range(100):
-        kept.weighing().weigh(1, [Act.EXPORT], NOW)
+        kept.begin().charge(1, [Act.EXPORT], NOW)
 
     # then
     assert _passes(kept, Act.EXPORT, 50) == 3
 
 
 def test_within_a_batch_acts_are_counted_together():
-    weighing = RateLimiter(rates(1.0)).weighing()
+    check = RateLimiter(rates(1.0)).begin()
     for _ in range(3):
-        weighing.weigh(1, [Act.EXPORT], NOW)
+        check.charge(1, [Act.EXPORT], NOW)
     with pytest.raises(TooMuch) as first:
-        weighing.weigh(1, [Act.EXPORT], NOW)
+        check.charge(1, [Act.EXPORT], NOW)
     with pytest.raises(TooMuch) as second:
-        weighing.weigh(1, [Act.EXPORT], NOW)
+        check.charge(1, [Act.EXPORT], NOW)
     assert (first.value.tell, second.value.tell) == (True, False)
 
 
@@ -63,7 +63,7 @@ def test_nothing_is_refused_where_the_limits_are_lifted():
 
 def test_who_has_acted_least_lately_is_forgotten_where_there_are_too_many(monkeypatch):
     # given
-    monkeypatch.setattr(rate_limits, "_MOST", 3)
+    monkeypatch.setattr(rate_limits, "_MAX_TRACKED", 3)
     kept = RateLimiter(rates(1.0))
     for actor in (1, 2, 3):
         assert _passes(kept, Act.EXPORT, 5, actor) == 3

@@ -9,11 +9,14 @@ from structlog.testing import capture_logs
 from telegram import Bot, BotCommandScopeAllGroupChats, MenuButtonCommands
 from telegram.error import InvalidToken
 
-from codemojex.bot.handlers import handlers
+from codemojex.bot.handlers import command_table, handlers
 from codemojex.bot.record import introduce
 from codemojex.local.telegram import LocalTelegram
-from codemojex.texts import commands, texts_in
-from codemojex.texts.commands import IN_GROUPS
+from codemojex.texts import texts_in
+
+
+def commands(code):
+    return texts_in(code).commands(command_table().menu())
 
 
 @pytest.fixture
@@ -51,7 +54,7 @@ async def test_telegram_shows_what_the_bot_is_in_each_language_and_fewer_command
         shown = (await bot.get_my_short_description(spoken)).short_description
         assert shown == texts_in(code).about_in_short()
         listed = [each.command for each in await bot.get_my_commands(BotCommandScopeAllGroupChats(), spoken)]
-        assert set(listed) == IN_GROUPS
+        assert listed == command_table().menu(group=True)
     assert await bot.get_chat_menu_button() == MenuButtonCommands()
 
 

@@ -59,7 +59,7 @@ async def test_a_bot_that_was_renamed_heeds_commands_under_its_new_name(telegram
     telegram.rename("new_name_bot")
     await ada.say(group, "/guess@new_name_bot 🍎")
     update = Update.de_json(telegram.pending()[-1], bot)
-    [guess] = guessing.commands()
+    guess = next(guessing.guess.handlers())
     assert not guess.check_update(update)
 
     # when

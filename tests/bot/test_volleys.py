@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from codemojex.bot.raw_updates import concerned, read_plain
-from codemojex.play.admission.batches import admit_plain
+from codemojex.play.admission.batches import submit_plain
 from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
 from tests.bot.desk import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, Desk, Raw, person
@@ -133,14 +133,14 @@ async def test_one_of_many_guesses_that_fails_is_found_by_halves_and_its_neighbo
     batch = [desk.message(who, NEAR) for who in people]
     tries = []
 
-    def fails(admission, context, shots):
+    def fails(admission, snapshot, shots):
         tries.append(len(shots))
         if any(message.person.id == CY for message, _ in shots):
             raise RuntimeError("a bug")
-        return admit_plain(admission, context, shots)
+        return submit_plain(admission, snapshot, shots)
 
-    monkeypatch.setattr("codemojex.bot.batch.admit_plain", fails)
-    monkeypatch.setattr("codemojex.bot.handlers.guessing.read_guess", lambda *_: 1 / 0)
+    monkeypatch.setattr("codemojex.bot.batch.submit_plain", fails)
+    monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
 
     # when
     await desk.take(*batch)

@@ -29,7 +29,7 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
     # then: its id finds its way
     [guess] = await game.guesses_of(ada.chat.played)
     lines = [line for line in game.log.lines if f"guess={guess.id}" in line]
-    way = ("an update is committed", "guesses are in the queue", "guesses are scored", "a message is told")
+    way = ("update committed", "guesses are in the queue", "guesses are scored", "a message is told")
     committed, _, scored, told_line = (next(line for line in lines if said in line) for said in way)
     assert len(lines) == len(way)
     assert re.search(r"\bupdate=\d+", committed)

@@ -9,7 +9,7 @@ import pytest
 
 from bench.growth.filling import fill
 from bench.growth.game import OF_WHAT_WAITS
-from codemojex.play.admission import drafts, enqueued, hints, updates
+from codemojex.play.admission import drafts, enqueued, hints, routing, updates
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.daily import daily, reminders, streaks
 from codemojex.play.outbox import addressees, once, outbox
@@ -155,7 +155,7 @@ async def _people(table):
     def ask(tx):
         daily.today(tx, T0, "UTC", T0, random.Random(1), NONCE, table.ada)
         daily.begin(tx, table.ada, day)
-        daily.where(tx, table.ada.id, table.room, T0, "UTC")
+        routing.find_room(tx, table.ada.id, table.room, T0, "UTC")
         daily.shared(tx, ADA.id, day)
         daily.end(tx, ADA.id)
         finish_days(tx, ADA.id, day)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import timedelta
 from itertools import product
 
+from codemojex.bot.handlers import command_table
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.daily import SharedDaily
@@ -54,7 +55,7 @@ def _greetings(texts: Texts, name: str) -> list[Html]:
         *(texts.about(), texts.about_in_short()),
         *(texts.start(who) for who in (name, None)),
         *(texts.greet_group("codemojex_bot", sees_all) for sees_all in (True, False)),
-        *map(texts.help, HelpTab),
+        *(texts.help(tab, command_table().menu()) for tab in HelpTab),
         *(texts.rules(makers.game(level=level).keyboard) for level in Level),
         *(texts.rules(theme=theme) for theme in THEMES),
         texts.ping(12_345),
@@ -82,7 +83,7 @@ def _games(texts: Texts, name: str) -> list[Html]:
         *(texts.hint("🍎", 1, Mode.PEGS, in_group=each) for each in (False, True)),
         *(texts.give_up_ask(), *texts.give_up_buttons(), texts.given_up(), texts.plays_on()),
         texts.perhaps(makers.SECRET)[0],
-        *(texts.hint_in_private(), texts.not_your_game(), texts.button_failed()),
+        texts.hint_in_private(),
         *(texts.hint_needs_start(bot) for bot in ("codemojex_bot", None)),
         *(texts.vote(votes, 30) for votes in (1, 21)),
         *(texts.verify(makers.game(closed=True), playing=playing) for playing in (False, True)),

@@ -6,9 +6,10 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from codemojex.bot.handlers import command_table
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.preferences import SHARED
-from codemojex.texts import Texts, commands, texts_in
+from codemojex.texts import Texts, texts_in
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.markup import fits, plain
@@ -80,13 +81,14 @@ def test_no_brace_is_left_over() -> None:
 # What a tap can be refused for: its sentence is shown over the button, where Telegram shows 200 characters.
 TAPPED = ("no_game", "game_over", "out_of_guesses", "too_fast", "repeated", "already_solved", "day_over")
 TAPPED += ("not_six", "not_filling", "not_on_keyboard", "stale_draft", "admins_only", "not_a_setting")
+TAPPED += ("no_such_game", "not_your_game")
 
 
 def test_answers_to_taps_are_short_enough_to_be_shown_whole(texts: Texts) -> None:
     # given
     refused = [texts.refused(refusal) for refusal in REFUSED if refusal.reason in TAPPED]
     settings = [texts.setting_changed(name, word) for name, each in SHARED.items() for word in each.words]
-    others = [texts.button_failed(), texts.not_your_game(), texts.privacy_kept(), texts.forgotten()]
+    others = [texts.privacy_kept(), texts.forgotten()]
 
     # when
     said = [plain(answer) for answer in [*refused, *settings, *others] if answer is not None]
@@ -98,7 +100,8 @@ def test_answers_to_taps_are_short_enough_to_be_shown_whole(texts: Texts) -> Non
 
 
 def test_the_menu_of_commands_is_the_same_in_each_language_and_within_telegrams_limits() -> None:
-    menus = {code: commands(code) for code in LANGUAGES}
+    names = command_table().menu()
+    menus = {code: texts_in(code).commands(names) for code in LANGUAGES}
     assert len({tuple(name for name, _ in menu) for menu in menus.values()}) == 1
     for code, menu in menus.items():
         for name, what in menu:
@@ -106,4 +109,4 @@ def test_the_menu_of_commands_is_the_same_in_each_language_and_within_telegrams_
             assert name.isalpha()
             assert name.islower()
             assert 1 <= len(what) <= 256
-            assert f"/{name} – {what}" in seen(texts_in(code).help(HelpTab.COMMANDS))
+            assert f"/{name} – {what}" in seen(texts_in(code).help(HelpTab.COMMANDS, names))

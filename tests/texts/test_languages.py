@@ -11,6 +11,7 @@ from fluent.syntax import ast as ftl
 from fluent.syntax.visitor import Visitor
 
 import codemojex.texts
+from codemojex.bot.handlers import command_table
 from codemojex.game.keyboards import THEMES
 from codemojex.game.modes import Mode
 from codemojex.game.tutorial import Lesson
@@ -18,7 +19,7 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED, Setting
 from codemojex.play.views.leaderboards import Period
-from codemojex.texts import Texts, commands, texts_in
+from codemojex.texts import Texts, texts_in
 from codemojex.texts.endings import _TOGETHER
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import Language, language, languages
@@ -54,7 +55,7 @@ MADE = {
         for cause in set(EndReason) - {EndReason.CRACKED, EndReason.DAY_OVER, EndReason.REPLACED}
     ),
     *(f"ended-{cause}-together".replace("_", "-") for cause in _TOGETHER),
-    *(f"command-{name}" for name, _ in commands()),
+    *(f"command-{name}" for name in command_table().menu()),
     *(f"theme-{theme}" for theme in THEMES),
     *(f"mode-{mode}" for mode in Mode),
     *(f"setting-{name}" for name, _ in SETTINGS),
@@ -94,7 +95,7 @@ class Asked(ast.NodeVisitor):
 
 def asked() -> Asked:
     found = Asked()
-    for path in HERE.glob("*.py"):
+    for path in (*HERE.glob("*.py"), *HERE.parent.glob("bot/handlers/*.py")):
         found.visit(ast.parse(path.read_text()))
     return found
 

@@ -8,12 +8,13 @@ import re
 
 import pytest
 
+from codemojex.bot.handlers import command_table
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.local.telegram.entities import parse_html
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.boards import Standing
-from codemojex.texts import Texts, commands
+from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.marks import pegs
 from codemojex.texts.markup import messages
@@ -275,10 +276,11 @@ def test_the_board_of_a_closed_game_names_winner_and_code() -> None:
 
 
 def test_the_menu_of_commands_is_plain_words_within_telegrams_limits() -> None:
-    for name, what in commands():
+    names = command_table().menu()
+    for name, what in TEXTS.commands(names):
         assert re.fullmatch(r"[a-z]{1,32}", name)
         assert 1 <= len(what) <= 256
-        assert f"/{name} – {what}" in seen(TEXTS.help(HelpTab.COMMANDS))
+        assert f"/{name} – {what}" in seen(TEXTS.help(HelpTab.COMMANDS, names))
 
 
 def test_a_result_and_the_end_merge_into_one_message() -> None:

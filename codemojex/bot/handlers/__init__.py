@@ -1,35 +1,37 @@
-"""What each update does. A handler calls one use case; a refusal is raised and answered elsewhere."""
+"""Telegram handlers. Each parses an update, calls an action in `play.actions`, and renders the result.
+
+A handler lets refusals propagate; `Turn.refuse` answers them.
+"""
 
 from __future__ import annotations
 
-from codemojex.bot.filters import Handler
-from codemojex.bot.handlers import (
-    chats,
-    daily,
-    friend_rooms,
-    games,
-    greetings,
-    guessing,
-    hints,
-    records,
-    settings,
-)
+import pkgutil
+from functools import cache
+from importlib import import_module
 
-__all__ = ["Handler", "handlers"]
+from codemojex.bot.commands import Command, CommandTable
+from codemojex.bot.filters import Handler
+from codemojex.bot.handlers import buttons, chats, guessing, ignored, sharing
+
+__all__ = ["command_table", "handlers"]
+
+
+@cache
+def command_table() -> CommandTable:
+    """Return the commands that the modules of this package declare."""
+    modules = [import_module(f"{__name__}.{module.name}") for module in pkgutil.iter_modules(__path__)]
+    return CommandTable(
+        each for module in modules for each in vars(module).values() if isinstance(each, Command)
+    )
 
 
 def handlers() -> list[Handler]:
-    """The handlers in the order they are asked; the first that takes an update is the only one."""
+    """Return all handlers in the order in which they are tried. Only the first match is called."""
     return [
-        *guessing.commands(),
-        *games.handlers(),
-        *hints.handlers(),
-        *friend_rooms.handlers(),
-        *daily.handlers(),
-        *records.handlers(),
-        *settings.handlers(),
-        *greetings.handlers(),
-        *guessing.buttons(),
+        *command_table().handlers(),
+        *sharing.handlers(),
+        *buttons.handlers(),
         *chats.handlers(),
-        *guessing.messages(),
+        *ignored.handlers(),
+        *guessing.handlers(),
     ]

@@ -1,100 +1,50 @@
-"""What happens to chats, and what never counts.
-
-The bot comes into a chat, or is put out of it; a group becomes a supergroup.
-
-What never counts: edited messages, and those of people who do not write as themselves. Each is told once.
-"""
+"""Service updates: the bot is added, removed or blocked, a group is migrated, or a card was pinned."""
 
 from __future__ import annotations
 
-from telegram import Chat, ChatMember, ChatMemberRestricted, ChatMemberUpdated, Update
+from telegram import Chat, ChatMember, ChatMemberRestricted
 from telegram.ext import filters
 
-from codemojex.bot.filters import EDITED, IN_DISGUISE, ChatMemberHandler, Handler, MessageHandler, command
-from codemojex.bot.handlers.ignored import (
-    _FOR_PLAYERS,
-    edited,
-    in_disguise,
-    in_disguise_text,
-)
+from codemojex.bot.filters import ChatMemberHandler, Handler, MessageHandler
 from codemojex.bot.turn import Turn
-from codemojex.play.lifecycle import migration
-from codemojex.play.outbox import addressees
-from codemojex.play.outbox.buttons import Removal
-from codemojex.play.outbox.outbox import Draft
-from codemojex.play.people import languages, players
-from codemojex.play.rooms import rooms
-from codemojex.play.rooms.rooms import ChatRef
+from codemojex.play.actions import chats
+from codemojex.play.actions.types import Removal
 from codemojex.texts import texts_in
 
-_GROUPS = frozenset({Chat.GROUP, Chat.SUPERGROUP})
 
-
-def membership(update: Update, turn: Turn) -> None:
-    """The bot was blocked or let in again by a person, added to a group or removed from it."""
-    change = update.my_chat_member
-    if change is None:
+def membership(turn: Turn) -> None:
+    """Record a change of the bot's membership, and greet a new group in the language of whoever added it."""
+    change = turn.update.my_chat_member
+    if change is None or change.chat.type not in (Chat.PRIVATE, Chat.GROUP, Chat.SUPERGROUP):
         return
-    here = _is_in(change.new_chat_member)
-    if change.chat.type == Chat.PRIVATE:
-        if here:
-            turn.player(change.from_user)
-        else:
-            players.unreachable(turn.tx, change.from_user.id, turn.now)
-    elif change.chat.type in _GROUPS:
-        if not here:
-            rooms.unreachable(turn.tx, change.chat.id, turn.now)
-        else:
-            if not _is_in(change.old_chat_member):
-                _greet(change, turn)
-            rooms.sees(turn.tx, change.chat.id, _sees_all(change))
-
-
-def _greet(change: ChatMemberUpdated, turn: Turn) -> None:
-    """Introduce the bot in the language of whoever added it, and say how to guess: privacy mode decides.
-
-    Not where it was before: a group that becomes a supergroup has the bot join what is a new chat to Telegram.
-    """
-    chat = change.chat
-    if rooms.is_in(turn.tx, chat.id):
-        return
-    rooms.met(turn.tx, ChatRef(chat.id, chat.type, chat.title), turn.now)
-    languages.adopt_language(turn.tx, chat.id, change.from_user.language_code)
-    texts = texts_in(addressees.languages_of(turn.tx, [chat.id])[chat.id])
-    bot = change.get_bot()
-    said = texts.greet_group(bot.username, _sees_all(change))
-    turn.write(Draft(chat.id, "text", {"text": said, "markup": texts.steps("new", "settings", "help")}))
-
-
-def _sees_all(change: ChatMemberUpdated) -> bool:
-    """Whether the bot is shown every message of the chat from now on."""
-    admin = change.new_chat_member.status == ChatMember.ADMINISTRATOR
-    return admin or bool(change.get_bot().bot.can_read_all_group_messages)
-
-
-def moved(update: Update, turn: Turn) -> None:
-    """A group became a supergroup; both chats say so, in any order."""
-    message = update.message
-    if message is None:
-        return
-    if message.migrate_to_chat_id is not None:
-        old, new = message.chat_id, message.migrate_to_chat_id
-    elif message.migrate_from_chat_id is not None:
-        old, new = message.migrate_from_chat_id, message.chat_id
+    present = _is_in(change.new_chat_member)
+    if turn.private:
+        chats.set_reachable(turn.ctx, reachable=present)
+    elif not present:
+        chats.bot_removed(turn.ctx)
     else:
-        return
-    if old >= 0 or new >= 0:
-        return  # only groups move; whatever says so of a person is wrong
-    found = migration.move_chat(turn.tx, old, new, turn.now, turn.rules.mint, turn.rules.tz)
-    if found is not None:
-        turn.noted(*found.notices)
+        admin = change.new_chat_member.status == ChatMember.ADMINISTRATOR
+        sees_all = admin or bool(turn.bot.bot.can_read_all_group_messages)
+        language = chats.bot_in_group(turn.ctx, added=not _is_in(change.old_chat_member), sees_all=sees_all)
+        if language is not None:
+            texts = texts_in(language)
+            turn.reply(texts.greet_group(turn.bot.username, sees_all), texts.steps("new", "settings", "help"))
 
 
-def pinned(update: Update, turn: Turn) -> None:
-    """Telegram says in a group that the bot has pinned something: that can go, the pin is in sight."""
-    message = update.message
-    if message is not None and message.from_user is not None and message.from_user.id == message.get_bot().id:
-        turn.effects.answers.append(Removal(message.chat_id, message.message_id))
+def migrated(turn: Turn) -> None:
+    """Follow a group that became a supergroup. Both chats report it, in either order."""
+    message = turn.message
+    if message.migrate_to_chat_id is not None:
+        chats.migrate(turn.ctx, message.chat_id, message.migrate_to_chat_id)
+    elif message.migrate_from_chat_id is not None:
+        chats.migrate(turn.ctx, message.migrate_from_chat_id, message.chat_id)
+
+
+def pinned(turn: Turn) -> None:
+    """Delete Telegram's note that the bot pinned a message; the pin itself is visible."""
+    message = turn.message
+    if message.from_user is not None and message.from_user.id == turn.bot.id:
+        turn.answer(Removal(message.chat_id, message.message_id))
 
 
 def _is_in(member: ChatMember) -> bool:
@@ -104,14 +54,10 @@ def _is_in(member: ChatMember) -> bool:
 
 
 def handlers() -> list[Handler]:
-    """What happens to chats, and what never counts."""
+    """Return the handlers for service updates."""
+    new = filters.UpdateType.MESSAGE
     return [
-        MessageHandler(filters.UpdateType.MESSAGE & filters.StatusUpdate.MIGRATE, moved),
-        MessageHandler(
-            filters.UpdateType.MESSAGE & filters.ChatType.GROUPS & filters.StatusUpdate.PINNED_MESSAGE, pinned
-        ),
+        MessageHandler(new & filters.StatusUpdate.MIGRATE, migrated),
+        MessageHandler(new & filters.ChatType.GROUPS & filters.StatusUpdate.PINNED_MESSAGE, pinned),
         ChatMemberHandler(membership, ChatMemberHandler.MY_CHAT_MEMBER),
-        MessageHandler(EDITED & filters.TEXT, edited),
-        *(command(name, in_disguise, IN_DISGUISE) for name in _FOR_PLAYERS),
-        MessageHandler(IN_DISGUISE & filters.TEXT, in_disguise_text),
     ]

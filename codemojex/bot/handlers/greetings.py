@@ -1,83 +1,77 @@
-"""Hello, help, rules, ping; and where a deep link leads."""
+"""``/start`` and its deep links, ``/help``, ``/rules`` and ``/ping``."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import timedelta
 
-from telegram import Update
-
-from codemojex.bot.deep_links import DAILY, challenge_in, code_in, group_link
-from codemojex.bot.filters import GROUP, IN_DISGUISE, PERSON, PRIVATE, Handler, command, parts
-from codemojex.bot.handlers import daily, friend_rooms, games, sharing
+from codemojex.bot.commands import Menu, command
+from codemojex.bot.deep_links import DAILY, challenge_in, code_in, group_link, has_code
+from codemojex.bot.filters import ANYONE
+from codemojex.bot.handlers import daily, friend_rooms, sharing
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
-from codemojex.play.rooms import rooms
+from codemojex.play.actions import chats, games
+from codemojex.play.actions.friend_rooms import join
+from codemojex.play.actions.types import Act
 from codemojex.texts.greetings import HelpTab
 
 
-def start(update: Update, turn: Turn) -> None:
-    """Greet, or go where the link leads that the person came by."""
-    message, user = parts(update)
-    turn.player(user)
-    turn.room(message.chat)
-    payload = turn.args[0] if turn.args else ""
-    code = code_in(payload)
-    if code is not None:
-        friend_rooms.enter(message, user, code, turn)
-    elif (sent := challenge_in(payload)) is not None:
-        sharing.accept_challenge(message, user, sent, turn)
+def _greet_group(turn: Turn) -> None:
+    """Introduce the bot. With an argument it was just added by a link, and has already done so."""
+    if not turn.args:
+        sees_all = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
+        turn.reply(
+            turn.texts.greet_group(turn.bot.username, sees_all), turn.texts.steps("new", "settings", "help")
+        )
+
+
+def _start_cost(payload: str) -> Sequence[Act]:
+    return join.cost if has_code(payload) else chats.register.cost
+
+
+@command("start", menu=Menu.HIDDEN, in_groups=_greet_group, cost=_start_cost)
+def start(turn: Turn) -> None:
+    """Greet the player, or follow the deep link that they opened."""
+    follow_link(turn, turn.args[0] if turn.args else "")
+
+
+def follow_link(turn: Turn, payload: str) -> None:
+    """Join the room, accept the challenge or start the daily that a link names. Otherwise greet the player."""
+    chats.register(turn.ctx)
+    if (room := code_in(payload)) is not None:
+        friend_rooms.enter(turn, room)
+    elif (challenge := challenge_in(payload)) is not None:
+        sharing.accept_challenge(turn, challenge)
     elif payload == DAILY:
-        daily.begin(message, user, turn)
+        daily.play(turn)
     else:
-        buttons = turn.texts.start_buttons(group_link(message.get_bot()))
-        turn.reply(message, turn.texts.start(user.first_name), buttons)
+        person = turn.ctx.actor.person
+        greeting = turn.texts.start(None if person is None else person.first_name)
+        turn.reply(greeting, turn.texts.start_buttons(group_link(turn.bot)))
 
 
-def greet(update: Update, turn: Turn) -> None:
-    """Introduce the bot to a group; not once more to one that it was just added to by a link, which says so itself."""
-    if turn.args:
-        return
-    message, _ = parts(update)
-    bot = message.get_bot()
-    sees_all = bool(bot.bot.can_read_all_group_messages) or rooms.sees_all(turn.tx, message.chat_id)
-    turn.reply(
-        message, turn.texts.greet_group(bot.username, sees_all), turn.texts.steps("new", "settings", "help")
-    )
+@command("help", menu=Menu.EVERYWHERE, order=210, senders=ANYONE)
+def help_(turn: Turn) -> None:
+    """Show a page of the help, by default how to play."""
+    word = turn.words[0] if turn.args else ""
+    tab = HelpTab(word) if word in set(HelpTab) else HelpTab.START
+    turn.show(turn.texts.help(tab, turn.menu), turn.texts.help_buttons(tab))
 
 
-def help_(update: Update, turn: Turn) -> None:
-    """Show a page of the help: how to play, or what was asked for."""
-    message, _ = parts(update)
-    word = turn.args[0].lower() if turn.args else ""
-    tab = HelpTab(word) if word in {each.value for each in HelpTab} else HelpTab.START
-    turn.show(message, turn.texts.help(tab), turn.texts.help_buttons(tab))
+@command("rules", menu=Menu.EVERYWHERE, order=170, senders=ANYONE)
+def rules(turn: Turn) -> None:
+    """Show the rules, with the names of the symbols in the given theme or the current game."""
+    if turn.args and turn.words[0] in THEMES:
+        text = turn.texts.rules(theme=turn.words[0])
+    else:
+        game = games.current(turn.ctx)
+        text = turn.texts.rules(None if game is None else game.keyboard)
+    turn.show(text, turn.texts.rules_buttons())
 
 
-def rules(update: Update, turn: Turn) -> None:
-    """The rules, with the names of the symbols: those of the running game, or of a theme."""
-    message, user = parts(update)
-    word = turn.args[0].lower() if turn.args else ""
-    if word in THEMES:
-        turn.show(message, turn.texts.rules(theme=word), turn.texts.rules_buttons())
-        return
-    game = turn.running(games.here(message, user, turn))
-    said = turn.texts.rules(None if game is None else game.keyboard)
-    turn.show(message, said, turn.texts.rules_buttons())
-
-
-def ping(update: Update, turn: Turn) -> None:
-    """Say how long the message took to get here."""
-    message, _ = parts(update)
-    took = max(turn.now - message.date, timedelta(0))
-    turn.reply(message, turn.texts.ping(took // timedelta(milliseconds=1)))
-
-
-def handlers() -> list[Handler]:
-    """The bot's own words."""
-    return [
-        command("start", start, PRIVATE),
-        command("start", greet, GROUP),
-        command("help", help_, PERSON | IN_DISGUISE),
-        command("rules", rules, PERSON | IN_DISGUISE),
-        command("ping", ping, PERSON | IN_DISGUISE),
-    ]
+@command("ping", order=200, senders=ANYONE)
+def ping(turn: Turn) -> None:
+    """Report how long the message took to arrive."""
+    delay = max(turn.ctx.now - turn.ctx.at, timedelta(0))
+    turn.reply(turn.texts.ping(delay // timedelta(milliseconds=1)))

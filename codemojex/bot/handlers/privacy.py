@@ -2,38 +2,46 @@
 
 from __future__ import annotations
 
-from telegram import Update, User
+from collections.abc import Sequence
 
-from codemojex.bot.filters import parts
+from codemojex.bot.commands import command, only_in_private
 from codemojex.bot.turn import Turn
-from codemojex.play.privacy import requests
-from codemojex.play.privacy.requests import Request, RequestKind
+from codemojex.play.actions import privacy
+from codemojex.play.actions.types import Act, RequestKind
 from codemojex.texts.buttons import menu
-from codemojex.texts.markup import Html
 
 
-def privacy(update: Update, turn: Turn) -> None:
-    """Say what is stored; `export` hands it over, `forget` asks, `forget yes` forgets."""
-    message, user = parts(update)
-    match [word.lower() for word in turn.args]:
+def _cost(argument: str) -> Sequence[Act]:
+    return privacy.request.cost if argument in set(RequestKind) else [Act.WORD]
+
+
+@command(
+    "privacy",
+    order=190,
+    in_groups=only_in_private,
+    cost=_cost,
+    open_to_banned=privacy.request.open_to_banned,
+    completions={"": (tuple(RequestKind),)},
+)
+def privacy_(turn: Turn) -> None:
+    """Say what is stored. ``export`` sends it; ``forget`` asks for confirmation, and ``forget yes`` deletes it."""
+    match turn.words:
         case ["export"]:
-            turn.show(message, _ask(user, RequestKind.EXPORT, turn))
+            _request(turn, RequestKind.EXPORT)
         case ["forget", "yes"]:
-            turn.show(message, _ask(user, RequestKind.FORGET, turn))
+            _request(turn, RequestKind.FORGET, turn.texts.forgotten())
         case ["forget", "no"]:
-            turn.show(message, turn.texts.privacy_kept())
+            turn.show(turn.texts.privacy_kept())
         case ["forget", *_]:
             forget, keep = turn.texts.privacy_buttons()
             buttons = menu([(forget, "/privacy forget yes"), (keep, "/privacy forget no")])
-            turn.show(message, turn.texts.privacy_ask(), buttons)
+            turn.show(turn.texts.privacy_ask(), buttons)
         case _:
-            turn.reply(message, turn.texts.privacy())
+            turn.reply(turn.texts.privacy())
 
 
-def _ask(user: User, kind: RequestKind, turn: Turn) -> Html:
-    """Have it done beside the game, however much there is; say so, or how far it is."""
-    player = turn.player(user)
-    answer = turn.texts.forgotten() if kind is RequestKind.FORGET else ""
-    going_on = requests.ask(turn.tx, Request(player.id, kind, answer), turn.now)
-    turn.effects.requests = True
-    return turn.texts.requested(kind) if going_on is None else turn.texts.working_on_it(going_on.rows)
+def _request(turn: Turn, kind: RequestKind, confirmation: str = "") -> None:
+    in_progress = privacy.request(turn.ctx, kind, confirmation)
+    turn.show(
+        turn.texts.requested(kind) if in_progress is None else turn.texts.working_on_it(in_progress.rows)
+    )

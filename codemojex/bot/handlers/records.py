@@ -1,147 +1,89 @@
-"""What somebody has achieved, and who is best."""
+"""``/stats`` and ``/top``."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
 
-from telegram import Chat, Message, Update, User
-
-from codemojex.bot.filters import IN_DISGUISE, PERSON, Handler, command, command_of, parts
+from codemojex.bot.commands import Menu, command
+from codemojex.bot.filters import ANYONE
 from codemojex.bot.turn import Turn
-from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.game.refusals import UnknownArgument
-from codemojex.play.results.periods import EVERYBODY
-from codemojex.play.rooms import preferences
-from codemojex.play.rooms.preferences import PERSONAL
-from codemojex.play.views import leaderboards
-from codemojex.play.views import stats as stats_
-from codemojex.play.views.leaderboards import LeaderBoard, Period
-from codemojex.play.views.points import points_board
+from codemojex.play.actions import records
+from codemojex.play.actions.types import PERSONAL, Period
 from codemojex.texts import options
 from codemojex.texts.markup import Html
 
-_HERE, _EVERYWHERE = "chat", "global"
+_CHAT, _GLOBAL = "chat", "global"
 _NUMBER = re.compile(r"[1-9][0-9]{0,17}")
-_LAST_PAGE = 1_000
 
 
-def stats(update: Update, turn: Turn) -> None:
-    """A player's rating and games in numbers, their last games, or one of these."""
-    message, user = parts(update)
-    turn.player(user)
-    match [word.lower() for word in turn.args]:
+@command("stats", order=140, players_only=True)
+def stats(turn: Turn) -> None:
+    """Show the player's statistics, a page of their ``games``, or one ``game``."""
+    texts = turn.texts
+    match turn.words:
         case ["games"]:
-            _games(message, user, turn, 1)
+            _show_history(turn, 1)
         case ["games", page] if _NUMBER.fullmatch(page):
-            _games(message, user, turn, min(int(page), _LAST_PAGE))
-        case ["game", id] if _NUMBER.fullmatch(id):
-            _replay(message, user, turn, int(id))
-        case words:
-            level = _level(command_of(update), words)
-            view = stats_.stats(turn.tx, user.id, local_day(message.date, turn.rules.tz))
-            whose = _whose(message, user, turn)
-            said = turn.texts.stats(view, level, whose, bars=not turn.texts.in_words)
-            turn.show(message, said, turn.texts.stats_buttons(view, level))
+            _show_history(turn, int(page))
+        case ["game", game_id] if _NUMBER.fullmatch(game_id):
+            found = records.replay(turn.ctx, int(game_id))
+            turn.show(texts.no_replay() if found is None else texts.replay(*found), texts.replay_buttons())
+        case _:
+            level = _read_level(turn)
+            view = records.statistics(turn.ctx)
+            turn.show(
+                texts.stats(view, level, _name(turn), bars=not texts.in_words),
+                texts.stats_buttons(view, level),
+            )
 
 
-def _games(message: Message, user: User, turn: Turn, page: int) -> None:
-    found, more = stats_.history(turn.tx, user.id, page)
-    said = turn.texts.played(found, _whose(message, user, turn))
-    turn.show(message, said, turn.texts.played_buttons(found, page, more=more))
+@command(
+    "top",
+    aliases=["leaderboard"],
+    menu=Menu.EVERYWHERE,
+    order=130,
+    senders=ANYONE,
+    completions={"": (tuple(Period),)},
+)
+def top(turn: Turn) -> None:
+    """Show the leaderboard of the group, or the global one. The arguments may come in any order."""
+    in_group = not turn.private
+    period, of_chat, name = Period.MONTH, in_group, None
+    for typed, word in zip(turn.args, turn.words, strict=True):
+        if word in (_CHAT, _GLOBAL):
+            of_chat = in_group and word == _CHAT
+        elif word in set(Period):
+            period = Period(word)
+        elif word in PERSONAL["name"].words:
+            of_chat, name = False, word
+        else:
+            raise UnknownArgument(turn.command, typed, (*Period, _CHAT, _GLOBAL))
+    leaders = records.leaderboard(turn.ctx, period, of_chat=of_chat, name=name)
+    text = turn.texts.top(
+        leaders.ratings, turn.message.chat.title if of_chat else None, period, leaders.points
+    )
+    turn.show(text, turn.texts.top_buttons(period, grouped=in_group, here=of_chat))
 
 
-def _replay(message: Message, user: User, turn: Turn, game_id: int) -> None:
-    found = stats_.replay(turn.tx, user.id, game_id)
-    said = turn.texts.no_replay() if found is None else turn.texts.replay(*found)
-    turn.show(message, said, turn.texts.replay_buttons())
+def _show_history(turn: Turn, page: int) -> None:
+    history = records.history(turn.ctx, page)
+    buttons = turn.texts.played_buttons(history.games, history.page, more=history.more)
+    turn.show(turn.texts.played(history.games, _name(turn)), buttons)
 
 
-def _level(name: str, words: Sequence[str]) -> Level | None:
-    """The level that is asked for.
-
-    Raises:
-        UnknownArgument: a word is none.
-    """
+def _read_level(turn: Turn) -> Level | None:
+    words = turn.words
     if not words:
         return None
     found = options.option(words[0])
     if len(words) > 1 or found is None or found[0] != "level":
-        raise UnknownArgument(name, words[-1], (*Level, "games"))
+        raise UnknownArgument(turn.command, words[-1], (*Level, "games"))
     return Level(found[1])
 
 
-def _whose(message: Message, user: User, turn: Turn) -> Html | None:
-    """The name of a player whose numbers others read, too."""
-    return None if message.chat.type == Chat.PRIVATE else turn.texts.name(user.full_name, user.id)
-
-
-def top(update: Update, turn: Turn) -> None:
-    """The best of a period: of this group, or of everybody."""
-    message, user = parts(update)
-    chat = message.chat
-    asked = read_top(command_of(update), turn.args, grouped=chat.type != Chat.PRIVATE)
-    if asked.named is not None and message.sender_chat is None:
-        turn.player(user)
-        preferences.choose(turn.tx, user.id, PERSONAL["name"], asked.named)
-    about = asked.period, message.date, turn.rules.tz, user.id
-    if not asked.period.has_ratings:
-        ratings = LeaderBoard(())
-    elif asked.here:
-        ratings = leaderboards.board_of_group(turn.tx, chat.id, *about)
-    else:
-        ratings = leaderboards.board_of_everybody(turn.tx, *about)
-    today = local_day(message.date, turn.rules.tz)
-    points = points_board(turn.tx, chat.id if asked.here else EVERYBODY, asked.period, today, user.id)
-    said = turn.texts.top(ratings, chat.title if asked.here else None, asked.period, points)
-    buttons = turn.texts.top_buttons(asked.period, grouped=chat.type != Chat.PRIVATE, here=asked.here)
-    turn.show(message, said, buttons)
-
-
-@dataclass(frozen=True, slots=True)
-class BoardRequest:
-    """What the words after ``/top`` ask for.
-
-    Attributes:
-        here: the board of this chat, not everybody's.
-        named: `shown` or `hidden`, what becomes of the name of whoever asks; None: it stays as it is.
-    """
-
-    here: bool
-    period: Period = Period.MONTH
-    named: str | None = None
-
-
-def read_top(name: str, words: Sequence[str], *, grouped: bool) -> BoardRequest:
-    """Which board is meant; the words may come in any order. In private there is none but that of everybody.
-
-    Args:
-        name: the command, for the refusal.
-
-    Raises:
-        UnknownArgument: a word says nothing of that.
-    """
-    asked = BoardRequest(here=grouped)
-    for word in words:
-        low = word.lower()
-        if low in (_HERE, _EVERYWHERE):
-            asked = replace(asked, here=grouped and low == _HERE)
-        elif low in {each.value for each in Period}:
-            asked = replace(asked, period=Period(low))
-        elif low in PERSONAL["name"].words:
-            asked = replace(asked, here=False, named=low)
-        else:
-            raise UnknownArgument(name, word, (*Period, _HERE, _EVERYWHERE))
-    return asked
-
-
-def handlers() -> list[Handler]:
-    """Numbers, and boards of the best."""
-    return [
-        command("stats", stats),
-        command("top", top, PERSON | IN_DISGUISE),
-        # What many other bots call it.
-        command("leaderboard", top, PERSON | IN_DISGUISE),
-    ]
+def _name(turn: Turn) -> Html | None:
+    """Return the sender's name in a group, where others need to know whose numbers these are."""
+    user = turn.message.from_user
+    return None if turn.private or user is None else turn.texts.name(user.full_name, user.id)

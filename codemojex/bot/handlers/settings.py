@@ -1,133 +1,83 @@
-"""What is set, and choosing it: of a person, or of a group, where only admins choose.
-
-What there is to choose is a table, see `play.rooms.preferences`.
-
-What is stored about a person: said, handed over, forgotten.
-"""
+"""``/settings``."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from telegram import Chat, Message, Update, User
-
-from codemojex.bot.filters import ANONYMOUS, GROUP, PERSON, PRIVATE, Handler, command, parts
-from codemojex.bot.handlers.friend_rooms import only_in_private
-from codemojex.bot.handlers.privacy import privacy
-from codemojex.bot.turn import Turn, thread_of
+from codemojex.bot.commands import AdminLookup, Menu, command
+from codemojex.bot.filters import ANONYMOUS, PERSON
+from codemojex.bot.turn import Turn
 from codemojex.game.calendar import clock, minute_of
-from codemojex.game.refusals import AdminsOnly, NotASetting
-from codemojex.play.lifecycle import schedules
-from codemojex.play.outbox import addressees
-from codemojex.play.rooms import preferences
-from codemojex.play.rooms.game_options import Wishes
-from codemojex.play.rooms.preferences import Setting
+from codemojex.game.refusals import NotASetting
+from codemojex.play.actions import settings
+from codemojex.play.actions.settings import Current
+from codemojex.play.actions.types import PERSONAL, Setting, settings_of
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.buttons import grid, menu
 from codemojex.texts.markup import plain
 from codemojex.texts.options import option
 
 
-def settings(update: Update, turn: Turn) -> None:
-    """`/settings` shows what is set, `/settings level` what that can be, and `/settings level hard` chooses.
-
-    Raises:
-        NotASetting: the words name nothing that can be set here.
-        AdminsOnly: somebody else than an admin wants to choose for a group.
-    """
-    message, user = parts(update)
-    if turn.private:
-        turn.player(user)
-    chat_id = turn.room(message.chat, thread_of(message)).chat_id or message.chat_id
-    setting, word = read_setting(turn.args, preferences.settings_of(chat_id))
-    may = _decides(message, user, turn)
+@command(
+    "settings",
+    menu=Menu.EVERYWHERE,
+    order=180,
+    senders=PERSON | ANONYMOUS,
+    players_only=True,
+    admins=AdminLookup.ALWAYS,
+    completions={"": (tuple(PERSONAL),), **{name: (tuple(each.words),) for name, each in PERSONAL.items()}},
+)
+def settings_(turn: Turn) -> None:
+    """Show all settings, the choices for one (``level``), or change one (``level hard``)."""
+    setting, word = read_setting(turn.args, settings_of(turn.ctx.actor.chat.id))
     if setting is None:
-        _show_all(message, chat_id, may, turn.texts, turn)
-    elif not may:
-        raise AdminsOnly
+        _show_all(turn, turn.texts, settings.show(turn.ctx))
     elif word is None:
-        _show_one(message, chat_id, setting, turn)
+        _show_choices(turn, setting, settings.show_one(turn.ctx, setting.name))
     else:
-        preferences.choose(turn.tx, chat_id, setting, word, thread_of(message))
-        if setting.name == "daily":
-            room = turn.room(message.chat, thread_of(message))
-            schedules.plan_daily(turn.tx, room, turn.now, turn.rules.tz)
-        texts = texts_in(addressees.languages_of(turn.tx, [chat_id])[chat_id])
-        if turn.pressed is not None:
-            turn.answer(turn.pressed.id, plain(texts.setting_changed(setting.name, word)))
-        _show_all(message, chat_id, may, texts, turn)
+        changed = settings.change(turn.ctx, setting.name, word)
+        texts = texts_in(changed.language)
+        turn.toast(plain(texts.setting_changed(setting.name, word)))
+        _show_all(turn, texts, changed.current)
 
 
 def read_setting(words: Sequence[str], known: Mapping[str, Setting]) -> tuple[Setting | None, str | None]:
-    """The setting that `level hard` is about, and the word it is to have; None for what is not said.
+    """Parse arguments such as ``level hard`` into a setting and a value. A missing part is None.
 
     Raises:
-        NotASetting: there is no such setting, or it cannot be that.
+        NotASetting: there is no such setting, or the value is invalid.
     """
     if not words:
         return None, None
     setting = known.get(words[0].lower())
-    word = None if setting is None or not words[1:] else _word(setting, " ".join(words[1:]))
+    word = None if setting is None or not words[1:] else _read_value(setting, " ".join(words[1:]))
     if setting is None or (words[1:] and word is None):
         raise NotASetting
     return setting, word
 
 
-def _word(setting: Setting, typed: str) -> str | None:
-    """The word that somebody means, who may call a level, a mode or a theme as their language does."""
+def _read_value(setting: Setting, typed: str) -> str | None:
+    """Return the stored form of a value. Levels, modes and themes may be named in any language."""
     kind, value = option(typed) or ("", typed)
     return setting.word(value if kind == setting.name else typed)
 
 
-def _decides(message: Message, user: User, turn: Turn) -> bool:
-    """Whether somebody chooses for this chat: their own, or a group of which they are an admin."""
-    return (
-        message.chat.type == Chat.PRIVATE
-        or message.sender_chat is not None
-        or turn.is_admin(message.chat, user.id)
-    )
-
-
-def _shown(chat_id: int, thread_id: int, turn: Turn) -> dict[str, str]:
-    """What holds here, by the name of each setting."""
-    chosen = _usual(turn.rules.usual) | preferences.chosen(turn.tx, chat_id, thread_id)
-    known = preferences.settings_of(chat_id)
-    return {name: chosen.get(name, setting.default) for name, setting in known.items()}
-
-
-def _usual(usual: Wishes) -> dict[str, str]:
-    """The words for what this bot opens where nothing was chosen."""
-    said = {"level": usual.level, "mode": usual.mode, "theme": usual.theme}
-    return {name: str(word) for name, word in said.items() if word is not None}
-
-
-def _show_all(message: Message, chat_id: int, may: bool, texts: Texts, turn: Turn) -> None:
-    """What is set here; for whoever may change it as buttons, each leading to what it can be."""
-    shown = _shown(chat_id, thread_of(message), turn)
-    if not may:
-        turn.show(message, texts.settings_read(shown))
+def _show_all(turn: Turn, texts: Texts, current: Current) -> None:
+    if not current.editable:
+        turn.show(texts.settings_read(current.values))
         return
-    buttons = [(texts.setting_button(name, word), f"/settings {name}") for name, word in shown.items()]
-    own = [texts.reminder_button()] if turn.private else []
-    turn.show(message, texts.settings(group=chat_id < 0), menu(*grid(buttons), own))
-
-
-def _show_one(message: Message, chat_id: int, setting: Setting, turn: Turn) -> None:
-    """What a setting can be, as buttons."""
-    now = _shown(chat_id, thread_of(message), turn)[setting.name]
     buttons = [
-        (turn.texts.setting_word(setting.name, word, chosen=word == now), f"/settings {setting.name} {word}")
-        for word in dict.fromkeys([*setting.words, now])
+        (texts.setting_button(name, word), f"/settings {name}") for name, word in current.values.items()
     ]
-    back = (turn.texts.back(), "/settings")
-    shows = clock(minute_of(turn.now, turn.rules.tz))
-    turn.show(message, turn.texts.setting(setting.name, shows), menu(*grid(buttons), [back]))
+    reminder = [texts.reminder_button()] if turn.private else []
+    turn.show(texts.settings(group=not turn.private), menu(*grid(buttons), reminder))
 
 
-def handlers() -> list[Handler]:
-    """Settings, and privacy."""
-    return [
-        command("settings", settings, PERSON | ANONYMOUS),
-        command("privacy", privacy, PRIVATE),
-        command("privacy", only_in_private, GROUP),
+def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
+    texts = turn.texts
+    buttons = [
+        (texts.setting_word(setting.name, word, chosen=word == value), f"/settings {setting.name} {word}")
+        for word in dict.fromkeys([*setting.words, value])
     ]
+    local_time = clock(minute_of(turn.ctx.now, turn.ctx.rules.tz))
+    turn.show(texts.setting(setting.name, local_time), menu(*grid(buttons), [(texts.back(), "/settings")]))

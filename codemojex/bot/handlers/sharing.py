@@ -3,28 +3,22 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from enum import StrEnum
 from typing import Any
 
-from telegram import Message, Update, User
-
+from codemojex.bot.commands import command
 from codemojex.bot.deep_links import bot_link, challenge_link, challenge_payload, daily_link
-from codemojex.bot.filters import parts
-from codemojex.bot.handlers import friend_rooms, games
+from codemojex.bot.filters import Handler, InlineQueryHandler
 from codemojex.bot.turn import Turn
-from codemojex.game.calendar import day_before, local_day
-from codemojex.game.refusals import GameRunning, NothingToShare, UnknownArgument
-from codemojex.play.daily import daily as daily_
-from codemojex.play.daily.daily import SharedDaily
-from codemojex.play.outbox.buttons import Offers
-from codemojex.play.people.players import known_player
-from codemojex.play.rooms import challenges
-from codemojex.play.rooms.challenges import FinishedGame
+from codemojex.game.refusals import GameRunning, UnknownArgument
+from codemojex.play.actions import sharing
+from codemojex.play.actions.sharing import Shared
+from codemojex.play.actions.types import FinishedGame, Offers, SharedDaily
+from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 
-_MOST_ROWS = 12  # of a picture: the last guesses
-_GAME = re.compile(r"[1-9][0-9]{0,17}")
+_MAX_PICTURE_ROWS = 12
+_GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
 
 
 class ShareFormat(StrEnum):
@@ -35,115 +29,83 @@ class ShareFormat(StrEnum):
     PICTURE = "picture"
 
 
-def share(update: Update, turn: Turn) -> None:
-    """Show how a game went, with a button that sends it to a friend.
-
-    It is the game that is named; else today's puzzle, yesterday's, or the last game, whichever is finished.
-    """
-    message, user = parts(update)
-    look, game_id = _asked(turn.args)
-    found: SharedDaily | FinishedGame | None
-    if game_id is None:
-        day = local_day(message.date, turn.rules.tz)
-        found = daily_.shared(turn.tx, user.id, day)
-        found = found or daily_.shared(turn.tx, user.id, day_before(day))
-        found = found or challenges.finished(turn.tx, user.id)
-    else:
-        found = challenges.finished(turn.tx, user.id, game_id)
-        if found is None:
-            raise NothingToShare
-    if found is None:
-        turn.reply(message, turn.texts.share_not_yet())
-        return
-    link = (
-        daily_link(message.get_bot())
-        if isinstance(found, SharedDaily)
-        else _link_of(message, user, found, turn)
-    )
-    _show(message, found, link, look, turn)
-
-
-def _asked(words: Sequence[str]) -> tuple[ShareFormat | None, int | None]:
-    """How to show it, if that is said, and which game is named."""
-    look: ShareFormat | None = None
-    game_id: int | None = None
-    for word in words:
-        if word.lower() in set(ShareFormat):
-            look = ShareFormat(word.lower())
-        elif _GAME.fullmatch(word):
+@command("share", order=150, players_only=True)
+def share(turn: Turn) -> None:
+    """Show a result with a button that sends it to a friend. The arguments are a format and a game id."""
+    look, game_id = None, None
+    for typed, word in zip(turn.args, turn.words, strict=True):
+        if word in set(ShareFormat):
+            look = ShareFormat(word)
+        elif _GAME_ID.fullmatch(word):
             game_id = int(word)
         else:
-            raise UnknownArgument("/share", word)
-    return look, game_id
-
-
-def _show(
-    message: Message, found: SharedDaily | FinishedGame, link: str, asked: ShareFormat | None, turn: Turn
-) -> None:
-    texts, look = turn.texts, asked or ShareFormat.MARKS
-    said = texts.shared(found, words=look is not ShareFormat.MARKS)
-    markup = texts.share_menu(said, link, None if isinstance(found, SharedDaily) else found.game.id, look)
-    if look is ShareFormat.PICTURE:
-        data = {"text": Html(f"{said}\n{link}"), "card": _card(found, turn), "markup": markup}
-        turn.tell(message, "picture", data)
-    elif asked is None:  # the button was below something that is to stay
-        turn.reply(message, Html(f"{said}\n{link}"), markup)
+            raise UnknownArgument("/share", typed)
+    shared = sharing.share(turn.ctx, game_id)
+    if shared is None:
+        turn.reply(turn.texts.share_not_yet())
     else:
-        turn.show(message, Html(f"{said}\n{link}"), markup)
+        _show(turn, shared, look)
 
 
-def _card(found: SharedDaily | FinishedGame, turn: Turn) -> dict[str, Any]:
-    """What the picture shows, see `outbound.pictures`."""
-    if isinstance(found, SharedDaily):
-        places, limit, note = found.places, found.limit, turn.texts.short_day(found.day)
-    else:
-        places, limit, note = found.game.places, found.game.guess_limit, ""
-    rows = found.guesses[-_MOST_ROWS:]
-    return {"rows": rows, "places": places, "limit": limit, "cracked": found.cracked, "note": note}
-
-
-def _link_of(message: Message, user: User, found: FinishedGame, turn: Turn) -> str:
-    """What opens the same code, where one may pass it on; else the bot."""
-    if not found.alone:
-        return bot_link(message.get_bot())
-    player = turn.player(user)
-    code = challenges.code_of(turn.tx, player, found.game, turn.now, turn.rules.dice)
-    return challenge_link(message.get_bot(), code)
-
-
-def accept_challenge(message: Message, user: User, code: str, turn: Turn) -> None:
-    """Begin the code that a friend has passed on, in a game of one's own."""
-    player = turn.player(user)
-    room = turn.room(message.chat)
+def accept_challenge(turn: Turn, code: str) -> None:
+    """Start a friend's challenge, or offer to start it after the player's current game."""
     try:
-        challenge = challenges.accept(turn.tx, player, room, code, turn.now, turn.rules.dice)
+        accepted = sharing.accept_challenge(turn.ctx, code)
     except GameRunning:
-        again = turn.texts.challenge_again(challenge_payload(code))
-        turn.reply(message, turn.texts.challenge_waits(), again)
+        turn.reply(turn.texts.challenge_waits(), turn.texts.challenge_again(challenge_payload(code)))
         return
-    # As with any link, one goes where it leads.
-    daily_.end(turn.tx, player.id)
-    friend_rooms.go(player, turn)
-    turn.reply(message, turn.texts.challenged(challenge))
-    games.deal(challenge.game, player.id, turn, fresh=True)
+    if accepted.left_room is not None:
+        turn.reply(turn.texts.left(accepted.left_room))
+    turn.reply(turn.texts.challenged(accepted.challenge))
 
 
-def offer(update: Update, turn: Turn) -> None:
-    """What somebody may send to any chat by the bot's name: their last code, their puzzle of the day, today's."""
-    query = update.inline_query
+def inline_query(turn: Turn) -> None:
+    """Offer the player's last challenge, their daily result, and an invitation to the daily."""
+    query, texts = turn.update.inline_query, turn.texts
     if query is None:
         return
-    bot, texts, user = query.get_bot(), turn.texts, query.from_user
-    day = local_day(turn.now, turn.rules.tz)
-    offers: list[dict[str, Any]] = []
-    player = known_player(turn.tx, user.id)
-    if player is not None:
-        found = challenges.finished(turn.tx, player.id)
-        if found is not None and found.alone:
-            code = challenges.code_of(turn.tx, player, found.game, turn.now, turn.rules.dice)
-            offers.append(texts.offer_game(found, challenge_link(bot, code)))
-        puzzle = daily_.shared(turn.tx, player.id, day)
-        if puzzle is not None:
-            offers.append(texts.offer_daily(puzzle, daily_link(bot)))
-    offers.append(texts.offer_puzzle(daily_link(bot)))
-    turn.effects.answers.append(Offers(query.id, offers))
+    offers = [
+        texts.offer_daily(each.result, _link(turn, each))
+        if isinstance(each.result, SharedDaily)
+        else texts.offer_game(each.result, _link(turn, each))
+        for each in sharing.shareable(turn.ctx)
+    ]
+    turn.answer(Offers(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
+
+
+def _show(turn: Turn, shared: Shared, asked: ShareFormat | None) -> None:
+    result, link, look = shared.result, _link(turn, shared), asked or ShareFormat.MARKS
+    summary = turn.texts.shared(result, words=look is not ShareFormat.MARKS)
+    game_id = None if isinstance(result, SharedDaily) else result.game.id
+    text, markup = Html(f"{summary}\n{link}"), turn.texts.share_menu(summary, link, game_id, look)
+    if look is ShareFormat.PICTURE:
+        turn.send("picture", {"text": text, "card": _picture(turn.texts, result), "markup": markup})
+    elif asked is None:  # a button without a format is under a message that must stay
+        turn.reply(text, markup)
+    else:
+        turn.show(text, markup)
+
+
+def _link(turn: Turn, shared: Shared) -> str:
+    if isinstance(shared.result, SharedDaily):
+        return daily_link(turn.bot)
+    return (
+        bot_link(turn.bot)
+        if shared.challenge_code is None
+        else challenge_link(turn.bot, shared.challenge_code)
+    )
+
+
+def _picture(texts: Texts, result: SharedDaily | FinishedGame) -> dict[str, Any]:
+    """Return the data that `outbound.pictures` draws."""
+    if isinstance(result, SharedDaily):
+        places, limit, note = result.places, result.limit, texts.short_day(result.day)
+    else:
+        places, limit, note = result.game.places, result.game.guess_limit, ""
+    rows = result.guesses[-_MAX_PICTURE_ROWS:]
+    return {"rows": rows, "places": places, "limit": limit, "cracked": result.cracked, "note": note}
+
+
+def handlers() -> list[Handler]:
+    """Return the handler for inline queries."""
+    return [InlineQueryHandler(inline_query)]

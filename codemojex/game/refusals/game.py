@@ -325,3 +325,27 @@ class NotASetting(GameRefused):
     """Words after ``/settings`` that set nothing."""
 
     reason = "not_a_setting"
+
+
+class NoSuchGame(GameRefused):
+    """No game has the given id."""
+
+    reason = "no_such_game"
+
+
+class NotYourGame(GameRefused):
+    """The game belongs to another chat, or to a room that the player is not in."""
+
+    reason = "not_your_game"
+
+
+class PrivateOnly(GameRefused):
+    """The action is not available in groups."""
+
+    reason = "private_only"
+
+
+class UnderMaintenance(GameRefused):
+    """Maintenance mode is on."""
+
+    reason = "under_maintenance"

@@ -252,8 +252,8 @@ class Screen:
 
     def _commands(self) -> list[tuple[str, str]]:
         """The bot's menu in the language of the moment, and what the terminal itself understands."""
-        described = self._letters.words().commands()
         names = [name for name, _ in self._person.commands]
+        described = self._letters.words().commands(names)
         own = [name for name in ("press", "help") if name not in names]
         known = {**dict(self._person.commands), **described}
         return [(name, known[name]) for name in [*names, *own]]

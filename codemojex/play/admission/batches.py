@@ -1,8 +1,8 @@
-"""Plain guesses: messages of emojis alone, whose players and games are found by a few statements for a whole batch.
+"""The fast path for plain guesses: finds the players and games of a whole batch in a few statements.
 
-That goes for the ordinary ones: from a player under the name they had, or somebody new in a group, who has pinned
-nothing and joined no room of friends; in a chat under the title it had, where a game runs, or for the puzzle of the day
-that they have begun. Any other is left to the bot's handlers, and so is every answer to a player.
+It takes the ordinary case only. The sender is unchanged, or new in a group, and has no pins and no room of
+friends. The chat is unchanged, and the guess goes to its open game or to the daily. Every other guess is left
+to `actions.guesses`, one at a time.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, literal, select, update
 
-from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level, keyboard_of
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
+from codemojex.play.admission.routing import Destination, Intent, destinations, intent
 from codemojex.play.admission.senders import Sender, senders
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Person, told_of
@@ -32,11 +32,11 @@ from codemojex.store.statements import listed, upsert
 
 @dataclass(frozen=True, slots=True)
 class PlainMessage:
-    """A message of words or emojis and nothing else, outside of topics.
+    """A message of text and nothing else, outside any topic.
 
     Attributes:
-        at: the message's own time, aware UTC.
-        symbols: its emojis; none where there are words.
+        at: the message's date, in aware UTC.
+        symbols: its emojis; empty if it contains words.
     """
 
     person: Person
@@ -48,26 +48,26 @@ class PlainMessage:
 
 
 class Left(Enum):
-    """A plain message that is neither submitted nor refused, but left to others."""
+    """Why the fast path neither submits nor refuses a message."""
 
     CHATTER = auto()
-    """Emojis in a group that are none of its game's: nobody's business here."""
+    """It is not meant for the group's game."""
     UNUSUAL = auto()
-    """Its sender or its chat is out of the ordinary."""
+    """It must be handled on its own."""
 
 
 Reading = Submission | GuessRefused | Left
 
 
 @dataclass(frozen=True, slots=True)
-class Context:
-    """The people and the chats of plain messages, as they are now.
+class Snapshot:
+    """The senders and chats of a batch of plain messages.
 
     Attributes:
-        senders: by id, those who are known.
-        rooms: by chat, and those of the puzzles of the day by day, with the games that run there.
+        senders: the known ones, by id.
+        rooms: with their open games; by chat id, or by day for a daily.
         tz: DAILY_TZ.
-        returning: somebody who is not known may have been forgotten, and come back to a game.
+        returning: an unknown sender may be a forgotten player with guesses to restore.
     """
 
     senders: Mapping[int, Sender] = field(default_factory=dict)
@@ -76,8 +76,8 @@ class Context:
     returning: bool = False
 
     @classmethod
-    def of(cls, tx: Connection, messages: Collection[PlainMessage], tz: str) -> Context:
-        """What the database knows, by as many statements for a hundred messages as for one; the senders are locked."""
+    def of(cls, tx: Connection, messages: Collection[PlainMessage], tz: str) -> Snapshot:
+        """Read the snapshot in a constant number of statements, and lock the senders' rows."""
         if not messages:
             return cls()
         people = {message.person.id for message in messages}
@@ -87,66 +87,63 @@ class Context:
         return cls(known, rooms, tz, len(known) < len(people) and pseudonyms.any_left(tx))
 
     def read(self, message: PlainMessage) -> Reading:
-        """What a message submits, or why it is no guess."""
+        """Return the guess that a message submits, or the reason why it submits none here."""
         person, chat = message.person, message.chat
-        sender = self.senders.get(person.id)
-        if sender is None and (chat.id > 0 or self.returning):
+        private, sender = chat.id > 0, self.senders.get(person.id, _STRANGER)
+        if (private or self.returning) if sender is _STRANGER else not sender.is_ordinary(person):
             return Left.UNUSUAL
-        if sender is not None and not sender.is_ordinary(person):
-            return Left.UNUSUAL
-        room = target = self.rooms.get(chat.id)
-        daily = None if sender is None or chat.id < 0 else sender.daily
-        if daily is not None and daily == local_day(message.at, self.tz):
-            target = self.rooms.get(daily)
+        room = self.rooms.get(chat.id)
+        # If the first choice turns the guess down, it is handled on its own and tries the next.
+        destination = destinations(sender, message.at, self.tz, private=private)[0]
+        target = self._room_of(destination, sender, room)
         if room is None or not _is_unchanged(room, chat) or target is None or target.game_id is None:
             return Left.UNUSUAL
-        symbols = message.symbols
         keyboard = keyboard_of(target.theme, Level(target.level), target.keyboard)
-        if chat.id < 0 and not set(symbols) & set(keyboard.chars):
-            return Left.CHATTER
-        if chat.id < 0 and len(symbols) != keyboard.places:
-            return Left.UNUSUAL
+        if not private and (meant := intent(message.symbols, keyboard)) is not Intent.GUESS:
+            return Left.CHATTER if meant is Intent.CHATTER else Left.UNUSUAL
         try:
-            guess = "".join(check_guess(symbols, keyboard))
+            guess = "".join(check_guess(message.symbols, keyboard))
         except GuessRefused as refusal:
-            # By then the puzzle of the day may have had their last guess.
-            return refusal if target is room else Left.UNUSUAL
+            return refusal if destination is Destination.CHAT else Left.UNUSUAL
         source = Source(chat.id, message.message_id, message.at, update_id=message.update_id)
         return Submission(target.game_id, person.id, guess, source)
 
+    def _room_of(self, destination: Destination, sender: Sender, chat: AnyRow | None) -> AnyRow | None:
+        if destination is Destination.DAILY and sender.daily is not None:
+            return self.rooms.get(sender.daily)
+        return chat if destination is Destination.CHAT else None
 
-def admit_plain(
-    admission: Guesses, context: Context, shots: Sequence[tuple[PlainMessage, Submission | GuessRefused]]
+
+def submit_plain(
+    admission: Guesses, snapshot: Snapshot, readings: Sequence[tuple[PlainMessage, Submission | GuessRefused]]
 ) -> list[Receipt | GuessRefused | Left]:
-    """Admit or refuse the guesses of plain messages, in their order, by a few statements for all.
-
-    Args:
-        context: it has read these messages.
+    """Pass the readings of ``snapshot`` to `Guesses.submit_many`, and record that their senders were seen.
 
     Returns:
-        What became of each; `Left.UNUSUAL` of one that may be for another game.
+        The result for each message, in order. `Left.UNUSUAL` means that it may belong to another game.
     """
     tx, now = admission.tx, admission.now
-    people = {message.person.id: message.person for message, _ in shots}
-    # Before the games are locked, which is the order of all locks.
-    _meet(tx, [person for id, person in sorted(people.items()) if id not in context.senders], now)
-    submissions = [each for _, each in shots if isinstance(each, Submission)]
-    results = admission.admit(submissions) if submissions else []
-    noted: set[int] = set()  # with their pace
+    people = {message.person.id: message.person for message, _ in readings}
+    # Players are locked before games.
+    _meet(tx, [person for id, person in sorted(people.items()) if id not in snapshot.senders], now)
+    submissions = [each for _, each in readings if isinstance(each, Submission)]
+    results = admission.submit_many(submissions) if submissions else []
+    noted: set[int] = set()  # saving a player's rate limit also sets `seen_at`
     if admission.limits.per_second > 0:
         noted = {each.player_id for each in results if isinstance(each, Receipt) and not each.duplicate}
     if people.keys() - noted:
         tx.execute(_SEEN, {"players": sorted(people.keys() - noted), "now": now})
     found = iter(Left.UNUSUAL if isinstance(each, _DONE) else each for each in results)
-    return [next(found) if isinstance(each, Submission) else each for _, each in shots]
+    return [next(found) if isinstance(each, Submission) else each for _, each in readings]
 
 
-# Who is done with the puzzle of the day guesses in their own game again.
+_STRANGER = Sender()
+# A player who has finished the daily guesses in their other game again.
 _DONE = (OutOfGuesses, AlreadySolved, DayOver)
 
 
 def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
-    """The chat is what it was called, and where it was."""
+    """Return whether the stored chat has the same title and type, and is neither migrated nor unreachable."""
     if room.title != (chat.title or ""):
         return False
     if chat.type == "private":
@@ -156,7 +153,7 @@ def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
 
 
 def _rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> dict[int | str, AnyRow]:
-    """The rooms of these chats, by chat, and of the puzzles of these days, by day; with the games that run there."""
+    """Return the rooms of these chats and of these days' dailies, each with its open game."""
     found = list(tx.execute(_OF_CHATS, {"chats": sorted(chat_ids)}))
     if days:
         found += tx.execute(_OF_DAYS, {"days": sorted(days)})
@@ -164,7 +161,7 @@ def _rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> di
 
 
 def _meet(tx: Connection, people: Collection[Person], now: datetime) -> None:
-    """Store those whom nobody here has met: their first guess makes them players."""
+    """Create the players who are sending their first guess."""
     if people:
         met = {"created_at": now, "seen_at": now}
         tx.execute(
@@ -174,7 +171,7 @@ def _meet(tx: Connection, people: Collection[Person], now: datetime) -> None:
 
 @cache
 def _meeting(dialect: str) -> Any:
-    """Another transaction may meet them at the same time."""
+    """Ignore conflicts, because another transaction may create the same player."""
     return upsert(dialect, players).on_conflict_do_nothing()
 
 

@@ -16,13 +16,13 @@ from codemojex.store.statements import listed
 
 @dataclass(frozen=True, slots=True)
 class Sender:
-    """Somebody who writes, and what decides where their guesses go.
+    """A player's state, as far as it affects their next guess.
 
     Attributes:
-        told: what Telegram tells of them, as it is stored; None of somebody new.
+        told: the stored name and language; None for an unknown player.
         reachable: they have not blocked the bot.
-        daily: the day whose puzzle their private guesses go to; None for none.
-        joined: they are in a room of friends, where their private guesses go else.
+        daily: the day of the daily that they have started and not left.
+        joined: they are in a room of friends.
         pinned: they have pins in an open game.
     """
 
@@ -33,15 +33,15 @@ class Sender:
     pinned: bool = False
 
     def is_ordinary(self, person: Person) -> bool:
-        """Nothing about them has changed, and their guesses are what they write, where they write it."""
+        """Return whether the player is unchanged, and has neither pins nor a room of friends."""
         return self.reachable and not (self.joined or self.pinned) and self.told == told_of(person)
 
 
 def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict[int, Sender]:
-    """Who of these people is known; one statement for all.
+    """Return the known players among ``ids``, in one statement.
 
     Args:
-        lock: their rows, in the order of their ids; see `store.statements`.
+        lock: lock their rows in id order; see `store.locks`.
     """
     found = tx.execute(_LOCKED_SENDERS if lock else _SENDERS, {"players": sorted(ids)})
     return {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from codemojex.play.admission.guesses import GuessJob
@@ -11,10 +12,13 @@ from codemojex.play.outbox.outbox import NoticeRef
 
 @dataclass(slots=True)
 class Effects:
-    """What has to happen once the transaction is committed: guesses to queue, chats to tell, taps to answer.
+    """What a transaction leaves to be done.
 
     Attributes:
-        requests: somebody has asked for what is done beside the game, see `play.privacy.requests`.
+        guesses: admitted guesses, to be enqueued.
+        notices: messages in the outbox, whose chats are to be woken.
+        answers: best-effort calls that bypass the outbox, such as deleting an outdated message.
+        requests: a privacy request or a question to the coach was stored.
     """
 
     guesses: list[GuessJob] = field(default_factory=list)
@@ -23,8 +27,31 @@ class Effects:
     requests: bool = False
 
     def add(self, other: Effects) -> None:
-        """Append another turn's effects."""
+        """Append the effects of ``other``."""
         self.guesses += other.guesses
         self.notices += other.notices
         self.answers += other.answers
         self.requests |= other.requests
+
+
+@dataclass(frozen=True, slots=True)
+class AfterCommit:
+    """The receivers of `Effects`, one for each field. None of them may block or raise.
+
+    Attributes:
+        reread: searches the database for work that was committed without its effects being dispatched.
+    """
+
+    guesses: Callable[[Sequence[GuessJob]], None]
+    notices: Callable[[Sequence[NoticeRef]], None]
+    answers: Callable[[Sequence[Answer]], None]
+    reread: Callable[[], None]
+    requests: Callable[[], None]
+
+    def dispatch(self, effects: Effects) -> None:
+        """Pass the effects of a committed transaction to their receivers."""
+        self.guesses(effects.guesses)
+        self.notices(effects.notices)
+        self.answers(effects.answers)
+        if effects.requests:
+            self.requests()

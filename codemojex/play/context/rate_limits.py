@@ -1,47 +1,54 @@
-"""Per-person rate limits, kept in the memory of one process."""
+"""Per-person rate limits, kept in the memory of one process.
+
+A flood must not load the database, so nothing is stored. A restart resets the counts, and each process behind
+a load balancer counts separately.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
 from itertools import islice
 
 from codemojex.game.admission import Pace, Rate, step
-from codemojex.game.refusals import TooMuch
+from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooMuch
+
+Refusal = GuessRefused | GameRefused
 
 
 class Act(StrEnum):
-    """A kind of act with a pace of its own."""
+    """A kind of request with its own rate limit."""
 
     WORD = "word"
-    """A command, or words that are explained."""
+    """A command, or text that gets an answer."""
     TAP = "tap"
-    """A button, or a letter typed after the bot's name in some chat."""
+    """A tap on a game's keyboard, or an inline query."""
     CODE = "code"
-    """The code of a room, which may be a guess at one."""
+    """An attempt at a room or challenge code, which must not be open to brute force."""
     EXPORT = "export"
-    """Everything about somebody, read or erased."""
+    """Exporting or deleting all of a player's data."""
     COUNT = "count"
-    """A question to the coach, which takes up to some seconds of work."""
+    """A question to the coach, which can take seconds of CPU time."""
     GUESS = "guess"
-    """Whatever looks like a guess. Those that are admitted have the pace of `play.guesses`, which the database keeps;
-    this one is far above it, and spares the database who does not stop."""
+    """Anything that looks like a guess. This limit only protects the database; admission has a stricter one."""
     MISTAKE = "mistake"
-    """A guess that is none, answered with the reason."""
+    """A refused guess."""
 
 
 _GUESSES = Rate(1.0, 3)
+_MAX_TRACKED = 50_000
+
+_Key = tuple[int, Act]
 
 
 def rates(per_second: float, guesses: Rate = _GUESSES) -> Mapping[Act, Rate]:
-    """How often one person may act; ``per_second`` is for commands, 0 lifts everything.
-
-    A million codes that nobody was given take most of a year.
+    """Return the limit for each kind of request. At one command a second, a million codes take almost a year.
 
     Args:
-        guesses: how fast they are admitted.
+        per_second: the sustained rate of commands; 0 disables all limits.
+        guesses: the rate at which guesses are admitted.
     """
     return {
         Act.WORD: Rate(per_second, 10),
@@ -54,51 +61,52 @@ def rates(per_second: float, guesses: Rate = _GUESSES) -> Mapping[Act, Rate]:
     }
 
 
-_MOST = 50_000
-
-_Key = tuple[int, Act]
-
-
 @dataclass(slots=True)
 class RateCheck:
-    """What a batch makes of the paces; it counts once `RateLimiter.keep` is told that the batch is committed.
-
-    A batch that is tried again begins with another one, so nobody pays twice for what a database did.
-    """
+    """Tentative charges, which count only after `RateLimiter.keep`, so a retried transaction pays once."""
 
     rates: Mapping[Act, Rate]
     before: Mapping[_Key, Pace]
     after: dict[_Key, Pace] = field(default_factory=dict)
 
-    def weigh(self, actor: int, acts: Iterable[Act], at: datetime) -> None:
-        """Count what ``actor`` did ``at``, an aware UTC time.
+    def charge(self, actor: int, acts: Iterable[Act], at: datetime) -> None:
+        """Count a request that ``actor`` made at the given time.
 
         Raises:
-            TooMuch: more than the pace allows; the first refusal of a flood is told.
+            TooMuch: a limit is exceeded. Only the first refusal of a flood has ``tell`` set.
         """
         for act in acts:
             rate, known = self.rates[act], self.after.get((actor, act)) or self.before.get((actor, act))
-            weighed = step(known or Pace(), at, rate.per_second, rate.burst)
-            self.after[actor, act] = weighed.pace
-            if not weighed.allowed:
-                raise TooMuch(weighed.tell)
+            charged = step(known or Pace(), at, rate.per_second, rate.burst)
+            self.after[actor, act] = charged.pace
+            if not charged.allowed:
+                raise TooMuch(charged.tell)
+
+    def charge_refusal(self, actor: int, acts: Sequence[Act], at: datetime, refusal: Refusal) -> Refusal:
+        """Count a refused guess as a mistake. Return the refusal to report: `TooMuch` after too many."""
+        if Act.GUESS in acts and not isinstance(refusal, TooFast):
+            try:
+                self.charge(actor, [Act.MISTAKE], at)
+            except TooMuch as flood:
+                return flood
+        return refusal
 
 
 class RateLimiter:
-    """The paces of everybody who acted lately."""
+    """The token buckets of recently active people."""
 
     def __init__(self, rates: Mapping[Act, Rate]) -> None:
         self._rates = rates
         self._paces: dict[_Key, Pace] = {}
 
-    def weighing(self) -> RateCheck:
-        """For one try of one batch."""
+    def begin(self) -> RateCheck:
+        """Start a set of tentative charges."""
         return RateCheck(self._rates, self._paces)
 
-    def keep(self, weighing: RateCheck) -> None:
-        """The batch is committed. Who has been quiet longest is forgotten where there are too many."""
-        for key, pace in weighing.after.items():
+    def keep(self, check: RateCheck) -> None:
+        """Apply the charges, and evict the least recently used buckets if there are too many."""
+        for key, pace in check.after.items():
             self._paces.pop(key, None)
             self._paces[key] = pace
-        for key in list(islice(self._paces, max(0, len(self._paces) - _MOST))):
+        for key in list(islice(self._paces, max(0, len(self._paces) - _MAX_TRACKED))):
             del self._paces[key]

@@ -8,30 +8,28 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from sqlalchemy import Connection
-
-from codemojex.play.admission.guesses import Guesses, Limits
 from codemojex.play.people import pseudonyms
 from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.games import Limits
 from codemojex.play.views.boards import SharedBoard
 from codemojex.store.clock import machine_time
 
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """What is the same for every update.
+    """Limits and defaults, and the sources of time, ids and randomness.
 
     Attributes:
-        limits: how often and how many times a player may guess.
-        mint: makes the next id of a namespace.
-        dice: draws secrets, codes and hints; the system's secure random in production.
-        usual: what a `/new` opens whose words leave something open, and nobody's settings say it.
-        fixed_secret: the secret of every new game, for play on one machine only.
-        clock: aware UTC.
-        tz: DAILY_TZ, whose days the daily and the boards go by.
-        acts_per_second: how often one person may act beside guessing, see `acts`; 0 lifts it.
-        boards: of games that very many play, kept for some seconds.
-        key: with which people who were forgotten are marked; the same in each process of a bot, and after a restart.
+        limits: how many guesses a player has, and how fast they may send them.
+        mint: returns the next id of a namespace.
+        dice: draws secrets, room codes and hints; `random.SystemRandom` in production.
+        usual: the options of a new game where neither the request nor a setting gives one.
+        fixed_secret: the secret of every new game that it fits; for local play only.
+        clock: returns the time, in aware UTC.
+        tz: DAILY_TZ, the time zone of the daily and the leaderboards.
+        acts_per_second: the rate limit on commands, from which the others follow; 0 disables them.
+        boards: boards of very large games, cached for a few seconds.
+        key: the HMAC key for `mark`; must be the same in all processes and across restarts.
     """
 
     limits: Limits
@@ -45,10 +43,6 @@ class Rules:
     boards: dict[tuple[int, bool], SharedBoard] = field(default_factory=dict, repr=False)
     key: bytes = field(default_factory=lambda: secrets.token_bytes(32), repr=False)
 
-    def admission(self, tx: Connection, now: datetime) -> Guesses:
-        """Admits guesses in a transaction."""
-        return Guesses(tx, now, self.mint, self.limits, self.tz)
-
     def mark(self, player_id: int) -> str:
-        """What is kept of somebody who is forgotten, see `pseudonyms`."""
+        """Return the keyed hash that identifies a player after they are forgotten; see `pseudonyms`."""
         return pseudonyms.mark_of(player_id, self.key)

@@ -22,7 +22,6 @@ from codemojex.play.daily import puzzles, streaks
 from codemojex.play.daily.puzzles import SharedDaily, Solved
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import games as games_
-from codemojex.play.rooms import members
 from codemojex.play.rooms.games import GameOptions, GameState, GameView, Limits
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store.predicates import is_crack
@@ -35,12 +34,12 @@ __all__ = [
     "begin",
     "busy",
     "end",
+    "in_progress",
     "local_day",
     "oldest_day",
     "over",
     "shared",
     "today",
-    "where",
 ]
 
 # A message sent before midnight may be on its way for a while.
@@ -92,7 +91,7 @@ def room_of(tx: Connection, day: str) -> Room | None:
 
 
 def begin(tx: Connection, player: Player, day: str) -> None:
-    """Have the plain guesses of ``player`` go to the puzzle of ``day``, see `where`."""
+    """Route the player's private guesses to the daily of ``day``; see `admission.routing`."""
     tx.execute(_TURN, {"player": player.id, "day": day})
 
 
@@ -112,25 +111,18 @@ def busy(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
     return {id for id in begun.scalars() if not finished(tx, id, day)}
 
 
-def where(tx: Connection, player_id: int, private_room: Room, at: datetime, tz: str) -> Room:
-    """The room that a plain guess of a private chat goes to.
-
-    The puzzle of the day that they have begun, while it takes their guesses; else the link room they have
-    joined; else their own.
-
-    Args:
-        at: the time of the message, aware: yesterday's puzzle takes nothing sent today.
+def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
+    """Return the room of the daily of ``day``, unless there is none or the player has finished it.
 
     Raises:
-        DayOver: it was meant for the puzzle of a day that was closed before it arrived.
+        DayOver: it closed before the player finished it.
     """
-    day = local_day(at, tz)
-    progress = _progress(tx, player_id, day) if begun(tx, player_id) == day else None
-    if progress is not None and not _done(progress):
-        if progress.state != GameState.OPEN:
-            raise DayOver(day)
-        return as_room(progress)
-    return members.joined(tx, player_id) or private_room
+    progress = _progress(tx, player_id, day)
+    if progress is None or _done(progress):
+        return None
+    if progress.state != GameState.OPEN:
+        raise DayOver(day)
+    return as_room(progress)
 
 
 def over(tx: Connection, player_id: int, at: datetime, tz: str) -> str | None:

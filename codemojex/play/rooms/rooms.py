@@ -66,6 +66,11 @@ class Room:
         """True where one person plays."""
         return self.kind is RoomKind.PRIVATE
 
+    @property
+    def group_id(self) -> int | None:
+        """The chat id of a group or topic; None for rooms whose players are in private chats."""
+        return None if self.alone else self.chat_id
+
 
 def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
     """The room of ``chat``, created when it is new, under its present title. A group is noted as a chat, too.

@@ -12,6 +12,7 @@ import pytest
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver
+from codemojex.play.admission import routing
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import scores, settlement
@@ -78,7 +79,7 @@ async def _finish(store, game, person=ADA, *, misses=0, crack=True, at=T0):
 async def _where(store, person=ADA, at=T0, tz="UTC"):
     def ask(tx):
         own = rooms.enter(tx, ChatRef(person.id, "private", person.first_name), T0)
-        return daily.where(tx, seen(tx, person, T0).id, own, at, tz)
+        return routing.find_room(tx, seen(tx, person, T0).id, own, at, tz)
 
     return await store.transact(ask)
 

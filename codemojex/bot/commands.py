@@ -1,0 +1,172 @@
+"""The command table. Each command is declared once, beside its handler, with `command`.
+
+The handler list, Telegram's menus, ``/help``, the admin lookups, the rate limit costs and the terminal's
+completion are all derived from these declarations.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from enum import Enum, auto
+from functools import partial
+from typing import Any
+
+from telegram.ext import CommandHandler
+from telegram.ext.filters import BaseFilter
+
+from codemojex.bot.filters import GROUP, IN_DISGUISE, PERSON, PRIVATE, Handler
+from codemojex.bot.turn import Turn
+from codemojex.game.refusals import UnknownArgument
+from codemojex.play.context.rate_limits import Act
+
+Callback = Callable[[Turn], None]
+Cost = Sequence[Act] | Callable[[str], Sequence[Act]]
+Completions = Mapping[str, Sequence[Sequence[str]]]
+
+
+class Menu(Enum):
+    """The menus that list a command. ``/help commands`` lists the private menu."""
+
+    HIDDEN = auto()
+    PRIVATE = auto()
+    EVERYWHERE = auto()
+
+
+class AdminLookup(Enum):
+    """When a command in a group needs the list of admins, which costs a call to Telegram."""
+
+    NEVER = auto()
+    IF_RESTRICTED = auto()
+    """Only in groups that let only admins start games."""
+    ALWAYS = auto()
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Command:
+    """A row of the table; see `command` for the attributes."""
+
+    name: str
+    callback: Callback
+    aliases: Sequence[str]
+    menu: Menu
+    order: int
+    senders: BaseFilter
+    in_groups: Callback | None
+    players_only: bool
+    admins: AdminLookup
+    cost: Cost
+    open_to_banned: bool
+    takes_arguments: bool
+    completions: Completions
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The name and the aliases."""
+        return (self.name, *self.aliases)
+
+    def cost_of(self, argument: str) -> Sequence[Act]:
+        """Return the rate limits that the command counts against, given its first argument in lower case."""
+        return self.cost(argument) if callable(self.cost) else self.cost
+
+    def handlers(self) -> Iterator[Handler]:
+        """Yield the handlers of the command, in the order in which they are tried."""
+        variants: list[tuple[BaseFilter, Any]] = [(self.senders, self._handle)]
+        if self.in_groups is not None:
+            variants.append((GROUP, self.in_groups))
+        if self.players_only:
+            variants.append((IN_DISGUISE, Turn.warn_anonymous))
+        for senders, callback in variants:
+            yield CommandHandler(self.names, callback, filters=senders)
+
+    def _handle(self, turn: Turn) -> None:
+        if turn.args and not self.takes_arguments:
+            raise UnknownArgument(turn.command, turn.args[0])
+        self.callback(turn)
+
+
+def command(
+    name: str,
+    *,
+    aliases: Sequence[str] = (),
+    menu: Menu = Menu.PRIVATE,
+    order: int = 1_000,
+    senders: BaseFilter | None = None,
+    in_groups: Callback | None = None,
+    players_only: bool = False,
+    admins: AdminLookup = AdminLookup.NEVER,
+    cost: Cost = (Act.WORD,),
+    open_to_banned: bool = False,
+    takes_arguments: bool = True,
+    completions: Completions | None = None,
+) -> Callable[[Callback], Command]:
+    """Declare the decorated function, in any module of `bot.handlers`, as the handler of ``/name``.
+
+    Args:
+        menu: unless it is hidden, each catalog needs a ``command-NAME`` entry.
+        order: the position in the menus, lowest first.
+        senders: the messages that the function handles. The default is those from a person.
+        in_groups: handles the command in groups, which leaves only private chats to the decorated function.
+        players_only: tell anonymous senders, whom ``senders`` excludes, that they cannot play.
+        cost: the rate limits it counts against, or a function of the first argument that returns them.
+        open_to_banned: banned players may use it in private.
+        takes_arguments: if False, any argument is refused.
+        completions: groups of words for the terminal to offer, keyed by the arguments typed so far.
+    """
+    return partial(
+        Command,
+        name,
+        aliases=aliases,
+        menu=menu,
+        order=order,
+        senders=senders or (PERSON if in_groups is None else PRIVATE),
+        in_groups=in_groups,
+        players_only=players_only,
+        admins=admins,
+        cost=cost,
+        open_to_banned=open_to_banned,
+        takes_arguments=takes_arguments,
+        completions=completions or {},
+    )
+
+
+def only_in_private(turn: Turn) -> None:
+    """Reply that the command works only in the private chat; for use as ``in_groups``."""
+    turn.reply(turn.texts.only_in_private(turn.bot.username))
+
+
+class CommandTable:
+    """A set of commands, and the lists derived from it.
+
+    Raises:
+        ValueError: two commands have the same name or alias.
+    """
+
+    def __init__(self, commands: Iterable[Command]) -> None:
+        self._commands = sorted(set(commands), key=lambda each: (each.order, each.name))
+        self._by_name: dict[str, Command] = {}
+        for each in self._commands:
+            for name in each.names:
+                if self._by_name.setdefault(name, each) is not each:
+                    raise ValueError(f"command names must be unique, but /{name} is declared twice")
+
+    def find(self, name: str) -> Command | None:
+        """Return the command with this name or alias, given without the slash."""
+        return self._by_name.get(name)
+
+    def handlers(self) -> list[Handler]:
+        """Return the handlers of all commands."""
+        return [handler for each in self._commands for handler in each.handlers()]
+
+    def menu(self, *, group: bool = False) -> list[str]:
+        """Return the names in the menu of private chats, or of groups."""
+        listed = (Menu.EVERYWHERE,) if group else (Menu.EVERYWHERE, Menu.PRIVATE)
+        return [each.name for each in self._commands if each.menu in listed]
+
+    def completions(self) -> Completions:
+        """Return the words for the terminal to offer, keyed by the command and the arguments typed so far."""
+        return {
+            f"{name} {typed}".rstrip(): words
+            for name, each in self._by_name.items()
+            for typed, words in each.completions.items()
+        }

@@ -1,0 +1,75 @@
+"""The decorator that turns a function into a use case."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import update_wrapper
+from typing import Concatenate, Generic, ParamSpec, Protocol, TypeVar
+
+from codemojex.game.refusals import NotYourGame, PrivateOnly
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+
+@dataclass
+class Action(Generic[P, R]):
+    """A use case. Every call checks access first; see `action` for the attributes."""
+
+    apply: Callable[Concatenate[Context, P], R]
+    cost: Sequence[Act]
+    private_only: bool
+    open_to_banned: bool
+    keeps_cache: bool
+
+    def __post_init__(self) -> None:
+        update_wrapper(self, self.apply)
+
+    def __call__(self, ctx: Context, /, *args: P.args, **kwargs: P.kwargs) -> R:
+        """Check access, then apply the use case.
+
+        Raises:
+            UnderMaintenance, Banned: see `Session.check_access`.
+            NotYourGame: the actor is in another person's private chat.
+            PrivateOnly: the action is not available in groups.
+        """
+        actor = ctx.actor
+        ctx.session.check_access(actor.id, private=actor.private, open_to_banned=self.open_to_banned)
+        if actor.private and actor.chat.id != actor.id:
+            raise NotYourGame
+        if self.private_only and not actor.private:
+            raise PrivateOnly
+        try:
+            return self.apply(ctx, *args, **kwargs)
+        finally:
+            if not self.keeps_cache:
+                ctx.session.cache.clear()
+
+
+class _Decorator(Protocol):
+    def __call__(self, apply: Callable[Concatenate[Context, P], R], /) -> Action[P, R]: ...
+
+
+def action(
+    *,
+    cost: Sequence[Act] = (Act.WORD,),
+    private_only: bool = False,
+    open_to_banned: bool = False,
+    keeps_cache: bool = False,
+) -> _Decorator:
+    """Declare a use case.
+
+    Args:
+        cost: the rate limits that a call counts against.
+        private_only: it is refused in groups.
+        open_to_banned: banned players may call it in private.
+        keeps_cache: it changes nothing that the session's `ReadCache` holds.
+    """
+
+    def decorate(apply: Callable[Concatenate[Context, P], R], /) -> Action[P, R]:
+        return Action(apply, cost, private_only, open_to_banned, keeps_cache)
+
+    return decorate

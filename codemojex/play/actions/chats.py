@@ -1,0 +1,71 @@
+"""Record what happens to chats: first contact, blocking, joining and leaving groups, and migration."""
+
+from __future__ import annotations
+
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.lifecycle import migration
+from codemojex.play.outbox import addressees, once
+from codemojex.play.people import languages, players
+from codemojex.play.rooms import rooms
+
+
+@action(private_only=True)
+def register(ctx: Context) -> None:
+    """Store the player and their private chat, so that hints and the coach can reach them."""
+    ctx.player()
+    ctx.room()
+
+
+@action(private_only=True)
+def set_reachable(ctx: Context, *, reachable: bool) -> None:
+    """Record that the player has blocked or unblocked the bot."""
+    if reachable:
+        ctx.player()
+    else:
+        players.unreachable(ctx.tx, ctx.actor.id, ctx.now)
+
+
+@action()
+def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
+    """Record that the actor added the bot to a group, or changed its rights there.
+
+    Returns:
+        The language to greet the group in, or None if the bot was already there. A group that becomes a
+        supergroup looks like a new chat, and is not greeted again.
+    """
+    chat, person, language = ctx.actor.chat, ctx.actor.person, None
+    if added and not rooms.is_in(ctx.tx, chat.id):
+        rooms.met(ctx.tx, chat, ctx.now)
+        languages.adopt_language(ctx.tx, chat.id, None if person is None else person.language)
+        language = addressees.languages_of(ctx.tx, [chat.id])[chat.id]
+    rooms.sees(ctx.tx, chat.id, sees_all)
+    return language
+
+
+@action()
+def bot_removed(ctx: Context) -> None:
+    """Record that the bot is no longer in the group."""
+    rooms.unreachable(ctx.tx, ctx.actor.chat.id, ctx.now)
+
+
+@action()
+def bot_sees_all(ctx: Context) -> bool:
+    """Return whether the bot is known to receive every message in the group."""
+    return rooms.sees_all(ctx.tx, ctx.actor.chat.id)
+
+
+@action()
+def migrate(ctx: Context, old_id: int, new_id: int) -> None:
+    """Move a group's data to the id it has as a supergroup. Idempotent; ids of people are ignored."""
+    if old_id >= 0 or new_id >= 0:
+        return
+    moved = migration.move_chat(ctx.tx, old_id, new_id, ctx.now, ctx.rules.mint, ctx.rules.tz)
+    if moved is not None:
+        ctx.announce(*moved.notices)
+
+
+@action(keeps_cache=True)
+def first_warning(ctx: Context, subject: str) -> bool:
+    """Return True only the first time that the actor is to be warned about ``subject`` in this chat."""
+    return once.first_time(ctx.tx, ctx.actor.chat.id, once.subject_for(subject, ctx.actor.id), ctx.now)

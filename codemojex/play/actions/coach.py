@@ -1,0 +1,108 @@
+"""Ask the coach for help during a game, or for a review after it. The answer arrives later, in private."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from codemojex.game.refusals import BlindToCoach, NotCoached, NothingToReview
+from codemojex.play import coaching
+from codemojex.play.actions.action import action
+from codemojex.play.coaching import Question
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.rooms import games, preferences, rooms
+from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rooms import Room, RoomKind
+
+_COST = (Act.WORD, Act.COUNT)
+
+
+@dataclass(frozen=True, slots=True)
+class Asked:
+    """A valid question. It was stored only if the player is ``reachable`` in private."""
+
+    reachable: bool
+
+
+@dataclass(frozen=True, slots=True)
+class NeedsConsent:
+    """Help would leave this game unrated, and the player has not agreed to that yet."""
+
+    game: GameView
+
+
+@action(cost=_COST)
+def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> Asked | NeedsConsent:
+    """Ask for help in the current game, or for a review of the last one if none is open.
+
+    Args:
+        agreed: the player accepts that a solo game becomes unrated.
+        replaces: a message in the player's private chat for the help to replace.
+
+    Raises:
+        NotCoached: the player competes with others, and no group admin has allowed the coach.
+        BlindToCoach: the game's mode has no coach.
+        NothingToReview: the player has neither an open nor a finished game.
+    """
+    player, room = ctx.player(), ctx.watching()
+    game = ctx.running(room)
+    if game is None:
+        return _review(ctx, _last_game(ctx))
+    _check_help_allowed(ctx, game, room)
+    _check_mode(game)
+    if room.alone and not agreed and not coaching.is_helped(ctx.tx, game.id, player.id):
+        return NeedsConsent(game)
+    edits = replaces if room.alone else None
+    return _store(ctx, Question(game.id, player.id, True, ctx.actor.topic_in(player.id), edits))
+
+
+@action(cost=_COST)
+def review(ctx: Context, game_id: int | None = None) -> Asked:
+    """Ask for a review of a finished game, by default the last one.
+
+    Raises:
+        NothingToReview: the player did not guess in that game, or has not finished it.
+        BlindToCoach: the game's mode has no coach.
+    """
+    ctx.player()
+    return _review(ctx, _last_game(ctx) if game_id is None else games.game(ctx.tx, game_id))
+
+
+def _last_game(ctx: Context) -> GameView | None:
+    room = ctx.room()
+    if room.alone:
+        return coaching.last_played(ctx.tx, ctx.actor.id, ctx.today)
+    return games.latest(ctx.tx, room)
+
+
+def _review(ctx: Context, game: GameView | None) -> Asked:
+    player_id = ctx.actor.id
+    if game is None or not coaching.is_over(ctx.tx, game, player_id, ctx.today):
+        raise NothingToReview
+    _check_mode(game)
+    return _store(ctx, Question(game.id, player_id, False, ctx.actor.topic_in(player_id)))
+
+
+def _check_help_allowed(ctx: Context, game: GameView, room: Room) -> None:
+    if room.kind is RoomKind.DAILY:
+        raise NotCoached("daily")
+    if room.kind is RoomKind.LINK or coaching.competes(ctx.tx, game.id):
+        raise NotCoached("link")
+    if (
+        room.group_id is not None
+        and preferences.chosen(ctx.tx, room.group_id, room.thread_id).get("coach") != "on"
+    ):
+        raise NotCoached("group")
+
+
+def _check_mode(game: GameView) -> None:
+    if game.mode.spec.coach is None:
+        raise BlindToCoach
+
+
+def _store(ctx: Context, question: Question) -> Asked:
+    reachable = ctx.actor.private or rooms.met_in_private(ctx.tx, question.player_id)
+    if reachable:
+        coaching.ask(ctx.tx, question, ctx.rules.mint, ctx.now)
+        ctx.effects.requests = True
+    return Asked(reachable)

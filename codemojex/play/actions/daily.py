@@ -1,0 +1,89 @@
+"""Play the daily, and choose when to be reminded of it."""
+
+from __future__ import annotations
+
+import secrets
+from dataclasses import dataclass
+from typing import Any
+
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.daily import daily, posts, reminders
+from codemojex.play.daily.reminders import Reminder
+from codemojex.play.rooms.games import GameView
+
+
+@dataclass(frozen=True, slots=True)
+class Finished:
+    """The player has already finished today's daily.
+
+    Attributes:
+        summary: the data of a ``daily_done`` notice; None while the last guess is being scored.
+    """
+
+    summary: dict[str, Any] | None
+
+
+@action(private_only=True)
+def start(ctx: Context) -> GameView | Finished:
+    """Start or resume today's daily: send its card, and route the player's guesses to it.
+
+    Raises:
+        DayOver: the request arrived after its day had ended.
+    """
+    player, rules = ctx.player(), ctx.rules
+    ctx.room()  # results are sent to this chat, so it must be known
+    game = daily.today(ctx.tx, ctx.at, rules.tz, ctx.now, rules.dice, secrets.token_hex(16), player)
+    if daily.finished(ctx.tx, player.id, ctx.today):
+        return Finished(daily.told(ctx.tx, player.id, ctx.now, rules.tz, ctx.today))
+    daily.begin(ctx.tx, player, ctx.today)
+    ctx.deal(game, player.id)
+    return game
+
+
+@action()
+def enter_post(ctx: Context, message_id: int) -> None:
+    """List the player on the group's daily post. Does nothing if the message is not such a post."""
+    player = ctx.player()
+    ctx.announce(*posts.enter(ctx.tx, ctx.rules.mint, ctx.now, ctx.actor.chat.id, message_id, player.id))
+
+
+@action(private_only=True)
+def reminder(ctx: Context) -> Reminder:
+    """Return the player's reminder settings."""
+    return _reminder(ctx, _register(ctx))
+
+
+@action(private_only=True)
+def remind_at(ctx: Context, minute: int | None) -> Reminder:
+    """Remind the player at this minute of their day or, for None, shortly after they usually play."""
+    player_id = _register(ctx)
+    reminders.choose(ctx.tx, player_id, minute, ctx.now, ctx.rules.tz)
+    return _reminder(ctx, player_id)
+
+
+@action(private_only=True)
+def stop_reminders(ctx: Context) -> Reminder:
+    """Turn the player's reminders off."""
+    player_id = _register(ctx)
+    reminders.stop(ctx.tx, player_id)
+    return _reminder(ctx, player_id)
+
+
+@action(private_only=True)
+def set_clock(ctx: Context, minute: int) -> Reminder:
+    """Infer the player's time zone from the minute of the day that their clock shows now."""
+    player_id = _register(ctx)
+    reminders.set_clock(ctx.tx, player_id, minute, ctx.now, ctx.rules.tz)
+    return _reminder(ctx, player_id)
+
+
+def _register(ctx: Context) -> int:
+    """Store the player and the chat that reminders go to, and return the player's id."""
+    player = ctx.player()
+    ctx.room()
+    return player.id
+
+
+def _reminder(ctx: Context, player_id: int) -> Reminder:
+    return reminders.chosen(ctx.tx, player_id, ctx.now, ctx.rules.tz)

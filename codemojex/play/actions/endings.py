@@ -1,0 +1,113 @@
+"""Give up a game, and verify a finished one."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import Any
+
+from codemojex.game.refusals import NothingToGiveUp
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.lifecycle import votes
+from codemojex.play.lifecycle.settlement import SettledGame
+from codemojex.play.lifecycle.votes import Vote
+from codemojex.play.outbox import cards
+from codemojex.play.outbox.buttons import Removal
+from codemojex.play.outbox.outbox import Draft
+from codemojex.play.rooms import games, members
+from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rooms import Room, RoomKind
+from codemojex.play.views import stats
+
+
+class GiveUp(Enum):
+    """The result of `give_up`."""
+
+    NEEDS_CONFIRMATION = auto()
+    VOTED = auto()
+    ENDED = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class LastGame:
+    """The last finished game, with its secret and nonce.
+
+    Attributes:
+        playing: another game is open.
+    """
+
+    game: GameView | None
+    playing: bool
+
+
+@action()
+def give_up(
+    ctx: Context,
+    *,
+    confirmed: bool = False,
+    game_id: int | None = None,
+    replaces: int | None = None,
+    reply_to: int | None = None,
+) -> GiveUp:
+    """End a solo game once the player confirms, or vote to end a shared one. See `votes.give_up` for refusals.
+
+    Args:
+        game_id: refuse with `NothingToGiveUp` unless this is the open game.
+        replaces: a message in the actor's chat for the vote count to replace.
+        reply_to: a message in the group for the vote count to reply to.
+    """
+    player = None if ctx.actor.person is None and ctx.actor.admin else ctx.player()
+    room = ctx.room() if player is None else ctx.focus()
+    game = ctx.running(room)
+    if game_id is not None and (game is None or game.id != game_id):
+        raise NothingToGiveUp
+    if room.alone and not confirmed and game is not None and game.takes_guesses(ctx.now):
+        return GiveUp.NEEDS_CONFIRMATION
+    result = votes.give_up(
+        ctx.tx, room, player, ctx.now, ctx.rules.mint, admin=ctx.actor.admin, tz=ctx.rules.tz
+    )
+    if isinstance(result, SettledGame):
+        ctx.announce(*result.notices)
+        return GiveUp.ENDED
+    if game is not None:
+        _announce_vote(ctx, room, game, result, replaces, reply_to)
+    return GiveUp.VOTED
+
+
+@action()
+def last_game(ctx: Context) -> LastGame:
+    """Return the game that ended last in the group or, in private, among the player's games."""
+    room = ctx.room()
+    if not room.alone:
+        return LastGame(games.latest(ctx.tx, room), playing=ctx.running(room) is not None)
+    joined = members.joined(ctx.tx, ctx.actor.id)
+    rooms = [room] if joined is None else [room, joined]
+    game = stats.last_ended(ctx.tx, ctx.actor.id, [each.id for each in rooms])
+    return LastGame(game, playing=any(ctx.running(each) for each in rooms))
+
+
+def _announce_vote(
+    ctx: Context, room: Room, game: GameView, vote: Vote, replaces: int | None, reply_to: int | None
+) -> None:
+    """Send the vote count to everyone in the game, and delete the earlier counts."""
+    player, own_chat = ctx.player(), ctx.actor.chat.id
+    data: dict[str, Any] = {"votes": vote.votes, "needed": vote.needed, "game": game.id}
+    data |= {"name": player.name, "player_id": player.id}
+    own_data = data if replaces is None else data | {"edits": replaces}
+    outdated = [message for message in votes.asked(ctx.tx, game.id) if message != (own_chat, replaces)]
+    ctx.effects.answers += [Removal(*message) for message in outdated]
+    if room.kind is RoomKind.LINK:
+        ctx.write(
+            *(
+                Draft(
+                    chat, "vote", own_data if chat == own_chat else data, player_id=player.id, game_id=game.id
+                )
+                for chat in members.chats_of(ctx.tx, room.id)
+            )
+        )
+    else:
+        ctx.write(
+            Draft(own_chat, "vote", own_data, ctx.actor.thread_id, player.id, game.id, reply_to=reply_to)
+        )
+        ctx.announce(*cards.refresh_games(ctx.tx, ctx.rules.mint, ctx.now, [game.id]))

@@ -1,0 +1,168 @@
+"""Rooms that friends join by a code. Each member plays the same secret in their private chat.
+
+The member who has been in a room longest owns it. An owner's action raises `RoomNotYours` for anyone else.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from codemojex.game.refusals import RoomNotYours, UnknownArgument
+from codemojex.play.actions.action import action
+from codemojex.play.actions.games import Started, open_game
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.daily import daily
+from codemojex.play.outbox.outbox import Draft
+from codemojex.play.people import players
+from codemojex.play.rooms import members
+from codemojex.play.rooms.game_options import Wishes, complete_wishes
+from codemojex.play.rooms.members import Member
+from codemojex.play.rooms.rooms import Room
+
+MAX_AWAITED = 50
+
+
+@dataclass(frozen=True, slots=True)
+class Lobby:
+    """A room as one of its members sees it.
+
+    Attributes:
+        present: the members, the owner first.
+        in_daily: ids of the members who are playing the daily.
+        owner: the actor owns the room.
+    """
+
+    room: Room
+    present: Sequence[Member]
+    in_daily: set[int]
+    owner: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Joined:
+    """The room that the player is now in.
+
+    Attributes:
+        playing: a game was already open there.
+    """
+
+    room: Room
+    others: Sequence[Member]
+    playing: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Left:
+    """What the player left: the daily, a room, or neither."""
+
+    daily: bool = False
+    room: Room | None = None
+
+
+@action(private_only=True)
+def invite(ctx: Context) -> Lobby | Started:
+    """Return the player's room, creating one if they are in none. Their guesses go there from now on."""
+    room = members.open_link(ctx.tx, ctx.player(), ctx.now, ctx.rules.dice)
+    daily.end(ctx.tx, ctx.actor.id)
+    return _lobby(ctx, room)
+
+
+@action(private_only=True)
+def wait_for(ctx: Context, friends: int) -> Lobby | Started:
+    """As the owner, start a game once the room has this many members. 0 cancels that.
+
+    Raises:
+        UnknownArgument: ``friends`` is neither 0 nor between 2 and `MAX_AWAITED`.
+    """
+    if friends != 0 and not 2 <= friends <= MAX_AWAITED:
+        raise UnknownArgument("/invite", str(friends))
+    room = replace(_owned(ctx)[0], awaits=friends or None)
+    members.wait_for(ctx.tx, room, room.awaits)
+    return _lobby(ctx, room)
+
+
+@action(private_only=True)
+def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started:
+    """As the owner, replace the room's code, after removing the member with the id ``remove`` if given."""
+    room, others = _owned(ctx)
+    if remove is not None and remove in {other.player_id for other in others}:
+        members.put_out(ctx.tx, remove, ctx.now)
+        ctx.write(Draft(remove, "put_out", {}, player_id=remove))
+    return _lobby(ctx, replace(room, code=members.change_code(ctx.tx, room, ctx.rules.dice)))
+
+
+@action(cost=(Act.WORD, Act.CODE), private_only=True)
+def join(ctx: Context, code: str) -> Joined:
+    """Enter the room with this code, leave the previous one, and notify the members of both.
+
+    Raises:
+        NoSuchRoom: no room has this code.
+    """
+    player = ctx.player()
+    before = members.joined(ctx.tx, player.id)
+    room = members.join(ctx.tx, player, code, ctx.now)
+    daily.end(ctx.tx, player.id)
+    present = members.present(ctx.tx, room.id)
+    others = [member for member in present if member.player_id != player.id]
+    game = ctx.running(room)
+    if before is None or before.id != room.id:
+        _notify(ctx, others, "joined", here=len(present), awaits=room.awaits)
+        if before is not None:
+            _notify(ctx, members.present(ctx.tx, before.id), "left")
+    if game is not None:
+        ctx.deal(game, player.id)
+    else:
+        _start_if_complete(ctx, room, present)
+    return Joined(room, others, playing=game is not None)
+
+
+@action(private_only=True)
+def leave(ctx: Context) -> Left:
+    """Leave today's daily if the player is in it, and otherwise their room."""
+    player = ctx.player()
+    if daily.begun(ctx.tx, player.id) == ctx.today:
+        daily.end(ctx.tx, player.id)
+        return Left(daily=True)
+    return Left(room=leave_room(ctx))
+
+
+def leave_room(ctx: Context) -> Room | None:
+    """Take the player out of their room, notify its members, and return it."""
+    room = members.leave(ctx.tx, ctx.player(), ctx.now)
+    if room is not None:
+        _notify(ctx, members.present(ctx.tx, room.id), "left")
+    return room
+
+
+def _owned(ctx: Context) -> tuple[Room, list[Member]]:
+    owned = members.owned(ctx.tx, ctx.player().id)
+    if owned is None:
+        raise RoomNotYours
+    return owned
+
+
+def _lobby(ctx: Context, room: Room) -> Lobby | Started:
+    present = members.present(ctx.tx, room.id)
+    started = _start_if_complete(ctx, room, present)
+    if started is not None:
+        return started
+    in_daily = daily.busy(ctx.tx, [member.player_id for member in present], ctx.today)
+    return Lobby(room, present, in_daily, owner=present[0].player_id == ctx.actor.id)
+
+
+def _start_if_complete(ctx: Context, room: Room, present: Sequence[Member]) -> Started | None:
+    """Start a game with the owner's usual options if the room has the members it was waiting for."""
+    if room.awaits is None or len(present) < room.awaits or ctx.running(room) is not None:
+        return None
+    owner = players.known_player(ctx.tx, present[0].player_id)
+    if owner is None:
+        return None
+    return open_game(ctx, room, owner, complete_wishes(ctx.tx, Wishes(), room, owner, ctx.rules.usual))
+
+
+def _notify(ctx: Context, others: Sequence[Member], kind: str, **details: int | None) -> None:
+    player = ctx.player()
+    data = {"name": player.name, "id": player.id, **details}
+    ctx.write(*(Draft(other.player_id, kind, data, player_id=player.id) for other in others))

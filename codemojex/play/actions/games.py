@@ -1,0 +1,191 @@
+"""Start a game, or look at the current one."""
+
+from __future__ import annotations
+
+import secrets
+from dataclasses import dataclass, replace
+from enum import Flag, auto
+from functools import partial
+
+from codemojex.game.keyboards import fits
+from codemojex.game.refusals import NoGame, OpenedByAdmins
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.daily import daily
+from codemojex.play.lifecycle import settlement, votes
+from codemojex.play.lifecycle.settlement import SettledGame
+from codemojex.play.outbox import cards
+from codemojex.play.outbox.outbox import Draft
+from codemojex.play.people import languages
+from codemojex.play.people.players import Player
+from codemojex.play.rooms import games, members, preferences
+from codemojex.play.rooms.game_options import Wishes, complete_wishes
+from codemojex.play.rooms.games import EndReason, GameOptions, GameView
+from codemojex.play.rooms.rooms import Room, RoomKind
+from codemojex.play.views import boards
+from codemojex.play.views.boards import BoardView
+
+
+class IfRunning(Flag):
+    """What `start` may do when the room already has an open game. The first flag that applies wins."""
+
+    REFUSE = 0
+    RESUME = auto()
+    """Show that game again."""
+    QUEUE = auto()
+    """In a group: make the new game the next one."""
+    GIVE_UP = auto()
+    """In a solo game: give it up."""
+    REPLACE_UNPLAYED = auto()
+    """In a solo game that has no guess yet: discard it."""
+
+
+@dataclass(frozen=True, slots=True)
+class Started:
+    """A new game, whose card goes to everyone in the room.
+
+    Attributes:
+        left_daily: the actor had not finished the daily, and their guesses now go to this game.
+    """
+
+    game: GameView
+    room: Room
+    left_daily: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Resumed:
+    """The game that was already open. Its card is sent again."""
+
+    game: GameView
+
+
+@dataclass(frozen=True, slots=True)
+class Queued:
+    """A game that starts after the group's current one."""
+
+    options: GameOptions
+
+
+@action()
+def start(
+    ctx: Context, wishes: Wishes, if_running: IfRunning = IfRunning.REFUSE
+) -> Started | Resumed | Queued:
+    """Open a game in the group, in the player's room of friends, or alone.
+
+    Raises:
+        OpenedByAdmins: the group lets only admins start games.
+        GameRunning: a game is open and ``if_running`` does not apply.
+        BadOption: the options are invalid.
+    """
+    player, room = ctx.player(), _room_to_open(ctx)
+    if IfRunning.RESUME in if_running and ctx.actor.private and (game := ctx.running(room)) is not None:
+        if player.daily is not None:
+            daily.end(ctx.tx, player.id)
+        ctx.deal(game, player.id)
+        return Resumed(game)
+    options = complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
+    if IfRunning.QUEUE in if_running and room.group_id is not None:
+        if games.plan_next(ctx.tx, room, options):
+            return Queued(options)
+    elif IfRunning.GIVE_UP in if_running and room.alone:
+        _give_up(ctx, room, player)
+    elif IfRunning.REPLACE_UNPLAYED in if_running and room.alone:
+        _discard_unplayed(ctx, room)
+    return open_game(ctx, room, player, options)
+
+
+@action()
+def preview(ctx: Context, wishes: Wishes) -> GameOptions:
+    """Return the options that `start` would use. Raises `OpenedByAdmins` as `start` does."""
+    player, room = ctx.player(), _room_to_open(ctx)
+    return complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
+
+
+@action()
+def current(ctx: Context) -> GameView | None:
+    """Return the open game that the actor plays or watches."""
+    return ctx.running(ctx.watching())
+
+
+@action()
+def show_board(ctx: Context) -> BoardView | None:
+    """Send the open game's card again and return None, or return the board of the last finished game.
+
+    Raises:
+        NoGame: the room has never had a game.
+    """
+    room = ctx.watching()
+    game = ctx.running(room) or games.latest(ctx.tx, room)
+    if game is None:
+        raise NoGame
+    if not game.open:
+        return boards.board(ctx.tx, game.id, ctx.actor.id, ctx.rules.boards, ctx.now)
+    if room.group_id is None:
+        ctx.deal(game, ctx.actor.id)
+    else:
+        card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
+        ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card))
+    return None
+
+
+def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) -> Started:
+    """Open a game and send its cards. The caller has checked permission.
+
+    Args:
+        opener: differs from the actor when a game starts because the last awaited friend has joined.
+    """
+    rules, secret = ctx.rules, ctx.rules.fixed_secret
+    if secret is not None and fits(secret, options.level, options.theme):
+        options = replace(options, fixed_secret=secret)
+    nonce = secrets.token_hex(16)
+    game = games.open_game(ctx.tx, room, opener, options, ctx.now, rules.dice, nonce, rules.limits)
+    if room.awaits is not None:
+        members.wait_for(ctx.tx, room, None)
+    if room.group_id is None:
+        return Started(game, room, left_daily=_deal_to_members(ctx, room, game, opener))
+    languages.adopt_language(ctx.tx, room.group_id, opener.language)
+    card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
+    ctx.announce(cards.refresh(ctx.tx, rules.mint, ctx.now, card))
+    return Started(game, room)
+
+
+def _deal_to_members(ctx: Context, room: Room, game: GameView, opener: Player) -> bool:
+    """Send each player a card, and return whether the actor left an unfinished daily. The others stay in theirs."""
+    actor_id = ctx.actor.id
+    player_ids = members.chats_of(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
+    in_daily: set[int] = set()
+    if opener.daily is not None or len(player_ids) > 1:
+        in_daily = daily.busy(ctx.tx, player_ids, ctx.today)
+        daily.end(ctx.tx, actor_id)
+    for player_id in player_ids:
+        ctx.deal(game, player_id, fresh=True)
+        if player_id in in_daily and player_id != actor_id:
+            reminder = Draft(player_id, "in_daily", {}, player_id=player_id, game_id=game.id)
+            ctx.after_reply(partial(ctx.write, reminder))
+    return actor_id in in_daily
+
+
+def _room_to_open(ctx: Context) -> Room:
+    """Return the room for the actor's new game, if they may open one. It is never the daily's."""
+    room = ctx.room()
+    if room.group_id is None:
+        return members.joined(ctx.tx, ctx.actor.id) or room
+    if not ctx.actor.admin and preferences.opened_by_admins(ctx.tx, [room.group_id]):
+        raise OpenedByAdmins
+    return room
+
+
+def _give_up(ctx: Context, room: Room, player: Player) -> None:
+    if ctx.running(room) is not None:
+        ended = votes.give_up(ctx.tx, room, player, ctx.now, ctx.rules.mint, tz=ctx.rules.tz)
+        if isinstance(ended, SettledGame):
+            ctx.announce(*ended.notices)
+
+
+def _discard_unplayed(ctx: Context, room: Room) -> None:
+    game_id = games.unplayed(ctx.tx, room)
+    if game_id is not None:
+        ended = settlement.settle(ctx.tx, game_id, ctx.now, ctx.rules.mint, EndReason.REPLACED, ctx.rules.tz)
+        if ended is not None:
+            ctx.announce(*ended.notices)

@@ -1,0 +1,172 @@
+"""Submit a typed guess."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from datetime import timedelta
+
+from codemojex.game import words
+from codemojex.game.keyboards import LENGTHS
+from codemojex.game.parsing import MAX_CODE_POINTS, clusters, looks_like_guess
+from codemojex.game.pins import Slots, read_guess
+from codemojex.game.refusals import Forwarded, GameOver, NotAName
+from codemojex.game.words import Reading, Sense, Vocabulary
+from codemojex.play.actions.action import action
+from codemojex.play.admission import routing
+from codemojex.play.admission.guesses import Receipt, Source
+from codemojex.play.admission.routing import Intent
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.rooms import games
+from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rooms import Room
+
+# For this long after a group's game ends, matching emojis are a late guess rather than chatter.
+_STILL_TYPING = timedelta(seconds=10)
+
+
+@dataclass(frozen=True, slots=True)
+class Typed:
+    """Text that may be a guess.
+
+    Attributes:
+        message_id: the idempotency key, unique within the actor's chat.
+        update_id: the update that carried the text, if any; stored for tracing.
+        forwarded: the actor did not write it.
+        vocabulary: the names of symbols that the text may use.
+    """
+
+    text: str
+    message_id: int
+    update_id: int | None = None
+    forwarded: bool = False
+    vocabulary: Vocabulary = field(default_factory=lambda: Vocabulary({}))
+
+
+@dataclass(frozen=True, slots=True)
+class Submitted:
+    """An admitted guess, with the player's pins filled in. The worker scores it later."""
+
+    symbols: tuple[str, ...]
+    receipt: Receipt
+
+
+@dataclass(frozen=True, slots=True)
+class NotAGuess:
+    """Words that were not submitted.
+
+    Attributes:
+        game: the player's open game, if any.
+        suggestion: a complete guess found among other words, which the player can confirm.
+        foreign: symbols that the words name and the game's keyboard lacks.
+    """
+
+    game: GameView | None = None
+    suggestion: tuple[str, ...] | None = None
+    foreign: tuple[str, ...] = ()
+
+
+@action(cost=(Act.GUESS,), keeps_cache=True)
+def submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted:
+    """Submit emojis, or their names, to the player's current game or to ``game_id``.
+
+    Raises:
+        NoGame, DayOver: the player has no current game.
+        NoSuchGame, NotYourGame: the player may not play ``game_id``.
+        GuessRefused: the text is not a valid guess, or `Guesses.submit` refused it.
+    """
+    return _submit(ctx, typed, game_id)
+
+
+@action(keeps_cache=True)
+def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
+    """Submit free text if it clearly is a guess. Raises as `submit` does."""
+    game = ctx.running(ctx.focus())
+    if game is None:
+        return NotAGuess()
+    reading, keys = _read(typed, game, ctx.pinned(game)), game.keyboard.chars
+    # A single name is a guess that is too short, like the emoji it stands for.
+    if reading.sense is Sense.GUESS or typed.vocabulary.names.get(words.plainly(typed.text.strip())) in keys:
+        return _submit(ctx, typed)
+    if reading.sense is Sense.PERHAPS:
+        return NotAGuess(game, suggestion=reading.symbols)
+    named = () if reading.strange else reading.symbols
+    return NotAGuess(game, foreign=tuple(symbol for symbol in named if symbol not in keys))
+
+
+@action(cost=(Act.GUESS,), keeps_cache=True)
+def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
+    """Submit emojis sent to a group if they are meant for its game. Return None for chatter.
+
+    Raises:
+        GameOver: they fit a game that has just ended.
+        GuessRefused: as for `submit`.
+    """
+    room = ctx.room()
+    game = ctx.running(room)
+    if game is not None and _is_meant(ctx, typed.text, game):
+        return _submit(ctx, typed)
+    if game is None and _came_too_late(ctx, typed, room):
+        raise GameOver
+    return None
+
+
+def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source) -> Submitted:
+    """Pass a guess to `Guesses.submit`, and enqueue it after the commit. The caller has checked permission."""
+    receipt = ctx.session.guesses.submit(game, ctx.player(), symbols, source)
+    if not receipt.duplicate:
+        ctx.effects.guesses.append(receipt.item)
+    return Submitted(symbols, receipt)
+
+
+def _submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted:
+    if typed.forwarded:
+        raise Forwarded
+    if game_id is None:
+        game, thread_id = ctx.playing(), ctx.actor.thread_id
+    else:
+        game, room = ctx.game(game_id)
+        thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
+    pins = ctx.pinned(game)
+    symbols = read_guess(_as_emojis(typed, game, pins), pins, game.keyboard)
+    source = Source(ctx.actor.chat.id, typed.message_id, ctx.at, thread_id, typed.update_id)
+    return admit(ctx, game, symbols, source)
+
+
+def _read(typed: Typed, game: GameView, pins: Slots) -> Reading:
+    return words.read(typed.text, game.keyboard.chars, (len(pins), pins.count(None)), typed.vocabulary)
+
+
+def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
+    """Replace names by emojis, and raise `NotAName` for a word that names none."""
+    if len(typed.text) > MAX_CODE_POINTS or looks_like_guess(typed.text):
+        return typed.text
+    reading = _read(typed, game, pins)
+    if reading.strange and reading.sense is not Sense.PERHAPS:
+        raise NotAName(reading.strange)
+    return "".join(reading.symbols)
+
+
+def _is_meant(ctx: Context, text: str, game: GameView) -> bool:
+    if len(text) > MAX_CODE_POINTS:
+        return True  # the refusal explains how long a guess is
+    symbols = clusters(text)
+    intent = routing.intent(symbols, game.keyboard)
+    if intent is not Intent.PARTIAL:
+        return intent is Intent.GUESS
+    ctx.player()
+    return len(symbols) == ctx.pinned(game).count(None) and set(symbols) <= set(game.keyboard.chars)
+
+
+def _came_too_late(ctx: Context, typed: Typed, room: Room) -> bool:
+    symbols = clusters(typed.text[:MAX_CODE_POINTS])
+    if len(symbols) not in LENGTHS or typed.forwarded:
+        return False
+    game = games.latest(ctx.tx, room)
+    return (
+        game is not None
+        and len(symbols) == game.places
+        and game.closed_at is not None
+        and ctx.at <= game.closed_at + _STILL_TYPING
+        and set(symbols) <= set(game.keyboard.chars)
+    )

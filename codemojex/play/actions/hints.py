@@ -1,0 +1,37 @@
+"""Ask for a hint, or turn off the tips for newcomers."""
+
+from __future__ import annotations
+
+from codemojex.play.actions.action import action
+from codemojex.play.admission import hints
+from codemojex.play.admission.hints import Hint
+from codemojex.play.context import Context
+from codemojex.play.outbox import once
+from codemojex.play.outbox.outbox import Draft
+from codemojex.play.rooms import rooms
+
+
+@action()
+def ask(ctx: Context) -> Hint | None:
+    """Reveal one symbol of the secret in the player's private chat. See `hints.ask` for refusals.
+
+    Returns:
+        None, without spending a hint, if the player has no private chat with the bot.
+    """
+    game, player, private = ctx.playing(), ctx.player(), ctx.actor.private
+    if not private and not rooms.met_in_private(ctx.tx, player.id):
+        return None
+    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.dice)
+    data = {"symbol": hint.symbol, "number": hint.number, "left": hint.left}
+    data |= {"mode": str(game.mode), "in_group": not private}
+    ctx.write(Draft(player.id, "hint", data, player_id=player.id, game_id=game.id))
+    return hint
+
+
+@action()
+def skip_tips(ctx: Context) -> None:
+    """Stop showing the player tips for newcomers."""
+    once.first_time(ctx.tx, ctx.player().id, once.NO_TIPS, ctx.now)
+    game = ctx.running(ctx.focus())
+    if game is not None:
+        ctx.redraw(game)

@@ -1,0 +1,60 @@
+"""Use the buttons on a game's card: compose a draft, submit it, and turn the pages of a group's board.
+
+Each action raises `NoSuchGame` or `NotYourGame` unless the actor may play the game.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from codemojex.game.pins import Slots
+from codemojex.play.actions.action import action
+from codemojex.play.actions.guesses import Submitted, admit
+from codemojex.play.admission import drafts
+from codemojex.play.admission.guesses import Source
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.outbox import cards
+
+
+@dataclass(frozen=True, slots=True)
+class Composed:
+    """A draft: the symbols chosen so far, which fill the places that the pins leave free."""
+
+    symbols: tuple[str, ...]
+    pins: Slots
+
+
+@action(cost=(Act.TAP,))
+def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None) -> Composed:
+    """Add a symbol to the player's draft, or remove some. See `drafts.tap` for arguments and refusals."""
+    game, _ = ctx.game(game_id)
+    player = ctx.player()
+    draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
+    ctx.redraw(game)
+    return Composed(draft.symbols, drafts.pinned(ctx.tx, game, player.id))
+
+
+@action(cost=(Act.TAP,))
+def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int | None = None) -> Submitted:
+    """Submit the draft with the player's pins, and start the next version of it.
+
+    Raises:
+        StaleDraft: this version was already submitted.
+        GuessRefused: the draft is incomplete, or `Guesses.submit` refused it.
+    """
+    game, room = ctx.game(game_id)
+    symbols, draft = drafts.ready(ctx.tx, game, ctx.player(), version, ctx.now)
+    thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
+    source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
+    submitted = admit(ctx, game, symbols, source)
+    drafts.bump(ctx.tx, draft)
+    ctx.redraw(game)
+    return submitted
+
+
+@action(cost=(Act.TAP,))
+def turn_page(ctx: Context, game_id: int, page: int) -> None:
+    """Show a page of guesses on the group's card. Page 1 has the newest."""
+    game, _ = ctx.game(game_id)
+    ctx.announce(*cards.turn_to(ctx.tx, ctx.rules.mint, ctx.now, game.id, ctx.actor.chat.id, page))

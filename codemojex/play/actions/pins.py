@@ -1,0 +1,49 @@
+"""Pin symbols to places in the player's current game. Each action returns the resulting pins."""
+
+from __future__ import annotations
+
+from codemojex.game import words
+from codemojex.game.pins import Slots
+from codemojex.game.refusals import BadPosition
+from codemojex.game.words import Vocabulary
+from codemojex.play.actions.action import action
+from codemojex.play.admission import drafts
+from codemojex.play.context import Context
+from codemojex.play.rooms.games import GameView
+
+
+@action()
+def show(ctx: Context) -> Slots:
+    """Return the pins unchanged."""
+    game = ctx.playing()
+    ctx.redraw(game)
+    return drafts.pinned(ctx.tx, game, ctx.actor.id)
+
+
+@action()
+def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slots:
+    """Keep a symbol at a position in later guesses. See `drafts.pin` for refusals.
+
+    Args:
+        position, symbol: as the player typed them; what they mean depends on the game.
+    """
+    game = ctx.playing()
+    place, emoji = _place(position, game), words.symbol(symbol, game.keyboard.chars, vocabulary)
+    slots = drafts.pin(ctx.tx, game, ctx.player(), place, emoji, ctx.now)
+    ctx.redraw(game)
+    return slots
+
+
+@action()
+def unpin(ctx: Context, position: str | None = None) -> Slots:
+    """Free one position, or all of them."""
+    game = ctx.playing()
+    slots = drafts.unpin(ctx.tx, game, ctx.player(), None if position is None else _place(position, game))
+    ctx.redraw(game)
+    return slots
+
+
+def _place(position: str, game: GameView) -> int:
+    if not (position.isascii() and position.isdigit() and len(position) <= 2):
+        raise BadPosition(position, game.places)
+    return int(position)

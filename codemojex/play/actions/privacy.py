@@ -1,0 +1,21 @@
+"""Export or delete a player's data. Both run in the background, and banned players keep the right to them."""
+
+from __future__ import annotations
+
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.privacy import requests
+from codemojex.play.privacy.requests import Request, RequestKind
+
+
+@action(cost=(Act.WORD, Act.EXPORT), private_only=True, open_to_banned=True)
+def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request | None:
+    """Store a privacy request. If the same one is already in progress, return that instead.
+
+    Args:
+        confirmation: the message to send once the player is forgotten, when their language is no longer known.
+    """
+    in_progress = requests.ask(ctx.tx, Request(ctx.player().id, kind, confirmation), ctx.now)
+    ctx.effects.requests = True
+    return in_progress

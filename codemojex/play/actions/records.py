@@ -1,0 +1,79 @@
+"""Look up a player's statistics and past games, and the leaderboards."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from codemojex.game.refusals import NotASetting
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.results.periods import EVERYBODY
+from codemojex.play.rooms import preferences
+from codemojex.play.rooms.games import GameView
+from codemojex.play.views import leaderboards, stats
+from codemojex.play.views.boards import FeedLine
+from codemojex.play.views.leaderboards import LeaderBoard, Period
+from codemojex.play.views.points import PointsBoard, points_board
+from codemojex.play.views.stats import PlayedGame, StatsView
+
+_LAST_PAGE = 1_000
+
+
+@dataclass(frozen=True, slots=True)
+class History:
+    """One page of finished games, newest first, and whether there is another page."""
+
+    games: list[PlayedGame]
+    page: int
+    more: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Leaders:
+    """The leaderboards of one period. Short periods have no ratings."""
+
+    ratings: LeaderBoard
+    points: PointsBoard
+
+
+@action()
+def statistics(ctx: Context) -> StatsView:
+    """Return the player's rating, streak and totals."""
+    return stats.stats(ctx.tx, ctx.player().id, ctx.today)
+
+
+@action()
+def history(ctx: Context, page: int = 1) -> History:
+    """Return a page of the player's finished games. ``page`` is clamped to the range 1 to 1,000."""
+    page = max(1, min(page, _LAST_PAGE))
+    games, more = stats.history(ctx.tx, ctx.player().id, page)
+    return History(games, page, more)
+
+
+@action()
+def replay(ctx: Context, game_id: int) -> tuple[GameView, list[FeedLine]] | None:
+    """Return a game that the player has finished, with their guesses; None for any other game."""
+    return stats.replay(ctx.tx, ctx.player().id, game_id)
+
+
+@action()
+def leaderboard(ctx: Context, period: Period, *, of_chat: bool = False, name: str | None = None) -> Leaders:
+    """Return the global leaderboards, or those of the actor's group.
+
+    Args:
+        name: ``shown`` or ``hidden``, to first change how the player appears on the global leaderboard.
+    """
+    actor, tz = ctx.actor, ctx.rules.tz
+    if name is not None and actor.person is not None:
+        setting = preferences.PERSONAL["name"]
+        if name not in setting.words:
+            raise NotASetting
+        preferences.choose(ctx.tx, ctx.player().id, setting, name)
+    if not period.has_ratings:
+        ratings = LeaderBoard(())
+    elif of_chat:
+        ratings = leaderboards.board_of_group(ctx.tx, actor.chat.id, period, ctx.at, tz, actor.id)
+    else:
+        ratings = leaderboards.board_of_everybody(ctx.tx, period, ctx.at, tz, actor.id)
+    scope = actor.chat.id if of_chat else EVERYBODY
+    return Leaders(ratings, points_board(ctx.tx, scope, period, ctx.today, actor.id))

@@ -1,0 +1,96 @@
+"""Read and change the settings of a player, a group or a topic. `preferences` defines them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from codemojex.game.refusals import AdminsOnly, NotASetting
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.lifecycle import schedules
+from codemojex.play.outbox import addressees
+from codemojex.play.rooms import preferences
+from codemojex.play.rooms.preferences import Setting
+
+
+@dataclass(frozen=True, slots=True)
+class Current:
+    """The settings in force in a chat.
+
+    Attributes:
+        values: by name, defaults included.
+        editable: the actor may change them.
+    """
+
+    values: Mapping[str, str]
+    editable: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Changed:
+    """The settings after a change, and the chat's language, which may be the setting that changed."""
+
+    current: Current
+    language: str
+
+
+@action()
+def show(ctx: Context) -> Current:
+    """Return the settings of the actor's chat."""
+    return _current(ctx, _chat_id(ctx))
+
+
+@action()
+def show_one(ctx: Context, name: str) -> str:
+    """Return the value of a setting that the actor is about to change. Raises as `change` does."""
+    chat_id = _chat_id(ctx)
+    return _current(ctx, chat_id).values[_editable_setting(ctx, chat_id, name).name]
+
+
+@action()
+def change(ctx: Context, name: str, value: str) -> Changed:
+    """Change a setting of the actor's chat or topic.
+
+    Raises:
+        NotASetting: the chat has no such setting, or the value is invalid.
+        AdminsOnly: the chat is a group and the actor is not an admin.
+    """
+    chat_id = _chat_id(ctx)
+    setting = _editable_setting(ctx, chat_id, name)
+    word = setting.word(value)
+    if word is None:
+        raise NotASetting
+    preferences.choose(ctx.tx, chat_id, setting, word, ctx.actor.thread_id)
+    if setting.name == "daily":
+        schedules.plan_daily(ctx.tx, ctx.room(), ctx.now, ctx.rules.tz)
+    return Changed(_current(ctx, chat_id), addressees.languages_of(ctx.tx, [chat_id])[chat_id])
+
+
+def _chat_id(ctx: Context) -> int:
+    """Return the id under which the settings are stored: the supergroup's, if the group has become one."""
+    if ctx.actor.private:
+        ctx.player()
+    return ctx.room().chat_id or ctx.actor.chat.id
+
+
+def _may_edit(ctx: Context) -> bool:
+    return ctx.actor.private or ctx.actor.admin
+
+
+def _editable_setting(ctx: Context, chat_id: int, name: str) -> Setting:
+    setting = preferences.settings_of(chat_id).get(name)
+    if setting is None:
+        raise NotASetting
+    if not _may_edit(ctx):
+        raise AdminsOnly
+    return setting
+
+
+def _current(ctx: Context, chat_id: int) -> Current:
+    usual = ctx.rules.usual
+    defaults = {"level": usual.level, "mode": usual.mode, "theme": usual.theme}
+    chosen = {name: str(word) for name, word in defaults.items() if word is not None}
+    chosen |= preferences.chosen(ctx.tx, chat_id, ctx.actor.thread_id)
+    values = {name: chosen.get(name, each.default) for name, each in preferences.settings_of(chat_id).items()}
+    return Current(values, _may_edit(ctx))

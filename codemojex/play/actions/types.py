@@ -1,0 +1,41 @@
+"""Values that front ends pass to actions or find in their results.
+
+Front ends import them from here, because the modules that define them also write to the database.
+"""
+
+from codemojex.play.admission.drafts import Key as DraftKey
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.daily.daily import SharedDaily
+from codemojex.play.outbox.buttons import Action as Key
+from codemojex.play.outbox.buttons import Offers, Removal, Tap, read_tap
+from codemojex.play.privacy.requests import RequestKind
+from codemojex.play.rooms.challenges import FinishedGame
+from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT, GameOptions
+from codemojex.play.rooms.games import words as option_words
+from codemojex.play.rooms.preferences import PERSONAL, Setting, settings_of
+from codemojex.play.views.leaderboards import Period
+
+__all__ = [
+    "INSTEAD",
+    "LEAST_MINUTES",
+    "MOST_MINUTES",
+    "NEXT",
+    "PERSONAL",
+    "Act",
+    "DraftKey",
+    "FinishedGame",
+    "GameOptions",
+    "Key",
+    "Offers",
+    "Period",
+    "Removal",
+    "RequestKind",
+    "Setting",
+    "SharedDaily",
+    "Tap",
+    "Wishes",
+    "option_words",
+    "read_tap",
+    "settings_of",
+]

@@ -1,0 +1,80 @@
+"""Which game a guess belongs to. Single guesses and batches both decide it here."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+from enum import Enum, auto
+
+from sqlalchemy import Connection
+
+from codemojex.game.calendar import local_day
+from codemojex.game.keyboards import Keyboard
+from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.daily import daily
+from codemojex.play.rooms import members
+from codemojex.play.rooms.rooms import Room
+
+
+class Destination(Enum):
+    """A room that can take a guess."""
+
+    DAILY = auto()
+    """The daily that the player has started. It takes guesses until they finish it."""
+    FRIENDS = auto()
+    """The room of friends that the player has joined."""
+    CHAT = auto()
+    """The room of the chat that the guess was sent in."""
+
+
+def destinations(sender: Sender, at: datetime, tz: str, *, private: bool) -> list[Destination]:
+    """Return the candidates for a guess sent at the given time, in order of precedence."""
+    found = []
+    if private and sender.daily is not None and sender.daily == local_day(at, tz):
+        found.append(Destination.DAILY)
+    if private and sender.joined:
+        found.append(Destination.FRIENDS)
+    found.append(Destination.CHAT)
+    return found
+
+
+def find_room(
+    tx: Connection, player_id: int, chat: Room, at: datetime, tz: str, sender: Sender | None = None
+) -> Room:
+    """Return the first of `destinations` that takes the player's guesses.
+
+    Args:
+        chat: the room of the chat that the guess was sent in.
+        sender: the player's, if it has already been read.
+
+    Raises:
+        DayOver: the guess is for a daily that closed before it arrived.
+    """
+    sender = sender or senders(tx, [player_id]).get(player_id, Sender())
+    for destination in destinations(sender, at, tz, private=chat.alone):
+        room = None
+        if destination is Destination.DAILY:
+            room = daily.in_progress(tx, player_id, local_day(at, tz))
+        elif destination is Destination.FRIENDS:
+            room = members.joined(tx, player_id)
+        if room is not None:
+            return room
+    return chat
+
+
+class Intent(Enum):
+    """What emojis mean when they are sent to a group without addressing the bot."""
+
+    CHATTER = auto()
+    """None of them is on the game's keyboard."""
+    GUESS = auto()
+    """There are as many as the code has."""
+    PARTIAL = auto()
+    """A guess only if they fill the places that the player's pins leave free."""
+
+
+def intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:
+    """Decide whether emojis in a group are meant for its game."""
+    if set(symbols).isdisjoint(keyboard.chars):
+        return Intent.CHATTER
+    return Intent.GUESS if len(symbols) == keyboard.places else Intent.PARTIAL

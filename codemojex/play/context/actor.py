@@ -1,0 +1,45 @@
+"""The identity that a front end has authenticated."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from codemojex.play.people.players import Person, full_name
+from codemojex.play.rooms.rooms import ChatRef
+
+
+@dataclass(frozen=True, slots=True)
+class Actor:
+    """Who acts, and in which chat. The front end vouches for these facts; actions decide what they permit.
+
+    Attributes:
+        id: the person's id, or the id of the chat that an anonymous sender posts as.
+        chat: a chat that the actor is a member of.
+        person: None for an anonymous sender, who can watch but cannot play.
+        admin: the actor is an administrator of the group.
+    """
+
+    id: int
+    chat: ChatRef
+    person: Person | None = None
+    admin: bool = False
+
+    @classmethod
+    def in_private(cls, person: Person) -> Actor:
+        """Return ``person`` acting in their private chat, which has their id."""
+        title = full_name(person.first_name, person.last_name)
+        return cls(person.id, ChatRef(person.id, "private", title), person)
+
+    @property
+    def private(self) -> bool:
+        """Whether the chat is a private one."""
+        return self.chat.type == "private"
+
+    @property
+    def thread_id(self) -> int:
+        """The topic of the chat, or 0."""
+        return self.chat.thread_id or 0
+
+    def topic_in(self, chat_id: int) -> int:
+        """Return the topic for messages to ``chat_id``: the actor's in their private chat, otherwise 0."""
+        return self.thread_id if self.private and chat_id == self.chat.id else 0

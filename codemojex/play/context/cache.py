@@ -1,0 +1,34 @@
+"""Rows that the actions of one transaction share, so that a batch of guesses reads each once."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from codemojex.play.admission.senders import Sender
+from codemojex.play.people.players import Player
+from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rooms import Room
+
+
+@dataclass(slots=True)
+class ReadCache:
+    """Cached reads. Guesses leave them valid; every other action, and a rollback, must clear them.
+
+    Attributes:
+        expected: ids of the people who may guess in this transaction; their `Sender` rows are read together.
+        senders: by player id.
+        players: by id and whether they were seen in private.
+        rooms: by chat and topic.
+        games: the open game, or None, by room id.
+    """
+
+    expected: frozenset[int] = frozenset()
+    senders: dict[int, Sender] = field(default_factory=dict)
+    players: dict[tuple[int, bool], Player] = field(default_factory=dict)
+    rooms: dict[tuple[int, int], Room] = field(default_factory=dict)
+    games: dict[int, GameView | None] = field(default_factory=dict)
+
+    def clear(self) -> None:
+        """Discard every cached row."""
+        for rows in (self.senders, self.players, self.rooms, self.games):
+            rows.clear()

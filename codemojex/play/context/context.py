@@ -1,0 +1,202 @@
+"""The first argument of every action."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from datetime import datetime
+from typing import Self
+
+from codemojex.game.calendar import local_day
+from codemojex.game.pins import Slots, no_pins
+from codemojex.game.refusals import DayOver, NoGame, NoSuchGame, NotAPlayer, NotYourGame
+from codemojex.play.admission import drafts, routing
+from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.context.actor import Actor
+from codemojex.play.context.effects import Effects
+from codemojex.play.context.session import Session
+from codemojex.play.daily import daily
+from codemojex.play.outbox import cards, outbox
+from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.people import players, pseudonyms
+from codemojex.play.people.players import Player
+from codemojex.play.rooms import games, members, rooms
+from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rooms import Room, RoomKind
+
+
+class Context:
+    """One actor's request within a session: finds their player, room and game, and collects effects.
+
+    Use it in a ``with`` block around the action and the front end's reply. Leaving the block writes the
+    messages that must follow that reply.
+
+    Args:
+        at: when the request was sent, which decides its day and its rate limit. Defaults to now.
+        effects: where to collect the effects. Defaults to the session's.
+    """
+
+    def __init__(
+        self, session: Session, actor: Actor, at: datetime | None = None, effects: Effects | None = None
+    ) -> None:
+        self.session = session
+        self.tx, self.now, self.rules = session.tx, session.now, session.rules
+        self.actor = actor
+        self.at = at or session.now
+        self.effects = effects or session.effects
+        self._cache = session.cache
+        self._after_reply: list[Callable[[], None]] = []
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, error_type: type[BaseException] | None, *_: object) -> None:
+        if error_type is None:
+            for write in self._after_reply:
+                write()
+        self._after_reply.clear()
+
+    @property
+    def today(self) -> str:
+        """The day of the request in DAILY_TZ, as YYYY-MM-DD."""
+        return local_day(self.at, self.rules.tz)
+
+    def player(self) -> Player:
+        """Return the actor as a player, creating or updating their row.
+
+        A player who was forgotten gets their guesses in open games back, so forgetting is no way to start over.
+
+        Raises:
+            NotAPlayer: the actor is anonymous.
+        """
+        person, private = self.actor.person, self.actor.private
+        if person is None:
+            raise NotAPlayer
+        player = self._cache.players.get((person.id, private))
+        if player is None or not player.is_told_as(person):
+            player = players.seen(self.tx, person, self.now, private=private)
+            if player.created_at == self.now:
+                pseudonyms.take_back(self.tx, person.id, self.rules.mark(person.id), self.now)
+            self._cache.players.pop((person.id, not private), None)  # it may hold an outdated name
+            self._cache.players[person.id, private] = player
+        return player
+
+    def room(self) -> Room:
+        """Return the room of the actor's chat and topic, creating it if necessary."""
+        key = self.actor.chat.id, self.actor.thread_id
+        if key not in self._cache.rooms:
+            self._cache.rooms[key] = rooms.enter(self.tx, self.actor.chat, self.now)
+        return self._cache.rooms[key]
+
+    def focus(self) -> Room:
+        """Return the room that the player's guesses go to.
+
+        Raises:
+            DayOver: they go to a daily that has closed.
+        """
+        player, room = self.player(), self.room()
+        if not room.alone:
+            return room
+        return routing.find_room(self.tx, player.id, room, self.at, self.rules.tz, self._sender())
+
+    def watching(self) -> Room:
+        """Return `focus`, or the chat's own room for an anonymous actor or after the daily has closed."""
+        if self.actor.person is None:
+            return self.room()
+        try:
+            return self.focus()
+        except DayOver:
+            return self.room()
+
+    def running(self, room: Room) -> GameView | None:
+        """Return the open game of a room."""
+        if room.id not in self._cache.games:
+            self._cache.games[room.id] = games.running(self.tx, room)
+        return self._cache.games[room.id]
+
+    def playing(self) -> GameView:
+        """Return the open game that the player's guesses go to.
+
+        Raises:
+            DayOver: there is none, and the player left an earlier daily unfinished.
+            NoGame: there is none.
+        """
+        game = self.running(self.focus())
+        if game is not None:
+            return game
+        day = daily.over(self.tx, self.actor.id, self.at, self.rules.tz) if self.actor.private else None
+        raise NoGame if day is None else DayOver(day)
+
+    def game(self, game_id: int) -> tuple[GameView, Room]:
+        """Return a game, open or closed, and its room, if the actor may play it from their chat.
+
+        Raises:
+            NoSuchGame: no game has this id.
+            NotYourGame: it belongs to another chat, or to a room that the actor is not in.
+        """
+        game = games.game(self.tx, game_id)
+        if game is None:
+            raise NoSuchGame
+        room = rooms.room(self.tx, game.room_id)
+        if room is None or not self._may_play_in(room):
+            raise NotYourGame
+        return game, room
+
+    def pinned(self, game: GameView) -> Slots:
+        """Return the player's pins in an open game."""
+        if not self._sender().pinned:
+            return no_pins(game.places)
+        return drafts.pinned(self.tx, game, self.actor.id)
+
+    def write(self, *messages: Draft) -> None:
+        """Put messages into the outbox. Those for the actor's private chat go to the topic they wrote in."""
+        placed = [
+            replace(each, thread_id=self.actor.topic_in(each.chat_id) or each.thread_id) for each in messages
+        ]
+        self.announce(*outbox.write_many(self.tx, self.rules.mint, self.now, placed))
+
+    def announce(self, *notices: NoticeRef | None) -> None:
+        """Wake the chats of these notices after the commit. None is skipped."""
+        self.effects.notices += [notice for notice in notices if notice is not None]
+
+    def after_reply(self, write: Callable[[], None]) -> None:
+        """Call ``write`` once the front end has replied. A chat receives messages in the order written."""
+        self._after_reply.append(write)
+
+    def deal(self, game: GameView, player_id: int, *, fresh: bool = False) -> None:
+        """Send the game's card to a player's private chat, below the reply.
+
+        Args:
+            fresh: this request opened the game, so the card does not exist yet.
+        """
+        mint, topic = self.rules.mint, self.actor.topic_in(player_id)
+        self.after_reply(
+            lambda: self.announce(
+                cards.deal(self.tx, mint, self.now, game.id, player_id, topic=topic, fresh=fresh)
+            )
+        )
+
+    def redraw(self, game: GameView) -> None:
+        """Update the actor's card in place. In a group, where the card is shared, do nothing."""
+        actor = self.actor
+        if actor.private:
+            self.announce(
+                cards.redraw(self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id)
+            )
+
+    def _may_play_in(self, room: Room) -> bool:
+        if room.chat_id is not None:
+            return room.chat_id == self.actor.chat.id
+        if not self.actor.private:
+            return False
+        if room.kind is RoomKind.DAILY:
+            return True
+        joined = members.joined(self.tx, self.actor.id)
+        return joined is not None and joined.id == room.id
+
+    def _sender(self) -> Sender:
+        cache, player_id = self._cache, self.actor.id
+        if player_id not in cache.senders:
+            ids = cache.expected if player_id in cache.expected else {player_id}
+            cache.senders |= dict.fromkeys(ids, Sender()) | senders(self.tx, ids)
+        return cache.senders[player_id]

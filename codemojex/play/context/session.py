@@ -1,0 +1,58 @@
+"""One transaction, in which any number of actors act."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from sqlalchemy import Connection
+
+from codemojex.game.refusals import Banned, UnderMaintenance
+from codemojex.play.admission.guesses import Guesses
+from codemojex.play.context.cache import ReadCache
+from codemojex.play.context.effects import Effects
+from codemojex.play.context.rate_limits import RateCheck
+from codemojex.play.context.rules import Rules
+from codemojex.play.outbox.once import first_time
+from codemojex.play.people.access import Gate
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    """The state of one attempt at a transaction. `Runner.transact` creates it.
+
+    Attributes:
+        now: the time of every write in the transaction.
+        gate: the bans and the maintenance mode.
+        rates: rate limit charges, which count if the transaction commits.
+        effects: dispatched if the transaction commits.
+    """
+
+    tx: Connection
+    now: datetime
+    rules: Rules
+    gate: Gate
+    rates: RateCheck
+    effects: Effects = field(default_factory=Effects)
+    cache: ReadCache = field(default_factory=ReadCache)
+
+    @property
+    def guesses(self) -> Guesses:
+        """The admission of guesses in this transaction."""
+        return Guesses(self.tx, self.now, self.rules.mint, self.rules.limits, self.rules.tz)
+
+    def check_access(self, actor_id: int, *, private: bool, open_to_banned: bool = False) -> None:
+        """Refuse an actor who may not use the game now.
+
+        Args:
+            private: the request was made in private. A ban is announced only there, and only once.
+            open_to_banned: banned players may make this request in private.
+
+        Raises:
+            UnderMaintenance: maintenance mode is on.
+            Banned: the actor is banned.
+        """
+        if self.gate.closed_at is not None:
+            raise UnderMaintenance
+        if self.gate.refuses(actor_id, self.rules.mark) and not (private and open_to_banned):
+            raise Banned(tell=private and first_time(self.tx, actor_id, Banned.reason, self.now))

@@ -1,0 +1,88 @@
+"""One declaration is enough to put a command into every derived list."""
+
+from __future__ import annotations
+
+import pytest
+from telegram import Update
+
+from codemojex.bot.commands import AdminLookup, CommandTable, Menu, command, only_in_private
+from codemojex.bot.costs import cost_of
+from codemojex.bot.handlers import command_table, handlers
+from codemojex.play.context.rate_limits import Act
+from tests.bot.desk import ADA, FRUIT, chat_of
+
+
+def declare(name, **options):
+    return command(name, **options)(lambda turn: None)
+
+
+def matching(candidates, desk, *message, **more):
+    update = Update.de_json(desk.message(ADA, *message, **more), desk.bot)
+    return update, next((each for each in candidates if each.check_update(update)), None)
+
+
+def test_menus_list_commands_by_order_without_aliases_or_hidden_ones():
+    table = CommandTable(
+        [
+            declare("last"),
+            declare("second", order=2, menu=Menu.EVERYWHERE, aliases=["2nd"]),
+            declare("first", order=1),
+            declare("secret", menu=Menu.HIDDEN),
+        ]
+    )
+
+    assert table.menu() == ["first", "second", "last"]
+    assert table.menu(group=True) == ["second"]
+
+
+def test_an_alias_shares_the_row_of_its_command():
+    row = declare(
+        "rank", aliases=["place"], admins=AdminLookup.ALWAYS, completions={"": [["a"]], "a": [["b"]]}
+    )
+    table = CommandTable([row])
+
+    assert table.find("place") is table.find("rank") is row
+    assert [each.commands for each in table.handlers()] == [{"rank", "place"}]
+    assert table.completions() == {"rank": [["a"]], "rank a": [["b"]], "place": [["a"]], "place a": [["b"]]}
+
+
+def test_a_name_cannot_be_declared_twice():
+    with pytest.raises(ValueError, match="/top"):
+        CommandTable([declare("top"), declare("best", aliases=["top"])])
+
+
+def test_groups_and_anonymous_senders_get_their_own_handlers(desk_free):
+    table = CommandTable([declare("solo", in_groups=only_in_private, players_only=True), declare("open")])
+    candidates, anonymous = table.handlers(), {"sender_chat": chat_of(FRUIT)}
+
+    assert matching(candidates, desk_free, "/solo")[1].callback is not only_in_private
+    assert matching(candidates, desk_free, "/solo", FRUIT)[1].callback is only_in_private
+    assert (
+        matching(candidates, desk_free, "/solo", FRUIT, **anonymous)[1].callback.__name__ == "warn_anonymous"
+    )
+    assert matching(candidates, desk_free, "/open", FRUIT, **anonymous)[1] is None
+
+
+@pytest.mark.parametrize(
+    ("text", "cost"),
+    [
+        ("/top", [Act.WORD]),
+        ("/Guess@codemojex_bot 🍎", [Act.GUESS]),
+        ("/coach", [Act.WORD, Act.COUNT]),
+        ("/join ABC234", [Act.WORD, Act.CODE]),
+        ("/start daily", [Act.WORD]),
+        ("/start r_ABC234", [Act.WORD, Act.CODE]),
+        ("/start c_ABC234", [Act.WORD, Act.CODE]),
+        ("/privacy", [Act.WORD]),
+        ("/privacy Forget yes", [Act.WORD, Act.EXPORT]),
+    ],
+)
+def test_the_cost_of_a_command_comes_from_its_row(desk_free, text, cost):
+    assert list(cost_of(*matching(handlers(), desk_free, text))) == cost
+
+
+def test_the_group_menu_is_part_of_the_private_one():
+    table = command_table()
+
+    assert table.menu()[0] == table.menu(group=True)[0] == "new"
+    assert set(table.menu(group=True)) < set(table.menu())

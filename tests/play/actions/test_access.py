@@ -1,0 +1,269 @@
+"""Actions enforce permissions themselves. Nothing here goes through Telegram or a handler."""
+
+from __future__ import annotations
+
+import asyncio
+import pkgutil
+import random
+from dataclasses import dataclass, field, replace
+from importlib import import_module
+
+import pytest
+
+import emq
+from codemojex.game.keyboards import Level
+from codemojex.game.refusals import (
+    AdminsOnly,
+    Banned,
+    NoSuchGame,
+    NotAPlayer,
+    NotCoached,
+    NothingToReview,
+    NotSix,
+    NotYourGame,
+    OpenedByAdmins,
+    PrivateOnly,
+    RoomNotYours,
+    TooMuch,
+    UnderMaintenance,
+)
+from codemojex.play import actions
+from codemojex.play.actions import coach, daily, friend_rooms, games, guesses, keyboard, privacy, settings
+from codemojex.play.actions.action import Action
+from codemojex.play.actions.guesses import Typed
+from codemojex.play.actions.runner import Runner
+from codemojex.play.context import Actor, AfterCommit, Rules
+from codemojex.play.people import access
+from codemojex.play.people.players import Person
+from codemojex.play.privacy.requests import RequestKind
+from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.games import Limits
+from codemojex.play.rooms.rooms import ChatRef
+from codemojex.store import schema
+from codemojex.store.deployment import set_maintenance
+from codemojex.store.errors import StoreDown
+from tests.play.makers import NEAR, T0, rows
+
+ADA, BO = (Actor.in_private(Person(id, name)) for id, name in ((101, "Ada"), (102, "Bo")))
+GROUP = ChatRef(-1_001, "supergroup", "Fruit")
+HARD = Wishes(Level.HARD)
+GUESS = Typed(NEAR, message_id=1)
+
+ACTIONS = {
+    f"{module.name}.{name}": each
+    for module in pkgutil.iter_modules(actions.__path__)
+    for name, each in vars(import_module(f"{actions.__name__}.{module.name}")).items()
+    if isinstance(each, Action)
+}
+
+
+@dataclass
+class Dispatched:
+    """The effects that the runner has passed on."""
+
+    guesses: list = field(default_factory=list)
+    notices: list = field(default_factory=list)
+    calls: list = field(default_factory=list)
+
+
+@pytest.fixture
+def dispatched():
+    return Dispatched()
+
+
+def new_runner(store, dispatched, **rules):
+    after = AfterCommit(
+        dispatched.guesses.extend,
+        dispatched.notices.extend,
+        lambda _: None,
+        reread=lambda: dispatched.calls.append("reread"),
+        requests=lambda: dispatched.calls.append("requests"),
+    )
+    return Runner(
+        store, Rules(Limits(per_second=0), emq.mint, random.Random(7), clock=lambda: T0, **rules), after
+    )
+
+
+@pytest.fixture
+def runner(store, dispatched):
+    return new_runner(store, dispatched)
+
+
+def in_group(actor, **changes):
+    return replace(actor, chat=GROUP, **changes)
+
+
+async def ban(runner, actor):
+    await runner.store.transact(lambda tx: access.ban(tx, actor.id, runner.rules.mark(actor.id), T0))
+    await runner.load_gate()
+
+
+async def test_a_guess_is_admitted_once_and_dispatched_after_the_commit(runner, dispatched):
+    started = await runner.run(ADA, games.start, HARD)
+
+    first = await runner.run(ADA, guesses.submit, GUESS, started.game.id)
+    again = await runner.run(ADA, guesses.submit, GUESS)
+
+    assert (first.receipt.duplicate, again.receipt.duplicate) == (False, True)
+    assert dispatched.guesses == [first.receipt.item]
+    assert [notice.chat_id for notice in dispatched.notices] == [ADA.id]  # the card
+
+
+@pytest.mark.parametrize("kind", ["solo", "group", "friends"])
+async def test_a_guess_in_someone_elses_game_is_refused(runner, dispatched, kind):
+    if kind == "friends":
+        await runner.run(ADA, friend_rooms.invite)
+    game = (await runner.run(in_group(ADA) if kind == "group" else ADA, games.start, HARD)).game
+    other_group = replace(BO, chat=replace(GROUP, id=-1_002))
+
+    for intruder in (BO, other_group, replace(BO, chat=ADA.chat)):
+        for action, *args in (
+            (guesses.submit, GUESS, game.id),
+            (keyboard.edit_draft, game.id, 0, None),
+            (keyboard.submit_draft, game.id, None),
+            (keyboard.turn_page, game.id, 1),
+        ):
+            with pytest.raises(NotYourGame):
+                await runner.run(intruder, action, *args)
+
+    with pytest.raises(NoSuchGame):
+        await runner.run(BO, guesses.submit, GUESS, game.id + 1)
+    assert await rows(runner.store, schema.guesses) == dispatched.guesses == []
+
+
+async def test_a_friend_can_guess_only_while_in_the_room(runner):
+    lobby = await runner.run(ADA, friend_rooms.invite)
+    await runner.run(BO, friend_rooms.join, lobby.room.code)
+    game = (await runner.run(ADA, games.start, HARD)).game
+    assert (await runner.run(BO, guesses.submit, GUESS)).receipt.game_id == game.id
+
+    with pytest.raises(RoomNotYours):
+        await runner.run(BO, friend_rooms.change_code, remove=ADA.id)
+    await runner.run(ADA, friend_rooms.change_code, remove=BO.id)
+
+    with pytest.raises(NotYourGame):
+        await runner.run(BO, guesses.submit, replace(GUESS, message_id=2), game.id)
+
+
+async def test_the_coach_neither_helps_in_the_open_daily_nor_reviews_it(runner, dispatched):
+    game = await runner.run(ADA, daily.start)
+    await runner.run(ADA, guesses.submit, Typed("".join(game.keyboard.chars[: game.places]), message_id=1))
+
+    with pytest.raises(NotCoached) as refused:
+        await runner.run(ADA, coach.ask, agreed=True)
+    with pytest.raises(NothingToReview):
+        await runner.run(ADA, coach.review, game.id)
+
+    assert refused.value.where == "daily"
+    assert await rows(runner.store, schema.coachings) == dispatched.calls == []
+
+
+async def test_the_coach_helps_in_a_solo_game_only_with_consent(runner, dispatched):
+    game = (await runner.run(ADA, games.start, HARD)).game
+
+    assert await runner.run(ADA, coach.ask) == coach.NeedsConsent(game)
+    assert dispatched.calls == []
+    assert await runner.run(ADA, coach.ask, agreed=True) == coach.Asked(reachable=True)
+    assert dispatched.calls == ["requests"]
+
+
+async def test_a_banned_player_is_refused_every_action_except_privacy_requests(runner):
+    await runner.run(ADA, games.start, HARD)
+    await ban(runner, ADA)
+    told = []
+
+    for name in ACTIONS.keys() - {"privacy.request"}:
+        with pytest.raises(Banned) as refused:
+            await runner.run(ADA, ACTIONS[name])  # without arguments: the function must not be reached
+        told.append(refused.value.tell)
+    await runner.run(ADA, privacy.request, RequestKind.EXPORT)
+
+    assert "guesses.submit" in ACTIONS
+    assert told == [True] + [False] * (len(ACTIONS) - 2)
+    assert [row.player_id for row in await rows(runner.store, schema.requests)] == [ADA.id]
+
+
+async def test_a_new_runner_loads_the_bans_before_its_first_action(runner, dispatched):
+    await runner.run(ADA, games.start, HARD)
+    await ban(runner, ADA)
+
+    with pytest.raises(Banned):
+        await new_runner(runner.store, dispatched).run(ADA, guesses.submit, GUESS)
+
+
+async def test_maintenance_refuses_every_action(runner):
+    await runner.store.transact(lambda tx: set_maintenance(tx, T0))
+
+    for action in ACTIONS.values():
+        with pytest.raises(UnderMaintenance):
+            await runner.run(ADA, action)
+
+    assert await rows(runner.store, schema.players) == []
+
+
+async def test_only_admins_change_a_group_and_start_its_games_when_restricted(runner):
+    admin, member = in_group(ADA, admin=True), in_group(BO)
+
+    with pytest.raises(AdminsOnly):
+        await runner.run(member, settings.change, "start", "admins")
+    await runner.run(admin, settings.change, "start", "admins")
+
+    with pytest.raises(OpenedByAdmins):
+        await runner.run(member, games.start, HARD)
+    assert (await runner.run(admin, games.start, HARD)).game.opened_by == ADA.id
+
+
+async def test_an_anonymous_sender_watches_but_does_not_play(runner):
+    game = (await runner.run(in_group(ADA), games.start, HARD)).game
+    anonymous = Actor(GROUP.id, GROUP, admin=True)
+
+    assert await runner.run(anonymous, games.current) == game
+    with pytest.raises(NotAPlayer):
+        await runner.run(anonymous, guesses.submit, GUESS)
+
+
+async def test_the_daily_is_not_played_in_a_group(runner):
+    with pytest.raises(PrivateOnly):
+        await runner.run(in_group(ADA), daily.start)
+
+
+async def test_concurrent_requests_share_one_rate_limit(store, dispatched):
+    runner = new_runner(store, dispatched, acts_per_second=1.0)
+
+    results = await asyncio.gather(
+        *(runner.run(ADA, games.current) for _ in range(13)), return_exceptions=True
+    )
+
+    assert results[:10] == [None] * 10
+    assert [(type(each), each.tell) for each in results[10:]] == [
+        (TooMuch, True),
+        (TooMuch, False),
+        (TooMuch, False),
+    ]
+
+
+async def test_invalid_guesses_count_as_mistakes(store, dispatched):
+    runner = new_runner(store, dispatched, acts_per_second=1.0)
+    await runner.run(ADA, games.start, HARD)
+
+    for refusal in [NotSix] * 10 + [TooMuch]:
+        with pytest.raises(refusal):
+            await runner.run(ADA, guesses.submit, Typed("🍎", message_id=1))
+
+
+async def test_effects_lost_with_the_reply_to_a_commit_are_reread(runner, dispatched, monkeypatch):
+    await runner.run(ADA, games.start, HARD)
+    transact = runner.store.transact
+
+    async def commit_and_fail(work):
+        await transact(work)
+        raise StoreDown("connection lost")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(runner.store, "transact", commit_and_fail)
+        with pytest.raises(StoreDown):
+            await runner.run(ADA, guesses.submit, GUESS)
+    resent = await runner.run(ADA, guesses.submit, GUESS)
+
+    assert resent.receipt.duplicate
+    assert (dispatched.guesses, dispatched.calls) == ([], ["reread"])
