@@ -26,8 +26,9 @@ from codemojex.bot.intake import Intake
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
 from codemojex.outbound.messages import Sent
+from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outbox import Outbox
-from codemojex.outbound.schedule import Budgets, NotifierOptions
+from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.actions.runner import Runner
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob

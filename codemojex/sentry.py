@@ -23,7 +23,7 @@ from sentry_sdk.utils import BadDsn
 from structlog.contextvars import get_contextvars
 
 import emq
-from codemojex.logs import redacted
+from codemojex.redaction import redacted
 from codemojex.settings import BadSettings
 
 _ABOUT = ("update", "guess", "job", "notice", "part", "kind", "error")

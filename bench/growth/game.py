@@ -18,8 +18,8 @@ from bench.admission import Players
 from bench.growth.filling import fill, somebody
 from bench.growth.tables import Figures, Work, alternate
 from codemojex.outbound.messages import Sent
+from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outbox import Outbox
-from codemojex.outbound.schedule import NotifierOptions
 from codemojex.play.admission import enqueued
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox

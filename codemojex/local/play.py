@@ -27,7 +27,7 @@ from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, chat, lettered
 from codemojex.local.web import People, Site, Storage, Symbols
 from codemojex.logs import start_logs
-from codemojex.outbound.schedule import Budgets
+from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.admission import drafts, routing
 from codemojex.play.outbox import addressees
 from codemojex.play.people import languages

@@ -16,8 +16,8 @@ from sqlalchemy import Connection
 
 import emq
 from codemojex.background.retry import rest, worth_telling
-from codemojex.logs import redacted
 from codemojex.ops.readiness import PartState
+from codemojex.redaction import redacted
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
 from codemojex.store.engine import Store

@@ -19,11 +19,11 @@ from prometheus_client.exposition import choose_encoder
 
 import emq
 from codemojex.http_server import app_runner, listen
-from codemojex.logs import redacted, secrets_of
 from codemojex.ops import figures, readiness
 from codemojex.ops.figures import Durations
 from codemojex.ops.health import Health
 from codemojex.ops.readiness import Parts, PartState
+from codemojex.redaction import redacted, secrets_of
 from codemojex.settings import Settings
 from codemojex.store import deployment
 from codemojex.store.errors import StoreError

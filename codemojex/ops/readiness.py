@@ -28,10 +28,10 @@ if TYPE_CHECKING:
     from codemojex.bot.polling import Poller
     from codemojex.bot.record import BotRecord
     from codemojex.bot.webhook import Webhook
-    from codemojex.outbound.extras import Answers
+    from codemojex.outbound.callback_answers import Answers
     from codemojex.outbound.notifier import Notifier
     from codemojex.outbound.wakeups import NoticeIntake
-    from codemojex.upkeep.mender import Reassurer
+    from codemojex.upkeep.outage_notices import Reassurer
 
 
 # A poll to which nobody writes is answered after 25 s; one that hangs is given up after 35 s.

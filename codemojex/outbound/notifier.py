@@ -18,7 +18,6 @@ from structlog.contextvars import bind_contextvars
 from telegram import Bot
 
 from codemojex.logs import traced
-from codemojex.outbound.extras import Reactions
 from codemojex.outbound.messages import (
     Blocked,
     Delayed,
@@ -32,10 +31,13 @@ from codemojex.outbound.messages import (
     Unsent,
     Vanished,
 )
+from codemojex.outbound.options import NotifierOptions
+from codemojex.outbound.outage import Outage
 from codemojex.outbound.outbox import Outbox, Voices
-from codemojex.outbound.schedule import ChatSchedule, NotifierOptions, Outage
+from codemojex.outbound.reactions import Reactions
+from codemojex.outbound.schedule import ChatSchedule
 from codemojex.outbound.send import Sender, TokenRefused, TurnResult
-from codemojex.outbound.wakeups import SharedBudgets
+from codemojex.outbound.shared_rate_limits import SharedBudgets
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown, StoreLocked
 

@@ -31,7 +31,7 @@ from codemojex.outbound.messages import (
     Vanished,
 )
 from codemojex.outbound.next_message import ChatSelection, Timeouts, draw, mark, message_groups
-from codemojex.outbound.schedule import NotifierOptions
+from codemojex.outbound.options import NotifierOptions
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, cards, outbox
 from codemojex.store.clock import Clock

@@ -1,12 +1,7 @@
-"""Whose turn it is: the chats with something to be told, in order, each within its own budget, and none in an outage.
+"""Schedule the chats with pending messages in turn, each within its rate limit.
 
-Only ids of chats are held, up to a bound; the rest stays in the database until there is room. Times are the
-caller's monotonic seconds.
-
-How a notifier behaves, and how fast Telegram may be spoken to, in all and in each chat.
-
-A budget is one number, the time at which its next message is due. Falling behind by up to ``burst`` messages is
-allowed, so a quiet chat is answered at once. Whoever wants to send asks when it may.
+Only a bounded number of chat ids is kept in memory; the others wait in the database. Times are monotonic seconds
+supplied by the caller.
 """
 
 from __future__ import annotations
@@ -17,119 +12,10 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-import structlog
-
 from codemojex.background.retry import Retry
+from codemojex.outbound.outage import retry
+from codemojex.outbound.rate_limits import Budgets, Pace
 
-log = structlog.get_logger(__name__)
-
-
-@dataclass(frozen=True, slots=True)
-class Rate:
-    """A sustained rate and the burst on top of it.
-
-    Attributes:
-        per_second: messages a second, > 0.
-        burst: messages at once after a quiet time, >= 1. No window of s seconds ever sees more than
-            ``burst + s * per_second``.
-    """
-
-    per_second: float
-    burst: int = 1
-
-
-@dataclass(frozen=True, slots=True)
-class Budgets:
-    """Telegram's limits, kept with a little to spare.
-
-    Attributes:
-        overall: Telegram allows about 30 a second, of a token; there is room for some that were held up on their way.
-        private: about one a second in a chat, short bursts tolerated.
-        group: 20 a minute, edits count; 5 at once and one in 4 s stay within it for any minute.
-        board_rest_s: how long a group's board is left alone after it was shown.
-        at_once: chats written to at the same time.
-        shared: other processes may send with the same token.
-    """
-
-    overall: Rate = Rate(per_second=25.0, burst=2)
-    private: Rate = Rate(per_second=1.0, burst=3)
-    group: Rate = Rate(per_second=0.25, burst=5)
-    board_rest_s: float = 3.0
-    at_once: int = 32
-    shared: bool = True
-
-    @classmethod
-    def loopback(cls) -> Budgets:
-        """For a Telegram on this machine, which keeps no budgets: nobody waits."""
-        rate = Rate(per_second=10_000.0, burst=10_000)
-        return cls(rate, rate, rate, board_rest_s=0.0, at_once=512, shared=False)
-
-    def of(self, chat_id: int) -> Rate:
-        """The rate of one chat; groups and channels have negative ids."""
-        return self.private if chat_id > 0 else self.group
-
-
-@dataclass(slots=True)
-class Pace:
-    """One budget in use. Times are the caller's monotonic seconds."""
-
-    rate: Rate
-    _due: float = field(default=float("-inf"))
-
-    def ready_at(self) -> float:
-        """The earliest time at which one more message is within the rate."""
-        return self._due - (self.rate.burst - 1) / self.rate.per_second
-
-    def spend(self, now: float) -> None:
-        """Count one message sent at ``now``."""
-        self._due = max(self._due, now) + 1 / self.rate.per_second
-
-    def refund(self) -> None:
-        """Take back a `spend` for which nothing was sent."""
-        self._due -= 1 / self.rate.per_second
-
-    def used(self, now: float) -> float:
-        """How many messages still weigh on this budget; 0 when it is as good as new."""
-        return max(0.0, (self._due - now) * self.rate.per_second)
-
-    def join(self, other: Pace) -> None:
-        """What was spent on ``other`` was spent here."""
-        self._due = max(self._due, other._due)
-
-    def forgotten_at(self) -> float:
-        """When this budget has become as good as new, so that it need not be kept."""
-        return self._due
-
-
-@dataclass(frozen=True, slots=True)
-class NotifierOptions:
-    """How a notifier behaves.
-
-    Attributes:
-        budgets: how fast it may write.
-        parallel: turns at once.
-        held: ids of chats in memory at most.
-        send_limit_s: one send, from connecting to the answer; past it the answer counts as lost.
-        abandoned_s: age at which a send without an outcome belongs to nobody any more; well above
-            ``send_limit_s``, because the clocks of two machines differ.
-        refill_s: pause between looks into the database for chats nobody woke, as while the queue is away.
-        grace_s: on `stop`, how long messages in flight may take.
-        dice: 0 to 1, for pauses after failures.
-        tz: DAILY_TZ, by which the seasons of a game count that ends because its group moved.
-    """
-
-    budgets: Budgets = field(default_factory=Budgets)
-    parallel: int = 32
-    held: int = 10_000
-    send_limit_s: float = 8.0
-    abandoned_s: float = 15.0
-    refill_s: float = 5.0
-    grace_s: float = 5.0
-    dice: Callable[[], float] = random.random
-    tz: str = "UTC"
-
-
-_FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 60.0
 _PRUNE_EVERY = 1_024
 
 
@@ -308,56 +194,3 @@ class ChatSchedule:
 
     def _forgettable(self, chat_id: int, chat: _Chat, now: float) -> bool:
         return chat_id not in self._busy and not chat.retry.failures and chat.forgotten_at() <= now
-
-
-def retry(dice: Callable[[], float]) -> Retry:
-    """How long one waits who writes to Telegram: a second after the first failure, a minute at most."""
-    return Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S, dice)
-
-
-class Outage:
-    """Failures in a row of a server that everybody needs: its beginning and its end are logged, once each.
-
-    Times are the caller's monotonic seconds.
-
-    Args:
-        server: its name in the log.
-        dice: 0 to 1, for the pauses.
-
-    Attributes:
-        since: when it began; None where there is none.
-        over_at: when to try again.
-    """
-
-    def __init__(self, server: str, dice: Callable[[], float] = random.random) -> None:
-        self.since: float | None = None
-        self.over_at = float("-inf")
-        self._server = server
-        self._retry = retry(dice)
-        self._doubted = False
-
-    @property
-    def on(self) -> bool:
-        """True from the first failure or doubt to the next success."""
-        return self._doubted or self._retry.failures > 0
-
-    def doubt(self) -> None:
-        """It may not answer any more: whoever is next finds out, alone and at once."""
-        self._doubted = True
-
-    def failed(self, now: float, reason: str) -> None:
-        """It did not answer: wait longer each time. What was under way when the wait began adds nothing."""
-        if now < self.over_at:
-            return
-        if not self._retry.failures:
-            self.since = now
-            log.warning(f"{self._server} does not answer; what is to be told waits", reason=reason)
-        self.over_at = now + self._retry.next_s()
-
-    def answered(self) -> None:
-        """It answered."""
-        if self._retry.failures:
-            log.info(f"{self._server} answers again")
-        self._doubted = False
-        self._retry.succeeded()
-        self.since, self.over_at = None, float("-inf")

@@ -52,10 +52,10 @@ from codemojex.outbound.messages import (
     Unsent,
     Vanished,
 )
+from codemojex.outbound.outage import Outage
 from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.pictures import ResultCard, Uploads
-from codemojex.outbound.schedule import Outage
-from codemojex.outbound.wakeups import SharedBudgets
+from codemojex.outbound.shared_rate_limits import SharedBudgets
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from codemojex.telegram_http import NO_CONNECTION, NotTelegram, trouble, wait_s

@@ -20,16 +20,17 @@ from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.ops.readiness import BotParts, OutboundParts
-from codemojex.outbound.extras import Answers
+from codemojex.outbound.callback_answers import Answers
 from codemojex.outbound.notifier import Notifier
-from codemojex.outbound.schedule import NotifierOptions
-from codemojex.outbound.wakeups import NoticeIntake, SharedBudgets
+from codemojex.outbound.options import NotifierOptions
+from codemojex.outbound.shared_rate_limits import SharedBudgets
+from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.play.actions.runner import Runner
 from codemojex.play.context import AfterCommit, Rules
 from codemojex.process.connections import make_bot
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
-from codemojex.scoring.coach import Questions
+from codemojex.scoring.coach_requests import Questions
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import BadSettings, Settings
 from codemojex.store import deployment
@@ -37,7 +38,7 @@ from codemojex.store.clock import Clock
 from codemojex.store.engine import Store
 from codemojex.telegram_http import pause_s, trouble
 from codemojex.texts import texts_in
-from codemojex.upkeep.mender import Reassurer
+from codemojex.upkeep.outage_notices import Reassurer
 from codemojex.upkeep.requester import Requester
 from emq import mint
 

@@ -6,7 +6,8 @@ import asyncio
 
 from codemojex.ops.console import GamePages
 from codemojex.process.connections import open_database, queue_server
-from codemojex.process.supervisor import ServerGuard, watchdog_fed
+from codemojex.process.server_guard import ServerGuard
+from codemojex.process.watchdog import watchdog_fed
 from codemojex.scoring.guess_lanes import shard_names
 from codemojex.settings import Settings
 from emq.cli.work import serve

@@ -15,7 +15,8 @@ import structlog
 
 from codemojex.background.runtime import collecting_little
 from codemojex.process.connections import open_connections
-from codemojex.process.supervisor import Part, Supervisor, watchdog_fed
+from codemojex.process.supervisor import Part, Supervisor
+from codemojex.process.watchdog import watchdog_fed
 from codemojex.process.wiring import App, Overrides
 from codemojex.settings import BadSettings, Settings
 from codemojex.store import revision

@@ -1,27 +1,18 @@
-"""Parts that run side by side: a part that fails is started again, one that cannot work ends them all.
-
-What systemd is told of a process that it started: that it is ready, and that its event loop turns.
-
-Source: sd_notify(3). Without NOTIFY_SOCKET nobody asks, and nothing is said.
-"""
+"""Run the parts of a process concurrently. A failed part is restarted; a fatal error stops them all."""
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import os
-import socket
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 import structlog
 
 from codemojex.background.retry import Retry, rest, worth_telling
-from emq.errors import NoServer
 
 if TYPE_CHECKING:
-    from emq.embedded.server import EmbeddedServer
+    pass
 
 
 log = structlog.get_logger(__name__)
@@ -122,64 +113,3 @@ class Supervisor:
             if self._stopping.is_set():
                 return
             await rest(self._stopping, seconds)
-
-
-class ServerGuard:
-    """Starts the embedded server again when it has gone, or when the process that owned it has."""
-
-    def __init__(self, server: EmbeddedServer, every_s: float = 1.0) -> None:
-        self._server = server
-        self._every_s = every_s
-        self._stop = asyncio.Event()
-
-    async def run(self) -> None:
-        """Look every second until stopped; ever less often while no server can be started."""
-        retry, wait_s = Retry(self._every_s, _LONGEST_WAIT_S), self._every_s
-        while True:
-            await rest(self._stop, wait_s)
-            if self._stop.is_set():
-                return
-            try:
-                await self._server.ensure()
-            except NoServer as error:
-                wait_s = retry.next_s()
-                if worth_telling(retry.failures):
-                    log.warning("no queue server could be started", error=str(error), times=retry.failures)
-            else:
-                retry.succeeded()
-                wait_s = self._every_s
-
-    def stop(self) -> None:
-        """Let `run` return."""
-        self._stop.set()
-
-
-_OFTEN = 3  # times within the time after which systemd restarts a silent process
-
-
-@contextlib.asynccontextmanager
-async def watchdog_fed() -> AsyncIterator[None]:
-    """Say that the process is ready, and as long as the block lasts that it is alive."""
-    _say("READY=1")
-    feeding = asyncio.create_task(_feed(int(os.environ.get("WATCHDOG_USEC") or 0) / 1e6), name="watchdog")
-    try:
-        yield
-    finally:
-        feeding.cancel()
-        _say("STOPPING=1")
-
-
-async def _feed(patience_s: float) -> None:
-    while patience_s:
-        _say("WATCHDOG=1")
-        await asyncio.sleep(patience_s / _OFTEN)
-
-
-def _say(state: str) -> None:
-    address = os.environ.get("NOTIFY_SOCKET")
-    if not address:
-        return
-    with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as line:
-        line.setblocking(False)
-        # An @ stands for the first byte of a name that is no file.
-        line.sendto(state.encode(), f"\0{address[1:]}" if address.startswith("@") else address)

@@ -15,17 +15,18 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 import emq
-from codemojex.logs import secrets_of
 from codemojex.ops.heartbeat import HeartbeatWriter
 from codemojex.ops.readiness import Parts, of_roles
-from codemojex.outbound.schedule import Budgets
+from codemojex.outbound.rate_limits import Budgets
 from codemojex.outbound.wakeups import Waker
 from codemojex.play.lifecycle.schedules import Opening
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
 from codemojex.process.connections import Connections
-from codemojex.process.supervisor import Part, ServerGuard
+from codemojex.process.server_guard import ServerGuard
+from codemojex.process.supervisor import Part
+from codemojex.redaction import secrets_of
 from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.coach import CoachWorker
 from codemojex.scoring.guess_lanes import GuessLanes

@@ -14,7 +14,7 @@ import threading
 
 from codemojex.background import runtime
 from codemojex.logs import start_logs
-from codemojex.outbound.schedule import Budgets
+from codemojex.outbound.rate_limits import Budgets
 from codemojex.process import run
 from codemojex.process.wiring import Overrides
 from codemojex.settings import read_settings

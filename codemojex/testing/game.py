@@ -1,14 +1,11 @@
-"""The whole system of one test: a Telegram, the bot, the worker, the queue and the database, and what they did.
-
-The time of a test: a clock that runs on and can be moved ahead, and waiting for what no signal tells of.
-"""
+"""`Game`: the whole system under test, with the local Telegram, bot, worker, queue and database."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from datetime import UTC, datetime, timedelta
+from collections.abc import AsyncIterator, Sequence
+from datetime import timedelta
 from typing import TypeVar
 
 from sqlalchemy import Connection
@@ -17,70 +14,15 @@ from codemojex.local.telegram import Event, LocalTelegram, Message
 from codemojex.play.upkeep import backlog, sweep
 from codemojex.play.upkeep.audit import AuditReport, audit
 from codemojex.process.wiring import App
-from codemojex.testing import facts, servers
-from codemojex.testing.chats import Chat, Transcript
+from codemojex.testing import facts, queues
+from codemojex.testing.chats import Chat
+from codemojex.testing.clock import MovableClock
 from codemojex.testing.groups import Group
-from codemojex.testing.leaks import Log
+from codemojex.testing.logs import Log
 from codemojex.testing.participants import Participant
+from codemojex.testing.transcript import Transcript
+from codemojex.testing.waiting import until_none
 from emq.compat.calls import argument_aliases
-
-
-class MovableClock:
-    """What time it is for the bot, the worker and the local Telegram.
-
-    Args:
-        at: what it shows first, aware; the machine's time when absent.
-    """
-
-    def __init__(self, at: datetime | None = None) -> None:
-        began = datetime.now(UTC)
-        # How far it has been ahead of the machine, and since when.
-        self._moves = [(began, timedelta(0) if at is None else at - began)]
-
-    def __call__(self) -> datetime:
-        """Aware UTC."""
-        return datetime.now(UTC) + self._moves[-1][1]
-
-    def unix(self) -> float:
-        """Seconds since 1970."""
-        return self().timestamp()
-
-    def forward(self, step: timedelta) -> None:
-        """Move ahead.
-
-        Raises:
-            ValueError: the step goes back; what was written down would lie in the future.
-        """
-        if step < timedelta(0):
-            raise ValueError("a clock only moves ahead; a message of the past carries its own date")
-        self._moves.append((datetime.now(UTC), self._moves[-1][1] + step))
-
-    def shown_at(self, machine: datetime) -> datetime:
-        """What it showed when the machine's own clock showed this, aware."""
-        ahead = next((ahead for since, ahead in reversed(self._moves) if since <= machine), self._moves[0][1])
-        return machine + ahead
-
-
-_REST_S = 60.0
-# Asked again and again, ever less often: Telegram, the queue and the database have no signal in common.
-_FIRST_LOOK_S, _LATER_LOOKS_S = 0.002, 0.015
-
-
-async def until_none(busy: Callable[[], Awaitable[str | None]]) -> None:
-    """Return once ``busy`` has nothing to say.
-
-    Raises:
-        AssertionError: it still had after a minute; the sentence says what.
-    """
-    said, pause_s = await busy(), _FIRST_LOOK_S
-    try:
-        async with asyncio.timeout(_REST_S):
-            while said is not None:
-                await asyncio.sleep(pause_s)
-                said, pause_s = await busy(), min(pause_s * 1.5, _LATER_LOOKS_S)
-    except TimeoutError:
-        raise AssertionError(f"after {_REST_S:g} s still: {said}") from None
-
 
 _AnyChat = TypeVar("_AnyChat", bound=Chat)
 
@@ -205,7 +147,7 @@ class Game:
     @contextlib.asynccontextmanager
     async def paused(self) -> AsyncIterator[None]:
         """No guess is scored in here, and nobody waits for that; at the end it has come to rest."""
-        async with self.hurry(), servers.paused(self.app.settings):
+        async with self.hurry(), queues.paused(self.app.settings):
             yield
             await self.taken()
 

@@ -1,31 +1,25 @@
-"""Whether anything gives an open game's secret away: every request to Telegram, log line and job is searched.
-
-The log of a test: made as a deployment makes it, kept in memory, and the process left as it was.
-"""
+"""Search every Telegram request, log line and job for the secret of an open game."""
 
 from __future__ import annotations
 
-import contextlib
-import io
 import json
-import logging
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, fields
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any
 
-import structlog
-
 from codemojex.local.telegram import Request
-from codemojex.logs import start_logs
-from codemojex.settings import Settings
-from codemojex.testing import servers
+from codemojex.testing import queues
 from codemojex.testing.facts import StoredGame, finishers_of
+from codemojex.testing.logs import Log, kept_log
 from codemojex.texts import language, symbols
 
 if TYPE_CHECKING:
     from codemojex.testing.game import Game
+
+# `Log` and `kept_log` are public here too.
+__all__ = ["Leak", "LeakScan", "Log", "kept_log"]
 
 
 _BACKSLASHES = re.compile(r"\\+")
@@ -72,7 +66,7 @@ class LeakScan:
     async def look(self) -> list[Leak]:
         """What was given away since the last look; the queue is read as it stands."""
         said = [*self._new_requests(), *self._new_lines()]
-        async for key, text in servers.contents(self._game.app.settings):
+        async for key, text in queues.contents(self._game.app.settings):
             said.append(_Said(datetime.now(UTC), f"queue key {key}", None, text))
         self.searched += len(said)
         played = await self._game.played()
@@ -173,36 +167,3 @@ def _texts(value: Any) -> Iterator[str]:
             yield from _texts(each)
     elif hasattr(value, "__dataclass_fields__"):
         yield from _texts({field.name: getattr(value, field.name) for field in fields(value)})
-
-
-class Log:
-    """What the bot and the worker logged, through every processor a deployment has."""
-
-    def __init__(self) -> None:
-        self.stream = io.StringIO()
-
-    @property
-    def lines(self) -> list[str]:
-        """Every line so far that says something, oldest first."""
-        # Not splitlines: that ends a line at U+001E too.
-        return [line for line in self.stream.getvalue().split("\n") if line]
-
-    def at_least(self, *levels: str) -> list[str]:
-        """Lines of these levels, like ``error``."""
-        marks = [mark for level in levels for mark in (f"[{level} ", f'"level": "{level}"')]
-        return [line for line in self.lines if any(mark in line for mark in marks)]
-
-
-@contextlib.contextmanager
-def kept_log(settings: Settings) -> Iterator[Log]:
-    """Log into memory, beside whatever pytest has its hands on."""
-    root, log = logging.getLogger(), Log()
-    handlers, level, configured = list(root.handlers), root.level, structlog.get_config()
-    start_logs(settings, log.stream)
-    root.handlers += handlers
-    try:
-        yield log
-    finally:
-        root.handlers[:] = handlers
-        root.setLevel(level)
-        structlog.configure(**configured)

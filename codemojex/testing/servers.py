@@ -1,27 +1,32 @@
-"""What the tests of one process share: a queue server, and a database whose tables are made once.
-
-A test's own queues at the queue server: what lies there, and how to keep the worker from it.
-"""
+"""The queue server and the databases that the tests of one process share."""
 
 from __future__ import annotations
 
 import contextlib
 import shutil
 import uuid
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import psycopg
-import redis.asyncio as redis
 from psycopg import sql
 from sqlalchemy import URL, make_url
 
-import emq
-from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import Settings
 from codemojex.store import revision
 from codemojex.store.schema import metadata
+from codemojex.testing.queues import contents, paused
+
+# `contents` and `paused` are public here too.
+__all__ = [
+    "SQLITE",
+    "Databases",
+    "conninfo",
+    "contents",
+    "empty",
+    "paused",
+    "postgres_database",
+    "queue_server",
+]
 
 SQLITE = "sqlite"
 
@@ -121,58 +126,3 @@ def queue_server() -> contextlib.AbstractContextManager[str]:
 def conninfo(server: URL) -> str:
     """How psycopg itself wants to be told of a server or a database."""
     return server.set(drivername="postgresql").render_as_string(hide_password=False)
-
-
-@contextlib.asynccontextmanager
-async def paused(settings: Settings) -> AsyncIterator[None]:
-    """The worker is handed no guess in here; those in its hands go on."""
-    conn = await emq.connect(settings.redis_url or "")
-    try:
-        queues = (await GuessLanes.of(conn, settings)).queues
-        for queue in queues:
-            await queue.admin.pause()
-        yield
-        for queue in queues:
-            await queue.admin.resume()
-    finally:
-        await conn.close()
-
-
-async def contents(settings: Settings) -> AsyncIterator[tuple[str, str]]:
-    """Every key of the test's queues with everything it holds, as text."""
-    client = redis.Redis.from_url(settings.redis_url or "")
-    try:
-        # The names of the others begin like the first one's.
-        async for key in client.scan_iter(match=f"emq:{{{settings.guess_queue}*", count=1_000):
-            yield key.decode(), _shown(await _read(client, key))
-    finally:
-        await client.aclose()
-
-
-async def _read(client: redis.Redis, key: bytes) -> Any:
-    match await client.type(key):
-        case b"hash":
-            return await client.hgetall(key)
-        case b"zset":
-            return await client.zrange(key, 0, -1)
-        case b"list":
-            return await client.lrange(key, 0, -1)
-        case b"set":
-            return list(await client.smembers(key))
-        case b"stream":
-            return await client.xrange(key)
-        case _:
-            return await client.get(key)
-
-
-def _shown(value: Any) -> str:
-    match value:
-        case bytes():
-            return value.decode("utf-8", "replace")
-        case dict():
-            return " ".join(f"{_shown(name)} {_shown(each)}" for name, each in value.items())
-        case list() | tuple():
-            return " ".join(_shown(each) for each in value)
-        case None:
-            return ""
-    return str(value)

@@ -1,32 +1,26 @@
-"""What nobody moves on though everybody works: found now and then by the sweep, and put right.
+"""Find and repair stuck jobs and messages. The sweeper calls this periodically.
 
-The audit names the same things. Nothing here is invented for it: jobs go again under their own ids, chats are woken,
-what lapsed waits again. So it may run in several processes at once, and stop half way.
-
-Has players told that their guesses are safe, when the queue does not take them for longer than they would wait.
+These are the faults that the audit reports. Repairs use the normal mechanisms: jobs are enqueued again under
+their own ids, chats are woken, and expired leases are requeued. Every step is idempotent, so several processes
+may run it at once and any of them may stop halfway.
 """
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
-from collections.abc import Callable, Iterable, Sequence
-from datetime import datetime, timedelta
+from collections.abc import Callable, Sequence
+from datetime import datetime
 
 import structlog
 
 import emq
-from codemojex.background.retry import rest
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.outbox import outage_notices
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.upkeep import sweep
 from codemojex.play.upkeep.audit import PATIENCE
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.store.clock import machine_time
-from codemojex.store.engine import Store, StoreDown
+from codemojex.store.engine import Store
 from codemojex.upkeep.audit import set_aside
-from emq import mint
 from emq.errors import Locked
 from emq.queue.views import State
 
@@ -141,55 +135,3 @@ async def _remove(queue: emq.Queue, ids: Sequence[str]) -> None:
 def _say(what: str, count: int) -> None:
     if count:
         log.warning(what, count=count)
-
-
-_PATIENCE_S = 3.0
-_EVERY_S = 1.0
-_CHATS = 100
-
-
-class Reassurer:
-    """Looks on while the queue is in trouble, and costs nothing while it is not.
-
-    Args:
-        is_troubled: whether guesses may wait that the queue has not taken.
-        wake: has the notifier look after chats; the queue, which is away, cannot.
-    """
-
-    def __init__(
-        self,
-        store: Store,
-        is_troubled: Callable[[], bool],
-        wake: Callable[[Iterable[int]], None],
-        clock: Callable[[], datetime] = machine_time,
-    ) -> None:
-        self.told = 0
-        self._store = store
-        self._is_troubled = is_troubled
-        self._wake = wake
-        self._clock = clock
-        self._stop = asyncio.Event()
-
-    async def run(self) -> None:
-        """Look every second until `stop`."""
-        while not self._stop.is_set():
-            if self._is_troubled():
-                try:
-                    await self.once()
-                except StoreDown as error:
-                    log.warning("players are not told that their guesses are safe", error=str(error))
-            await rest(self._stop, _EVERY_S)
-
-    def stop(self) -> None:
-        """Let `run` return after the look in hand."""
-        self._stop.set()
-
-    async def once(self) -> None:
-        """Tell the chats that have waited for longer than they would like, some at a time."""
-        now = self._clock()
-        late = now - timedelta(seconds=_PATIENCE_S)
-        refs = await self._store.transact(lambda tx: outage_notices.reassure(tx, mint, now, late, _CHATS))
-        if refs:
-            log.warning("players are told that their guesses wait safely", chats=len(refs))
-            self.told += len(refs)
-            self._wake([ref.chat_id for ref in refs])

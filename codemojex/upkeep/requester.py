@@ -1,7 +1,7 @@
-"""Works on what people have asked for that takes longer the more they have played, beside everything else.
+"""Process data export and deletion requests in the background.
 
-One page is a short transaction, and a longer pause follows it: others have the database meanwhile, and those who have
-asked have their turns one after the other. A row says how far each is, so any process of the bot goes on with it.
+Each page is one short transaction followed by a longer pause, which leaves the database free for the game.
+Requests take turns. Progress is stored in the request's row, so any bot process can resume it.
 """
 
 from __future__ import annotations

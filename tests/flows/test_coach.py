@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from codemojex.testing.game import until_none
+from codemojex.testing.waiting import until_none
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍋🍉🍎🍌🍇🍓"

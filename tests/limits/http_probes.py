@@ -95,7 +95,7 @@ async def webhook_nesting(case: Case) -> None:
             assert (await post(webhook, body)).status_code == 400
 
 
-@exceeds("codemojex.local.telegram.model.MAX_BYTES")
+@exceeds("codemojex.local.telegram.files.MAX_BYTES")
 async def local_telegram_body(case: Case) -> None:
     async with LocalTelegram() as telegram:
         assert await flood(f"{telegram.url}/bot{telegram.token}/sendMessage") == 413

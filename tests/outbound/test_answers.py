@@ -11,7 +11,7 @@ from structlog.testing import capture_logs
 
 from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.local.telegram.model import EventKind
-from codemojex.outbound.extras import Answers
+from codemojex.outbound.callback_answers import Answers
 from codemojex.play.outbox.buttons import CallbackAnswer
 from tests.outbound.desk import make_bot, until
 

@@ -10,8 +10,8 @@ import pytest
 
 from codemojex.outbound.messages import Expired
 from codemojex.outbound.next_message import ChatSelection, MessageGroup
+from codemojex.outbound.outage import Outage
 from codemojex.outbound.outbox import ClaimedMessage
-from codemojex.outbound.schedule import Outage
 from codemojex.outbound.send import Sender, deliver
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.store.engine import open_store

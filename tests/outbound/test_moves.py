@@ -8,8 +8,9 @@ import pytest
 
 from codemojex.local.telegram.groups import Group
 from codemojex.outbound.messages import Blocked
+from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outbox import UNREACHABLE
-from codemojex.outbound.schedule import Budgets, NotifierOptions
+from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.admission import updates
 from codemojex.play.lifecycle import migration
 from codemojex.play.rooms import rooms

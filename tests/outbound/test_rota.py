@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from codemojex.outbound.schedule import Budgets, ChatSchedule, Outage, retry
+from codemojex.outbound.outage import Outage, retry
+from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.schedule import ChatSchedule
 from tests.outbound.desk import UNLIMITED, longest
 
 

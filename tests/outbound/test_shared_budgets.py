@@ -12,8 +12,9 @@ import pytest
 
 import emq
 from codemojex.local.telegram.world import Budgets as TelegramsOwn
-from codemojex.outbound.schedule import Budgets, NotifierOptions
-from codemojex.outbound.wakeups import Permit, SharedBudgets
+from codemojex.outbound.options import NotifierOptions
+from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.shared_rate_limits import Permit, SharedBudgets
 from codemojex.store.clock import Clock
 from tests.outbound.desk import Desk, at_work
 from tests.proxy import FaultProxy

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from codemojex.outbound.schedule import Budgets, NotifierOptions
+from codemojex.outbound.options import NotifierOptions
+from codemojex.outbound.rate_limits import Budgets
 from codemojex.texts.markup import MAX_CODE_POINTS
 from tests.outbound.desk import OPTIONS, Desk, until
 from tests.texts import makers

@@ -13,8 +13,8 @@ from structlog.testing import capture_logs
 from codemojex.outbound import outbox
 from codemojex.outbound.next_message import UNREADABLE
 from codemojex.outbound.notifier import REPEAT_AFTER_S
+from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outbox import UNREACHABLE
-from codemojex.outbound.schedule import NotifierOptions
 from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players

@@ -11,7 +11,8 @@ from urllib.parse import quote, quote_plus
 import pytest
 import structlog
 
-from codemojex.logs import secrets_of, start_logs
+from codemojex.logs import start_logs
+from codemojex.redaction import secrets_of
 from codemojex.settings import read_settings
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"

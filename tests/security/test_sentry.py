@@ -13,7 +13,8 @@ import structlog
 from sentry_sdk.envelope import Envelope
 from sentry_sdk.transport import Transport
 
-from codemojex.logs import named, secrets_of, start_logs
+from codemojex.logs import named, start_logs
+from codemojex.redaction import secrets_of
 from codemojex.sentry import SentryHandler
 from codemojex.settings import BadSettings, Settings, read_settings
 

@@ -17,7 +17,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
 from codemojex.store.engine import Store
-from codemojex.upkeep import mender
+from codemojex.upkeep import outage_notices
 from tests.play.makers import WRONG, Table, group, rows, seat
 from tests.proxy import FaultProxy
 from tests.system.deployment import until
@@ -32,7 +32,7 @@ async def admitted(table: Table, count: int) -> list[GuessJob]:
 
 
 @asynccontextmanager
-async def running(part: Bursts | ScoreWorker | mender.Reassurer) -> AsyncIterator[None]:
+async def running(part: Bursts | ScoreWorker | outage_notices.Reassurer) -> AsyncIterator[None]:
     """Run a part for a while; stop it well at the end."""
     task = asyncio.create_task(part.run())
     try:
@@ -272,12 +272,12 @@ class Refuses:
 
 async def test_players_whose_guesses_the_queue_refuses_are_told_that_they_are_safe(store, monkeypatch):
     # given
-    monkeypatch.setattr(mender, "_PATIENCE_S", 0.0)
+    monkeypatch.setattr(outage_notices, "_PATIENCE_S", 0.0)
     table = await seat(store)
     bursts = Bursts(Refuses(), store, PATIENCE)
     assert not bursts.is_troubled()
     told: list[int] = []
-    reassuring = mender.Reassurer(store, bursts.is_troubled, told.extend)
+    reassuring = outage_notices.Reassurer(store, bursts.is_troubled, told.extend)
 
     # when
     async with running(bursts), running(reassuring):

@@ -21,7 +21,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import Settings
 from codemojex.store import schema
 from codemojex.store.engine import Store
-from codemojex.testing import servers
+from codemojex.testing import queues
 from codemojex.upkeep.mender import Mender
 from codemojex.upkeep.sweeper import Sweeper, SweepPace
 from emq.keys import Keyspace
@@ -78,7 +78,7 @@ class Bench:
     async def everything(self) -> tuple[object, ...]:
         """All rows, and all keys of the queues."""
         tables = [await rows(self.store, table) for table in schema.metadata.sorted_tables]
-        held = [pair async for pair in servers.contents(self.settings)]
+        held = [pair async for pair in queues.contents(self.settings)]
         return str(tables), sorted(held)
 
     async def do(self, *statements: object) -> None:

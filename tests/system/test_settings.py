@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from codemojex.logs import secrets_of
+from codemojex.redaction import secrets_of
 from codemojex.settings import BadSettings, Settings, misspelt_names, read_settings
 
 ROOT = Path(__file__).parents[2]

@@ -8,7 +8,7 @@ import pytest
 from structlog.testing import capture_logs
 
 from codemojex.background.retry import rest
-from codemojex.process import supervisor
+from codemojex.process import server_guard, supervisor
 from codemojex.process.supervisor import Part, Supervisor
 from emq.errors import NoServer
 
@@ -120,7 +120,7 @@ async def test_a_part_that_will_not_stop_is_cut_off_after_the_grace():
 
 async def test_the_guard_goes_on_while_no_queue_server_can_be_started(monkeypatch):
     # given
-    monkeypatch.setattr(supervisor, "_LONGEST_WAIT_S", 0.01)
+    monkeypatch.setattr(server_guard, "_LONGEST_WAIT_S", 0.01)
     tries = [NoServer("no room"), NoServer("no room"), None]
     found = asyncio.Event()
 
@@ -131,7 +131,7 @@ async def test_the_guard_goes_on_while_no_queue_server_can_be_started(monkeypatc
             guard.stop()
             found.set()
 
-    guard = supervisor.ServerGuard(Server(), every_s=0.01)
+    guard = server_guard.ServerGuard(Server(), every_s=0.01)
 
     # when
     await asyncio.wait_for(guard.run(), 60)

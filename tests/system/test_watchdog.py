@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import socket
 
-from codemojex.process import supervisor
+from codemojex.process import watchdog
 
 
 async def test_a_process_says_that_it_is_ready_and_that_it_lives(short_folder, monkeypatch):
@@ -17,7 +17,7 @@ async def test_a_process_says_that_it_is_ready_and_that_it_lives(short_folder, m
         monkeypatch.setenv("WATCHDOG_USEC", "30000")
 
         # when
-        async with supervisor.watchdog_fed():
+        async with watchdog.watchdog_fed():
             heard = [await asyncio.get_running_loop().sock_recv(systemd, 99) for _ in range(4)]
 
         # then
@@ -26,5 +26,5 @@ async def test_a_process_says_that_it_is_ready_and_that_it_lives(short_folder, m
 
 async def test_without_systemd_nothing_is_said(monkeypatch):
     monkeypatch.delenv("NOTIFY_SOCKET", raising=False)
-    async with supervisor.watchdog_fed():
+    async with watchdog.watchdog_fed():
         await asyncio.sleep(0)

@@ -17,12 +17,13 @@ fields and markup that it does not know are refused.
 from codemojex.local.telegram.bot_api import Request
 from codemojex.local.telegram.chats import Chat, Status
 from codemojex.local.telegram.faults import Fault, FaultKind
-from codemojex.local.telegram.groups import Channel, Group, Topic
+from codemojex.local.telegram.groups import Channel, Group
 from codemojex.local.telegram.inline import InlineAnswer, InlineResult
 from codemojex.local.telegram.model import Event, EventKind, Message, User
-from codemojex.local.telegram.parameters import CannotDo
 from codemojex.local.telegram.people import Person
+from codemojex.local.telegram.refusals import CannotDo
 from codemojex.local.telegram.server import LocalTelegram
+from codemojex.local.telegram.topics import Topic
 from codemojex.local.telegram.updates import Delivery, WebhookRetries
 from codemojex.local.telegram.world import Options
 

@@ -11,22 +11,20 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from codemojex.local.telegram.chats import Chat, Status
-from codemojex.local.telegram.groups import member
+from codemojex.local.telegram.members import member
 from codemojex.local.telegram.model import EventKind, Raw
 from codemojex.local.telegram.parameters import (
-    WEBHOOK_SET,
     Values,
     array,
-    bad_request,
     boolean,
     chat_id,
     integer,
     mapping,
     needed,
-    not_modelled,
     only,
     string,
 )
+from codemojex.local.telegram.refusals import WEBHOOK_SET, bad_request, not_modelled
 from codemojex.local.telegram.updates import Webhook
 from codemojex.local.telegram.world import World
 

@@ -20,10 +20,18 @@ import orjson
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
-from codemojex.local.telegram import account_methods, chat_methods, media_methods, message_methods, parameters
+from codemojex.local.telegram import (
+    account_methods,
+    chat_methods,
+    inline_methods,
+    media_methods,
+    message_methods,
+    parameters,
+)
 from codemojex.local.telegram.faults import Fault, FaultKind, Faults
-from codemojex.local.telegram.model import Upload, attach, uploaded
-from codemojex.local.telegram.parameters import CannotDo, Reader, Refusal, Values, array, bad_request, integer
+from codemojex.local.telegram.files import Upload, attach, uploaded
+from codemojex.local.telegram.parameters import Reader, Values, array, integer
+from codemojex.local.telegram.refusals import CannotDo, Refusal, bad_request
 from codemojex.local.telegram.world import Budgets, World
 
 
@@ -108,7 +116,7 @@ METHODS: dict[str, Method] = {
         Method("unpinChatMessage", chat_methods.UNPIN_FIELDS, chat_methods.unpin_message),
         Method("sendChatAction", message_methods.ACTION_FIELDS, message_methods.chat_action),
         Method("answerCallbackQuery", account_methods.ANSWER_FIELDS, account_methods.answer_callback),
-        Method("answerInlineQuery", media_methods.ANSWER_FIELDS, media_methods.answer_inline),
+        Method("answerInlineQuery", inline_methods.ANSWER_FIELDS, inline_methods.answer_inline),
         Method("setMyCommands", account_methods.COMMAND_FIELDS, account_methods.set_commands),
         Method("getMyCommands", account_methods.SCOPE_FIELDS, account_methods.get_commands),
         Method("deleteMyCommands", account_methods.SCOPE_FIELDS, account_methods.delete_commands),

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.model import EventKind, Message, Raw
-from codemojex.local.telegram.parameters import Values, array, bad_request, boolean, chat_id, integer, needed
+from codemojex.local.telegram.parameters import Values, array, boolean, chat_id, integer, needed
+from codemojex.local.telegram.refusals import bad_request
 from codemojex.local.telegram.world import World, is_service
 
 PIN_FIELDS = {"chat_id": chat_id, "message_id": integer, "disable_notification": boolean}

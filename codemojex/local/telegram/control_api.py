@@ -61,10 +61,12 @@ from aiohttp.web_request import BaseRequest
 from codemojex.local.access import Access
 from codemojex.local.telegram.bot_api import Request
 from codemojex.local.telegram.faults import Fault, FaultKind
-from codemojex.local.telegram.groups import Group, SharedChat, Topic
-from codemojex.local.telegram.model import Event, Message, Raw, Upload
-from codemojex.local.telegram.parameters import CannotDo, Refusal
+from codemojex.local.telegram.files import Upload
+from codemojex.local.telegram.groups import Group, SharedChat
+from codemojex.local.telegram.model import Event, Message, Raw
 from codemojex.local.telegram.people import Person
+from codemojex.local.telegram.refusals import CannotDo, Refusal
+from codemojex.local.telegram.topics import Topic
 from codemojex.local.telegram.updates import Delivery
 
 if TYPE_CHECKING:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
-from codemojex.local.telegram.parameters import Refusal, bad_request
+from codemojex.local.telegram.refusals import Refusal, bad_request
 
 Raw = dict[str, Any]
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from codemojex.local.telegram.parameters import Refusal, migrated, too_many, usual
+from codemojex.local.telegram.refusals import Refusal, migrated, too_many, usual
 
 
 class FaultKind(StrEnum):

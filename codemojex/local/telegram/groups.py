@@ -1,26 +1,22 @@
-"""Groups, supergroups, forums and channels, as a test handles them: members, admins, topics, upgrades.
-
-Bot API objects about who is in a chat, and the stand-ins Telegram names as authors.
-"""
+"""Groups, supergroups, forums and channels as a test controls them: members, admins, topics and upgrades."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from codemojex.local.telegram.chats import Chat, ChatView, Status, TopicState
+from codemojex.local.telegram.chat_view import ChatView
+from codemojex.local.telegram.chats import Chat, Status
 from codemojex.local.telegram.message_methods import forwarded
 from codemojex.local.telegram.model import Message, Raw
-from codemojex.local.telegram.parameters import CannotDo
+from codemojex.local.telegram.refusals import CannotDo
 from codemojex.local.telegram.world import World
 
 if TYPE_CHECKING:
     from codemojex.local.telegram.people import Person
-
+from codemojex.local.telegram.members import ANONYMOUS, TELEGRAM, change, member
+from codemojex.local.telegram.topics import Topic, open_topic
 
 _FIRST_SUPERGROUP = 1_002_000_000_000
-_ICON_COLOUR = 7322096
 
 
 class SharedChat(ChatView):
@@ -96,52 +92,6 @@ class SharedChat(ChatView):
     def _service(self, content: Raw, by: Person) -> Message:
         message = self._world.post(self.chat, by.user.raw(), content)
         return self._world.publish(self.chat, message, by.id)
-
-
-@dataclass(frozen=True, slots=True)
-class Topic:
-    """A topic of a forum, or of somebody's chat with the bot; ``id`` is its ``message_thread_id``."""
-
-    group: SharedChat | Person = field(repr=False)
-    id: int
-    name: str
-
-    @property
-    def messages(self) -> list[Message]:
-        """What was said here, oldest first, without the message that opened it."""
-        mine = [message for message in self.group.messages if message.thread_id == self.id]
-        return [message for message in mine if message.message_id != self.id]
-
-    async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
-        """As `Group.wait_for`, of the bot's messages in this topic."""
-        test = wanted if callable(wanted) else lambda message: wanted in message.text
-        return await self.group.wait_for(
-            lambda message: message.thread_id == self.id and test(message), timeout_s=timeout_s
-        )
-
-    def close(self) -> None:
-        """Let nobody write here but admins."""
-        self.group.chat.topics[self.id].closed = True
-
-    def reopen(self) -> None:
-        self.group.chat.topics[self.id].closed = False
-
-    def delete(self) -> None:
-        """Remove the topic and everything in it; the bot is not told."""
-        chat = self.group.chat
-        for message in [*self.messages, chat.topics[self.id].opening]:
-            chat.remove(message.message_id)
-        del chat.topics[self.id]
-
-
-def open_topic(world: World, where: SharedChat | Person, name: str, by: Person) -> Topic:
-    """Open a topic; a message says so."""
-    created: Raw = {"forum_topic_created": {"name": name, "icon_color": _ICON_COLOUR}}
-    opening = world.post(where.chat, by.user.raw(), created)
-    opening.raw.update(message_thread_id=opening.message_id, is_topic_message=True)
-    where.chat.topics[opening.message_id] = TopicState(opening)
-    world.publish(where.chat, opening, by.id)
-    return Topic(where, opening.message_id, name)
 
 
 class Group(SharedChat):
@@ -275,52 +225,3 @@ class Channel(SharedChat):
         }
         message = self._world.post(group, TELEGRAM, content)
         self._world.publish(group, message, by)
-
-
-ANONYMOUS: Raw = {
-    "id": 1087968824,
-    "is_bot": True,
-    "first_name": "Group",
-    "username": "GroupAnonymousBot",
-}
-"""The author of what an admin writes anonymously."""
-AS_CHANNEL: Raw = {"id": 136817688, "is_bot": True, "first_name": "Channel", "username": "Channel_Bot"}
-"""The author of what people write as a channel."""
-TELEGRAM: Raw = {"id": 777000, "is_bot": False, "first_name": "Telegram"}
-"""The author of posts forwarded from a linked channel."""
-
-_RIGHTS = (
-    "can_manage_chat",
-    "can_delete_messages",
-    "can_manage_video_chats",
-    "can_restrict_members",
-    "can_change_info",
-    "can_invite_users",
-    "can_post_stories",
-    "can_edit_stories",
-    "can_delete_stories",
-    "can_send_welcome_messages",
-)
-_RIGHTS_OF = {
-    "group": ("can_pin_messages",),
-    "supergroup": ("can_pin_messages", "can_manage_topics"),
-    "channel": ("can_post_messages", "can_edit_messages"),
-}
-
-
-def member(chat: Chat, user: Raw, status: Status) -> Raw:
-    """The ChatMember object of somebody."""
-    found: Raw = {"user": user, "status": status.value}
-    if status is Status.CREATOR:
-        found["is_anonymous"] = False
-    elif status is Status.ADMINISTRATOR:
-        rights: dict[str, Any] = dict.fromkeys((*_RIGHTS, *_RIGHTS_OF.get(chat.kind, ())), True)
-        found |= {"can_be_edited": False, "is_anonymous": False, "can_promote_members": False, **rights}
-    elif status is Status.KICKED:
-        found["until_date"] = 0
-    return found
-
-
-def change(chat: Chat, by: Raw, at: int, old: Raw, new: Raw) -> Raw:
-    """The ChatMemberUpdated object: somebody, by whom, was what and is what now."""
-    return {"chat": chat.raw, "from": by, "date": at, "old_chat_member": old, "new_chat_member": new}

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from codemojex.local.telegram.model import Raw
-from codemojex.local.telegram.parameters import bad_request
+from codemojex.local.telegram.refusals import bad_request
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,22 +8,21 @@ from typing import Any
 from codemojex.local.telegram import entities as entities_
 from codemojex.local.telegram import entities as marks
 from codemojex.local.telegram.chats import Chat
+from codemojex.local.telegram.inline_keyboards import inline_keyboard
 from codemojex.local.telegram.model import EventKind, Message, Raw
 from codemojex.local.telegram.parameters import (
     Values,
     array,
-    bad_request,
     boolean,
     chat_id,
-    inline_keyboard,
     integer,
     mapping,
     needed,
-    not_modelled,
     only,
     string,
 )
 from codemojex.local.telegram.parameters import structure as any_json
+from codemojex.local.telegram.refusals import bad_request, not_modelled
 from codemojex.local.telegram.world import World
 
 _PLAIN = (

@@ -1,15 +1,11 @@
-"""Values that the whole local Telegram shares: users, messages, events, files. Everything is kept in memory."""
+"""The values shared across the local Telegram: users, messages and events."""
 
 from __future__ import annotations
 
-import mimetypes
-import secrets
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from enum import StrEnum
 from typing import Any
-
-from codemojex.local.telegram.parameters import bad_request, not_modelled, structure
 
 Raw = dict[str, Any]
 
@@ -149,134 +145,3 @@ class Event:
     @property
     def message_id(self) -> int | None:
         return None if self.message is None else self.message.message_id
-
-
-MAX_BYTES = 50_000_000
-"""The largest file the Bot API takes."""
-
-
-@dataclass(frozen=True, slots=True)
-class Upload:
-    """A file in a request."""
-
-    name: str
-    mime: str
-    content: bytes
-
-    def __repr__(self) -> str:
-        return f"<file {self.name!r}, {self.mime}, {len(self.content)} bytes>"
-
-
-MAX_PHOTO_BYTES = 10_000_000
-_MOST_SIDES, _MOST_RATIO = 10_000, 20
-_PNG = b"\x89PNG\r\n\x1a\n"
-
-
-class Files:
-    """What was uploaded, by file id."""
-
-    def __init__(self) -> None:
-        self._kept: dict[str, tuple[Upload, Raw]] = {}
-
-    def document(self, given: Upload | str) -> Raw:
-        """The Document object of what a bot sends: a fresh upload, or the id of an earlier one."""
-        if isinstance(given, str):
-            return self._again(given, "file_name")
-        return self._keep(given, "BQAC", {"file_name": given.name, "mime_type": given.mime})
-
-    def photo(self, given: Upload | str) -> list[Raw]:
-        """The sizes of a picture; here it has one.
-
-        Raises:
-            Refusal: 400: it is no picture, or one of a size that Telegram does not show.
-        """
-        if isinstance(given, str):
-            return [self._again(given, "width")]
-        if len(given.content) > MAX_PHOTO_BYTES:
-            raise bad_request("file is too big")
-        width, height = _size(given)
-        sides = sorted((width, height))
-        if sum(sides) > _MOST_SIDES or sides[1] > _MOST_RATIO * sides[0]:
-            raise bad_request("PHOTO_INVALID_DIMENSIONS")
-        return [self._keep(given, "AgAC", {"width": width, "height": height})]
-
-    def __contains__(self, file_id: object) -> bool:
-        return file_id in self._kept
-
-    def __getitem__(self, file_id: str) -> Upload:
-        return self._kept[file_id][0]
-
-    # -- inside --------------------------------------------------------------------------------
-
-    def _keep(self, upload: Upload, kind: str, about: Raw) -> Raw:
-        if not upload.content:
-            raise bad_request("file must be non-empty")
-        described: Raw = {
-            **about,
-            "file_id": f"{kind}{secrets.token_urlsafe(40)}",
-            "file_unique_id": f"AgAD{secrets.token_urlsafe(8)}",
-            "file_size": len(upload.content),
-        }
-        self._kept[described["file_id"]] = upload, described
-        return described
-
-    def _again(self, file_id: str, has: str) -> Raw:
-        if "://" in file_id:
-            raise not_modelled("files by URL")
-        if file_id not in self._kept:
-            raise bad_request("wrong file identifier/HTTP URL specified")
-        found = self._kept[file_id][1]
-        if has not in found:
-            raise bad_request("type of file mismatch")
-        return found
-
-
-def _size(upload: Upload) -> tuple[int, int]:
-    """Width and height of a picture."""
-    head = upload.content[:24]
-    if not head.startswith(_PNG) or len(head) < 24:
-        if upload.content[:3] == b"\xff\xd8\xff":
-            raise not_modelled("pictures other than PNG")
-        raise bad_request("IMAGE_PROCESS_FAILED")
-    return int.from_bytes(head[16:20]), int.from_bytes(head[20:24])
-
-
-def uploaded(name: str, mime: str | None, content: bytes) -> Upload:
-    """An upload as Telegram reads it: the type follows from the name where the client says none."""
-    guessed = mimetypes.guess_type(name)[0]
-    known = mime if mime and mime != "application/octet-stream" else guessed
-    return Upload(name, known or "application/octet-stream", content)
-
-
-def attach(params: Raw) -> Raw:
-    """The parameters with each ``attach://name`` replaced by the file that came under that name.
-
-    A ``media`` is an object with such a name inside.
-    """
-    found = dict(params)
-    for name, value in params.items():
-        if not isinstance(value, str):
-            continue
-        if value.startswith("attach://"):
-            found[name] = _attached(found, params, value)
-        elif name == "media" and "attach://" in value:
-            media = structure(name, value)
-            if isinstance(media, dict) and str(media.get("media")).startswith("attach://"):
-                found[name] = {**media, "media": _attached(found, params, media["media"])}
-    return found
-
-
-def _attached(left: Raw, params: Raw, address: str) -> Upload:
-    file = address.removeprefix("attach://")
-    upload = params.get(file)
-    if not isinstance(upload, Upload):
-        raise bad_request(f'there is no file "{file}" in the request')
-    left.pop(file, None)
-    return upload
-
-
-def file(name: str, value: Any) -> Upload | str:
-    """A parameter that is a file, or names one."""
-    if isinstance(value, Upload | str):
-        return value
-    raise bad_request(f"{name} must be a file or a String")

@@ -7,18 +7,11 @@ import secrets
 from datetime import datetime
 
 from codemojex.local.telegram import entities as marks
-from codemojex.local.telegram.chats import Chat, ChatView, Status
-from codemojex.local.telegram.groups import (
-    ANONYMOUS,
-    AS_CHANNEL,
-    Channel,
-    SharedChat,
-    Topic,
-    change,
-    member,
-    open_topic,
-)
+from codemojex.local.telegram.chat_view import ChatView
+from codemojex.local.telegram.chats import Chat, Status
+from codemojex.local.telegram.groups import Channel, SharedChat
 from codemojex.local.telegram.inline import InlineAnswer
+from codemojex.local.telegram.members import ANONYMOUS, AS_CHANNEL, change, member
 from codemojex.local.telegram.message_methods import (
     forwarded,
     inline_id,
@@ -27,7 +20,8 @@ from codemojex.local.telegram.message_methods import (
     reaction_change,
 )
 from codemojex.local.telegram.model import EventKind, Message, Raw, User
-from codemojex.local.telegram.parameters import CannotDo
+from codemojex.local.telegram.refusals import CannotDo
+from codemojex.local.telegram.topics import Topic, open_topic
 from codemojex.local.telegram.world import Callback, World
 
 _DICE = {"🎲": 6, "🎯": 6, "🎳": 6, "🏀": 5, "⚽": 5, "🎰": 64}

@@ -20,7 +20,7 @@ import aiohttp
 
 from codemojex.background.retry import Retry
 from codemojex.local.telegram.model import Raw
-from codemojex.local.telegram.parameters import CONFLICT, WEBHOOK_ACTIVE, Refusal
+from codemojex.local.telegram.refusals import CONFLICT, WEBHOOK_ACTIVE, Refusal
 
 KINDS = frozenset(
     [

@@ -18,9 +18,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from codemojex.local.telegram.chats import Chat
+from codemojex.local.telegram.files import Files
 from codemojex.local.telegram.inline import InlineQueries
-from codemojex.local.telegram.model import Event, EventKind, Files, Message, Raw, User
-from codemojex.local.telegram.parameters import CannotDo, bad_request, too_many
+from codemojex.local.telegram.model import Event, EventKind, Message, Raw, User
+from codemojex.local.telegram.refusals import CannotDo, bad_request, too_many
 from codemojex.local.telegram.updates import UpdateQueue, WebhookPusher, WebhookRetries
 
 _PRIVATE_BURST = 3

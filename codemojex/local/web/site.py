@@ -14,7 +14,8 @@ from codemojex.http_server import app_runner
 from codemojex.local.access import Access, Address, keep, recall
 from codemojex.local.telegram import CannotDo
 from codemojex.local.web import rendering
-from codemojex.local.web.actions import NEVER, Actions, Feed
+from codemojex.local.web.actions import NEVER, Actions
+from codemojex.local.web.feed import Feed
 from codemojex.local.web.rendering import Symbols
 from codemojex.local.web.storage import People
 

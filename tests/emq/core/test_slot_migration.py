@@ -13,8 +13,8 @@ import pytest
 import redis
 
 import emq
-from codemojex.outbound.schedule import Budgets
-from codemojex.outbound.wakeups import SharedBudgets
+from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.shared_rate_limits import SharedBudgets
 from emq.connection import delivery, subscription
 from emq.connection.connector import open_connector
 from emq.errors import VersionMismatch

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from telegram.error import RetryAfter
 
 from codemojex.local.telegram import LocalTelegram, Options
-from codemojex.local.telegram.parameters import Refusal
+from codemojex.local.telegram.refusals import Refusal
 from codemojex.local.telegram.world import Budgets
 from tests.local.telegram.conftest import client
 

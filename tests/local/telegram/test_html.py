@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from codemojex.local.telegram.entities import clean, parse_html, utf16, with_commands
-from codemojex.local.telegram.parameters import Refusal
+from codemojex.local.telegram.refusals import Refusal
 
 
 def read(html: str) -> tuple[str, list[dict[str, Any]]]:

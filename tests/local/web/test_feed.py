@@ -6,7 +6,8 @@ import pytest
 
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People
-from codemojex.local.web.actions import Actions, Feed
+from codemojex.local.web.actions import Actions
+from codemojex.local.web.feed import Feed
 from tests.local.telegram.conftest import client
 
 BUTTONS = {"inline_keyboard": [[{"text": "a", "callback_data": "1"}, {"text": "b", "callback_data": "2"}]]}

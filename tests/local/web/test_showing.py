@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People, rendering
-from codemojex.local.web.actions import Feed
+from codemojex.local.web.feed import Feed
 from tests.local.telegram.conftest import client
 
 

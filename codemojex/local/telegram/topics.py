@@ -1,0 +1,63 @@
+"""Topics in forums and private chats."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from codemojex.local.telegram.chats import TopicState
+from codemojex.local.telegram.model import Message, Raw
+from codemojex.local.telegram.world import World
+
+if TYPE_CHECKING:
+    from codemojex.local.telegram.people import Person
+from codemojex.local.telegram.groups import SharedChat
+
+_ICON_COLOUR = 7322096
+
+
+@dataclass(frozen=True, slots=True)
+class Topic:
+    """A topic of a forum, or of somebody's chat with the bot; ``id`` is its ``message_thread_id``."""
+
+    group: SharedChat | Person = field(repr=False)
+    id: int
+    name: str
+
+    @property
+    def messages(self) -> list[Message]:
+        """What was said here, oldest first, without the message that opened it."""
+        mine = [message for message in self.group.messages if message.thread_id == self.id]
+        return [message for message in mine if message.message_id != self.id]
+
+    async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
+        """As `Group.wait_for`, of the bot's messages in this topic."""
+        test = wanted if callable(wanted) else lambda message: wanted in message.text
+        return await self.group.wait_for(
+            lambda message: message.thread_id == self.id and test(message), timeout_s=timeout_s
+        )
+
+    def close(self) -> None:
+        """Let nobody write here but admins."""
+        self.group.chat.topics[self.id].closed = True
+
+    def reopen(self) -> None:
+        self.group.chat.topics[self.id].closed = False
+
+    def delete(self) -> None:
+        """Remove the topic and everything in it; the bot is not told."""
+        chat = self.group.chat
+        for message in [*self.messages, chat.topics[self.id].opening]:
+            chat.remove(message.message_id)
+        del chat.topics[self.id]
+
+
+def open_topic(world: World, where: SharedChat | Person, name: str, by: Person) -> Topic:
+    """Open a topic; a message says so."""
+    created: Raw = {"forum_topic_created": {"name": name, "icon_color": _ICON_COLOUR}}
+    opening = world.post(where.chat, by.user.raw(), created)
+    opening.raw.update(message_thread_id=opening.message_id, is_topic_message=True)
+    where.chat.topics[opening.message_id] = TopicState(opening)
+    world.publish(where.chat, opening, by.id)
+    return Topic(where, opening.message_id, name)

@@ -1,0 +1,48 @@
+"""Restart the embedded queue server when it exits."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING
+
+import structlog
+
+from codemojex.background.retry import Retry, rest, worth_telling
+from emq.errors import NoServer
+
+if TYPE_CHECKING:
+    from emq.embedded.server import EmbeddedServer
+
+log = structlog.get_logger(__name__)
+
+_LONGEST_WAIT_S = 15.0
+
+
+class ServerGuard:
+    """Starts the embedded server again when it has gone, or when the process that owned it has."""
+
+    def __init__(self, server: EmbeddedServer, every_s: float = 1.0) -> None:
+        self._server = server
+        self._every_s = every_s
+        self._stop = asyncio.Event()
+
+    async def run(self) -> None:
+        """Look every second until stopped; ever less often while no server can be started."""
+        retry, wait_s = Retry(self._every_s, _LONGEST_WAIT_S), self._every_s
+        while True:
+            await rest(self._stop, wait_s)
+            if self._stop.is_set():
+                return
+            try:
+                await self._server.ensure()
+            except NoServer as error:
+                wait_s = retry.next_s()
+                if worth_telling(retry.failures):
+                    log.warning("no queue server could be started", error=str(error), times=retry.failures)
+            else:
+                retry.succeeded()
+                wait_s = self._every_s
+
+    def stop(self) -> None:
+        """Let `run` return."""
+        self._stop.set()

@@ -1,0 +1,73 @@
+"""Remove tokens and passwords from text and log events."""
+
+from __future__ import annotations
+
+import json
+import logging
+import re
+from collections.abc import Callable, Iterable
+from functools import cache, partial
+from urllib.parse import quote, quote_plus, unquote
+
+from codemojex.settings import Settings
+
+# Between a user's name and the last @, also where what stands there should have been quoted; or an option.
+_PASSWORDS = (
+    re.compile(r"://[^:/?#]*:([^/?#@]+)@"),
+    re.compile(r"://[^:/?#]*:(.+)@"),
+    re.compile(r"[?&][a-z_]*password=([^&#]+)", re.IGNORECASE),
+)
+
+
+class Redactor(logging.Formatter):
+    """A formatter that blots known secrets out of what another formatter made, tracebacks included."""
+
+    def __init__(self, inner: logging.Formatter, secrets: Iterable[str]) -> None:
+        super().__init__()
+        self._inner = inner
+        self._secrets = tuple(secrets)
+
+    def format(self, record: logging.LogRecord) -> str:
+        return redacted(self._inner.format(record), self._secrets)
+
+
+def redacted(text: str, secrets: Iterable[str]) -> str:
+    """``text`` with known secrets blotted out, also as a URL, JSON or a traceback spells them."""
+    for spelling in _spellings(tuple(secrets)):
+        text = text.replace(spelling, "[secret]")
+    return text
+
+
+@cache
+def _spellings(secrets: tuple[str, ...]) -> list[str]:
+    """Every way these are written; the longest first, so that none leaves the end of another."""
+    plain = {form for secret in secrets for form in (secret, unquote(secret)) if form}
+    found = {way(form) for form in plain for way in (str, quote, quote_plus, partial(quote, safe=""))}
+    for _ in range(2):  # a value that is quoted in a text, which is a string of JSON
+        found |= {way(form) for form in found for way in _ESCAPES}
+    return sorted(found, key=len, reverse=True)
+
+
+_ESCAPES: tuple[Callable[[str], str], ...] = (
+    lambda form: json.dumps(form)[1:-1],
+    lambda form: json.dumps(form, ensure_ascii=False)[1:-1],
+    lambda form: repr(form)[1:-1],
+    lambda form: repr(f"{form}'\"")[1:-4],  # beside both kinds of quotes
+)
+
+
+def secrets_of(settings: Settings) -> list[str]:
+    """What must never be printed: tokens, the webhook's secret, Sentry's key, and the passwords inside URLs.
+
+    A password is found in a URL that cannot work as well: that one ends in somebody's complaint.
+    """
+    given = (
+        settings.telegram_token,
+        settings.webhook_secret,
+        settings.sentry_dsn,
+        settings.console_token,
+    )
+    found = [secret.get_secret_value().strip() for secret in given if secret is not None]
+    for url in (settings.database_url, settings.redis_url, settings.telegram_api_url, settings.webhook_url):
+        found += [password for form in _PASSWORDS for password in form.findall(url or "")]
+    return found
