@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
 from codemojex.local.telegram import Event, EventKind, Group, Message, Topic
 from codemojex.local.telegram.world import is_service
 from codemojex.testing.facts import StoredGame, StoredGuess
+from codemojex.testing.host import Host
 from codemojex.testing.transcript import Transcript as Transcript
-
-if TYPE_CHECKING:
-    from codemojex.testing.game import Game
 
 
 class Chat:
@@ -25,7 +22,7 @@ class Chat:
         events: everything the bot did here, oldest first.
     """
 
-    def __init__(self, game: Game, id: int, title: str, thread: int = 0) -> None:
+    def __init__(self, game: Host, id: int, title: str, thread: int = 0) -> None:
         self.id, self.title, self.thread = id, title, thread
         self.events: list[Event] = []
         self._game = game

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from codemojex.local.telegram import EventKind
 from codemojex.local.telegram import Group as TelegramGroup
 from codemojex.local.telegram import Topic as TelegramTopic
 from codemojex.testing import facts
 from codemojex.testing.chats import Chat
-from codemojex.testing.participants import Participant
+from codemojex.testing.participants import Participant, ParticipantHost
 
-if TYPE_CHECKING:
-    from codemojex.testing.game import Game
+
+class GroupHost(ParticipantHost, Protocol):
+    """A `Host` that can create participants and follow new chats."""
+
+    async def person(self, name: str, *, language: str = ...) -> Participant: ...
+
+    def show(self, chat: Chat) -> Chat: ...
 
 
 class SharedChat(Chat):
@@ -22,8 +27,10 @@ class SharedChat(Chat):
         participants: who is here, by name.
     """
 
+    _game: GroupHost
+
     def __init__(
-        self, game: Game, group: TelegramGroup, title: str, topic: TelegramTopic | None = None
+        self, game: GroupHost, group: TelegramGroup, title: str, topic: TelegramTopic | None = None
     ) -> None:
         super().__init__(game, group.id, title, 0 if topic is None else topic.id)
         self._group, self._topic = group, topic

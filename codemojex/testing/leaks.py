@@ -7,16 +7,14 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, fields
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from codemojex.local.telegram import Request
 from codemojex.testing import queues
 from codemojex.testing.facts import StoredGame, finishers_of
+from codemojex.testing.game import Game
 from codemojex.testing.logs import Log, kept_log
 from codemojex.texts import language, symbols
-
-if TYPE_CHECKING:
-    from codemojex.testing.game import Game
 
 # `Log` and `kept_log` are public here too.
 __all__ = ["Leak", "LeakScan", "Log", "kept_log"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from codemojex.local.telegram import (
     CannotDo,
@@ -17,9 +17,13 @@ from codemojex.local.telegram import (
     Topic,
 )
 from codemojex.testing.chats import Chat
+from codemojex.testing.host import Host
 
-if TYPE_CHECKING:
-    from codemojex.testing.game import Game
+
+class ParticipantHost(Host, Protocol):
+    """A `Host` that can wait for the answer to a button press."""
+
+    def waits_for(self, press: str, who: Participant) -> None: ...
 
 
 class Participant:
@@ -33,7 +37,9 @@ class Participant:
         link: what that answer opens; empty where it opens nothing.
     """
 
-    def __init__(self, game: Game, person: Person, chat: Chat, alone: Participant | None = None) -> None:
+    def __init__(
+        self, game: ParticipantHost, person: Person, chat: Chat, alone: Participant | None = None
+    ) -> None:
         self.person, self.chat = person, chat
         self.alone = alone or self
         self.toast = self.link = ""

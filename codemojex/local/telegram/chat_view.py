@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
-from typing import TYPE_CHECKING
 
-from codemojex.local.telegram.files import Upload
-from codemojex.local.telegram.model import Event, EventKind, Message
-
-if TYPE_CHECKING:
-    from codemojex.local.telegram.world import World
 from codemojex.local.telegram.chats import Chat
+from codemojex.local.telegram.files import Upload
 from codemojex.local.telegram.history import EventStreams
+from codemojex.local.telegram.model import Event, EventKind, Message
+from codemojex.local.telegram.world import World
 
 
 def holds(words: str) -> Callable[[Event], bool]:
@@ -34,6 +31,11 @@ class ChatView:
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.name!r}, id={self.id})"
+
+    @property
+    def chat(self) -> Chat:
+        """The server-side state of this chat."""
+        return self._chat()
 
     @property
     def messages(self) -> list[Message]:
@@ -128,3 +130,10 @@ class ChatView:
         if event.by is None:
             self.inbox.append(event)
             self._streams.put(event)
+
+
+class SharedChatView(ChatView):
+    """A group or channel, as a person who writes in it sees it."""
+
+    def forward(self, post: Message, by: int) -> None:
+        """Forward a new post to the linked chat. Only a channel has one."""

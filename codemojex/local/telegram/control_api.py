@@ -53,7 +53,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from dataclasses import fields as dataclass_fields
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
@@ -66,18 +66,16 @@ from codemojex.local.telegram.groups import Group, SharedChat
 from codemojex.local.telegram.model import Event, Message, Raw
 from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.refusals import CannotDo, Refusal
+from codemojex.local.telegram.simulator import Simulator
 from codemojex.local.telegram.topics import Topic
 from codemojex.local.telegram.updates import Delivery
-
-if TYPE_CHECKING:
-    from codemojex.local.telegram.server import LocalTelegram
 
 
 @dataclass(frozen=True, slots=True)
 class ControlRequest:
     """The body of a control request, its ids resolved."""
 
-    telegram: LocalTelegram
+    telegram: Simulator
     body: Raw
 
     def person(self, name: str) -> Person | None:
@@ -289,7 +287,7 @@ class Control:
         access: who may ask.
     """
 
-    def __init__(self, telegram: LocalTelegram, access: Access) -> None:
+    def __init__(self, telegram: Simulator, access: Access) -> None:
         self.access = access
         self._telegram = telegram
 

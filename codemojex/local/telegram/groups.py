@@ -2,24 +2,20 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from codemojex.local.telegram.chat_view import ChatView
+from codemojex.local.telegram.chat_view import SharedChatView
 from codemojex.local.telegram.chats import Chat, Status
+from codemojex.local.telegram.members import ANONYMOUS, TELEGRAM, change, member
 from codemojex.local.telegram.message_methods import forwarded
 from codemojex.local.telegram.model import Message, Raw
+from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.refusals import CannotDo
-from codemojex.local.telegram.world import World
-
-if TYPE_CHECKING:
-    from codemojex.local.telegram.people import Person
-from codemojex.local.telegram.members import ANONYMOUS, TELEGRAM, change, member
 from codemojex.local.telegram.topics import Topic, open_topic
+from codemojex.local.telegram.world import World
 
 _FIRST_SUPERGROUP = 1_002_000_000_000
 
 
-class SharedChat(ChatView):
+class SharedChat(SharedChatView):
     """A chat that several people share: a group or a channel."""
 
     def __init__(self, world: World, chat: Chat, owner: Person) -> None:
@@ -29,11 +25,6 @@ class SharedChat(ChatView):
             world.counters.begin(chat.box)
         self.owner = owner
         chat.members[owner.id] = Status.CREATOR
-
-    @property
-    def chat(self) -> Chat:
-        """The chat as the server keeps it."""
-        return self._chat()
 
     @property
     def bot_status(self) -> Status:
@@ -112,7 +103,7 @@ class Group(SharedChat):
         """
         if not self.forum:
             raise CannotDo(f"{self.name} has no topics: make it with forum=True")
-        return open_topic(self._world, self, name, by or self.owner)
+        return open_topic(self._world, self, name, (by or self.owner).user)
 
     def join(self, person: Person, by: Person | None = None) -> None:
         """Somebody comes, by themselves or added by another."""

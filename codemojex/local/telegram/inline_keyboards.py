@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from codemojex.local.telegram.model import Raw
+from codemojex.local.telegram.model import Raw
 from codemojex.local.telegram.parameters import only
 from codemojex.local.telegram.refusals import Refusal, bad_request, not_modelled
 

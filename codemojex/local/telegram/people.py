@@ -7,9 +7,8 @@ import secrets
 from datetime import datetime
 
 from codemojex.local.telegram import entities as marks
-from codemojex.local.telegram.chat_view import ChatView
+from codemojex.local.telegram.chat_view import ChatView, SharedChatView
 from codemojex.local.telegram.chats import Chat, Status
-from codemojex.local.telegram.groups import Channel, SharedChat
 from codemojex.local.telegram.inline import InlineAnswer
 from codemojex.local.telegram.members import ANONYMOUS, AS_CHANNEL, change, member
 from codemojex.local.telegram.message_methods import (
@@ -115,12 +114,12 @@ class Person(ChatView):
 
     async def say(
         self,
-        where: SharedChat | None,
+        where: SharedChatView | None,
         text: str,
         *,
         topic: Topic | None = None,
         reply_to: Message | int | None = None,
-        send_as: SharedChat | None = None,
+        send_as: SharedChatView | None = None,
         at: datetime | None = None,
     ) -> Message:
         """Write into a group, a channel (as its admin), or to the bot in private (None).
@@ -141,11 +140,6 @@ class Person(ChatView):
         replied = None if reply_to is None else self._message(reply_to, where)
         return self._post(where, {**typed_content(text), **self._placed(where, topic, replied)}, send_as, at)
 
-    @property
-    def chat(self) -> Chat:
-        """Their private chat with the bot, as the server keeps it."""
-        return self._chat()
-
     def topic(self, name: str) -> Topic:
         """Open a topic in the private chat; a message says so.
 
@@ -154,7 +148,7 @@ class Person(ChatView):
         """
         if not self._world.options.topics:
             raise CannotDo("the bot has no topics in private chats: allow_topics() first")
-        return open_topic(self._world, self, name, self)
+        return open_topic(self._world, self, name, self.user)
 
     async def start(self, payload: str = "") -> Message:
         """Press Start, with a deep-link payload (up to 64 of ``A-Za-z0-9_-``)."""
@@ -168,7 +162,7 @@ class Person(ChatView):
         value: int | None = None,
         at: datetime | None = None,
         *,
-        where: SharedChat | None = None,
+        where: SharedChatView | None = None,
     ) -> Message:
         """Send a lone dice emoji: it arrives as ``dice``, without text."""
         return self._post(where, dice_content(emoji, value), None, at)
@@ -176,7 +170,7 @@ class Person(ChatView):
     async def forward(
         self,
         message: Message,
-        where: SharedChat | None = None,
+        where: SharedChatView | None = None,
         *,
         hidden: bool = False,
         topic: Topic | None = None,
@@ -185,7 +179,9 @@ class Person(ChatView):
         content = {**forwarded(message, hidden=hidden), **self._placed(where, topic, None)}
         return self._post(where, content, None, None)
 
-    async def edit(self, message: Message | int, text: str, *, where: SharedChat | None = None) -> Message:
+    async def edit(
+        self, message: Message | int, text: str, *, where: SharedChatView | None = None
+    ) -> Message:
         """Change the text of an own earlier message; ``where`` it is, when only its number is given."""
         before, chat = self._message(message, where), self._chat_of(message, where)
         channel = chat.kind == "channel" and chat.members.get(self.id, Status.LEFT).admin
@@ -199,7 +195,7 @@ class Person(ChatView):
         message: Message | int,
         button: str,
         *,
-        where: SharedChat | None = None,
+        where: SharedChatView | None = None,
         inaccessible: bool = False,
         expired: bool = False,
     ) -> str:
@@ -231,7 +227,7 @@ class Person(ChatView):
         return identity
 
     async def ask(
-        self, text: str = "", where: SharedChat | None = None, *, offset: str = "", within_s: float = 10.0
+        self, text: str = "", where: SharedChatView | None = None, *, offset: str = "", within_s: float = 10.0
     ) -> InlineAnswer:
         """Type the bot's name and ``text`` into the field of a chat, and see what it offers.
 
@@ -256,7 +252,7 @@ class Person(ChatView):
         self._world.update("inline_query", query)
         return await asked
 
-    async def choose(self, query_id: str, result_id: str, where: SharedChat | None = None) -> Message:
+    async def choose(self, query_id: str, result_id: str, where: SharedChatView | None = None) -> Message:
         """Send what the bot offered to a chat: a message of their own, by way of the bot.
 
         Raises:
@@ -274,7 +270,7 @@ class Person(ChatView):
             self._world.update("chosen_inline_result", chosen)
         return sent
 
-    async def react(self, message: Message | int, *emojis: str, where: SharedChat | None = None) -> None:
+    async def react(self, message: Message | int, *emojis: str, where: SharedChatView | None = None) -> None:
         """React to a message with these emojis instead of those before; none takes them back."""
         unknown = [emoji for emoji in emojis if not is_allowed(emoji)]
         if unknown:
@@ -288,7 +284,7 @@ class Person(ChatView):
             changed = reaction_change(chat, number, actor, at, (before, list(emojis)))
             self._world.update("message_reaction", changed)
 
-    async def delete(self, message: Message | int, *, where: SharedChat | None = None) -> None:
+    async def delete(self, message: Message | int, *, where: SharedChatView | None = None) -> None:
         """Delete a message for everybody: an own one, any in private, any as an admin. No bot is told."""
         chat, found = self._chat_of(message, where), self._message(message, where)
         status = chat.members.get(self.id, Status.LEFT)
@@ -328,14 +324,14 @@ class Person(ChatView):
     def _chat(self) -> Chat:
         return self._world.open_chat(self.user.private_chat())
 
-    def _chat_of(self, message: Message | int, where: SharedChat | None) -> Chat:
+    def _chat_of(self, message: Message | int, where: SharedChatView | None) -> Chat:
         if isinstance(message, Message) and message.chat_id in self._world.chats:
             chat = self._world.chats[message.chat_id]
         else:
             chat = self._chat() if where is None else where.chat
         return self._checked(chat)
 
-    def _message(self, message: Message | int, where: SharedChat | None) -> Message:
+    def _message(self, message: Message | int, where: SharedChatView | None) -> Message:
         number = message if isinstance(message, int) else message.message_id
         found = self._chat_of(message, where).messages.get(number)
         if found is None and isinstance(message, Message):
@@ -344,10 +340,10 @@ class Person(ChatView):
             raise CannotDo(f"there is no message {number} in this chat")
         return found
 
-    def _present(self, where: SharedChat | None) -> Chat:
+    def _present(self, where: SharedChatView | None) -> Chat:
         return self._checked(self._chat() if where is None else where.chat)
 
-    def _placed(self, where: SharedChat | None, topic: Topic | None, replied: Message | None) -> Raw:
+    def _placed(self, where: SharedChatView | None, topic: Topic | None, replied: Message | None) -> Raw:
         chat = self._present(where)
         if topic is not None and topic.id not in chat.topics:
             raise CannotDo(f"the topic {topic.name} was deleted")
@@ -363,7 +359,7 @@ class Person(ChatView):
         return chat
 
     def _post(
-        self, where: SharedChat | None, content: Raw, send_as: SharedChat | None, at: datetime | None
+        self, where: SharedChatView | None, content: Raw, send_as: SharedChatView | None, at: datetime | None
     ) -> Message:
         chat = self._present(where)
         if chat.kind == "private" and not chat.bot.present:
@@ -374,7 +370,7 @@ class Person(ChatView):
         moment = None if at is None else int(at.timestamp())
         message = self._world.post(chat, sender, {**extra, **content}, moment)
         self._world.publish(chat, message, self.id)
-        if isinstance(where, Channel):
+        if where is not None:
             where.forward(message, self.id)
         return message
 

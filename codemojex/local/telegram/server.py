@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-import string
-from collections.abc import AsyncIterator, Iterable
-from dataclasses import replace
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -15,21 +13,14 @@ from aiohttp.web_request import BaseRequest
 
 from codemojex.http_server import server_runner
 from codemojex.local.access import Access, is_loopback
-from codemojex.local.telegram.bot_api import BotApi, Request
-from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.control_api import Control
-from codemojex.local.telegram.faults import Fault, FaultInjector, Faults
-from codemojex.local.telegram.files import MAX_BYTES, Upload
-from codemojex.local.telegram.fixtures import Fixtures
-from codemojex.local.telegram.history import EventStreams, History
-from codemojex.local.telegram.model import Event, Message, Raw, User
-from codemojex.local.telegram.updates import Delivery
-from codemojex.local.telegram.world import Counters, Options, World
-
-_LETTERS = string.ascii_letters + string.digits
+from codemojex.local.telegram.faults import Fault
+from codemojex.local.telegram.files import MAX_BYTES
+from codemojex.local.telegram.simulator import Simulator
+from codemojex.local.telegram.world import Options
 
 
-class LocalTelegram(Fixtures, FaultInjector):
+class LocalTelegram(Simulator):
     """A Bot API server for one bot, with the people who talk to it.
 
     Args:
@@ -49,29 +40,9 @@ class LocalTelegram(Fixtures, FaultInjector):
         *,
         control: bool = False,
     ) -> None:
-        self.token = token or fresh_token()
-        identity = self.token.partition(":")[0]
-        if not identity.isdigit():
-            raise ValueError("a token begins with the bot's numeric id and a colon")
-        settings = options or Options()
-        bot = User(int(identity), "codemojex", username=settings.username, is_bot=True)
-        super().__init__(World(bot, Counters(state), settings))
-        self.faults = Faults(faults)
-        self._api = BotApi(self.world, self.token, self.faults)
-        self.chronicle = History()
-        """Everything the bot did, by number."""
+        super().__init__(token, state, faults, options)
         self._control = Control(self, Access(secrets.token_urlsafe(18))) if control else None
-        self._streams = EventStreams()
-        self.world.listen(None, self._notice)
         self._runner: web.ServerRunner | None = None
-        self._url = ""
-
-    @property
-    def url(self) -> str:
-        """The Bot API root, without a trailing slash (``TELEGRAM_API_URL``)."""
-        if not self._url:
-            raise RuntimeError("the local Telegram has not been started: await start() first")
-        return self._url
 
     @property
     def control_url(self) -> str:
@@ -79,16 +50,6 @@ class LocalTelegram(Fixtures, FaultInjector):
         if self._control is None:
             raise RuntimeError("this local Telegram has no control API: make it with control=True")
         return f"{self.url}/control/{self._control.access.token}"
-
-    @property
-    def requests(self) -> list[Request]:
-        """The request log, oldest first, without the token."""
-        return list(self._api.requests)
-
-    @property
-    def requests_seen(self) -> int:
-        """How many requests came in all, also those the log has forgotten."""
-        return self._api.seen
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> None:
         """Listen; port 0 takes a free one. Whatever the address, each door asks for its token."""
@@ -126,63 +87,6 @@ class LocalTelegram(Fixtures, FaultInjector):
     async def __aexit__(self, *_: object) -> None:
         await self.stop()
 
-    # -- chats and files ---------------------------------------------------------------------
-
-    def chat(self, chat_id: int) -> Chat:
-        """A chat the bot knows."""
-        return self.world.chat(chat_id)
-
-    def document(self, message: Message) -> Upload:
-        """The file that a message carries, a picture too."""
-        return self.world.files[message.file_id or ""]
-
-    @property
-    def deliveries(self) -> list[Delivery]:
-        """Every try to hand an update to the webhook, oldest first."""
-        return list(self.world.courier.deliveries)
-
-    def set_privacy(self, on: bool) -> None:
-        """Switch privacy mode, as BotFather does: groups the bot is in keep theirs until it is added again."""
-        self.world.options = replace(self.world.options, privacy=on)
-
-    def events(self) -> AsyncIterator[Event]:
-        """Everything that happens in any chat from now on, by people too; never ends by itself."""
-        return self._streams.open()
-
-    def allow_topics(self) -> None:
-        """Let people have topics in their private chats, as BotFather does."""
-        self.world.options = replace(self.world.options, topics=True)
-
-    def rename(self, username: str) -> None:
-        """Give the bot another name, as BotFather does."""
-        self.world.options = replace(self.world.options, username=username)
-        self.world.bot_raw = {**self.world.bot_raw, "username": username}
-
-    # -- updates ---------------------------------------------------------------------------------
-
-    def pending(self) -> list[Raw]:
-        """Updates no getUpdates has confirmed yet, oldest first."""
-        return self.world.updates.pending()
-
-    @property
-    def polling(self) -> bool:
-        """True while a getUpdates is held open, waiting for the next update."""
-        return self.world.updates.held
-
-    def inject(self, *updates: Raw) -> list[Raw]:
-        """Queue raw updates as they are; one without an ``update_id`` gets the next."""
-        return [self.world.inject(update) for update in updates]
-
-    def release(self) -> None:
-        """Close the connections of every hanging request."""
-        self._api.release()
-
-    # -- inside ----------------------------------------------------------------------------------
-
-    def _notice(self, event: Event) -> None:
-        self.chronicle.note(event)
-        self._streams.put(event)
-
     async def _handle(self, request: BaseRequest) -> web.StreamResponse:
         if request.path.startswith("/bot"):
             return await self._api.answer(request)
@@ -195,9 +99,3 @@ def _request(message: Any, payload: Any, protocol: Any, writer: Any, task: Any) 
     """A request whose body may be as large as the largest file."""
     loop = asyncio.get_running_loop()
     return BaseRequest(message, payload, protocol, writer, task, loop, client_max_size=MAX_BYTES)
-
-
-def fresh_token() -> str:
-    """A token of the shape Telegram gives, of no bot in the world."""
-    tail = "".join(secrets.choice(_LETTERS) for _ in range(35))
-    return f"{7_000_000_000 + secrets.randbelow(1_000_000_000)}:{tail}"

@@ -4,15 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
+from codemojex.local.telegram.chat_view import ChatView
 from codemojex.local.telegram.chats import TopicState
-from codemojex.local.telegram.model import Message, Raw
+from codemojex.local.telegram.model import Message, Raw, User
 from codemojex.local.telegram.world import World
-
-if TYPE_CHECKING:
-    from codemojex.local.telegram.people import Person
-from codemojex.local.telegram.groups import SharedChat
 
 _ICON_COLOUR = 7322096
 
@@ -21,7 +17,7 @@ _ICON_COLOUR = 7322096
 class Topic:
     """A topic of a forum, or of somebody's chat with the bot; ``id`` is its ``message_thread_id``."""
 
-    group: SharedChat | Person = field(repr=False)
+    group: ChatView = field(repr=False)
     id: int
     name: str
 
@@ -53,10 +49,10 @@ class Topic:
         del chat.topics[self.id]
 
 
-def open_topic(world: World, where: SharedChat | Person, name: str, by: Person) -> Topic:
+def open_topic(world: World, where: ChatView, name: str, by: User) -> Topic:
     """Open a topic; a message says so."""
     created: Raw = {"forum_topic_created": {"name": name, "icon_color": _ICON_COLOUR}}
-    opening = world.post(where.chat, by.user.raw(), created)
+    opening = world.post(where.chat, by.raw(), created)
     opening.raw.update(message_thread_id=opening.message_id, is_topic_message=True)
     where.chat.topics[opening.message_id] = TopicState(opening)
     world.publish(where.chat, opening, by.id)

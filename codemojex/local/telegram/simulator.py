@@ -1,0 +1,123 @@
+"""The state and controls of the local Telegram, without its HTTP listener."""
+
+from __future__ import annotations
+
+import secrets
+import string
+from collections.abc import AsyncIterator, Iterable
+from dataclasses import replace
+from pathlib import Path
+
+from codemojex.local.telegram.bot_api import BotApi, Request
+from codemojex.local.telegram.chats import Chat
+from codemojex.local.telegram.faults import Fault, FaultInjector, Faults
+from codemojex.local.telegram.files import Upload
+from codemojex.local.telegram.fixtures import Fixtures
+from codemojex.local.telegram.history import EventStreams, History
+from codemojex.local.telegram.model import Event, Message, Raw, User
+from codemojex.local.telegram.updates import Delivery
+from codemojex.local.telegram.world import Counters, Options, World
+
+_LETTERS = string.ascii_letters + string.digits
+
+
+class Simulator(Fixtures, FaultInjector):
+    """Everything that a test or the control API can inspect and change. `LocalTelegram` serves it over HTTP."""
+
+    def __init__(
+        self, token: str | None, state: Path | None, faults: Iterable[Fault], options: Options | None
+    ) -> None:
+        self.token = token or fresh_token()
+        identity = self.token.partition(":")[0]
+        if not identity.isdigit():
+            raise ValueError("a token begins with the bot's numeric id and a colon")
+        settings = options or Options()
+        bot = User(int(identity), "codemojex", username=settings.username, is_bot=True)
+        super().__init__(World(bot, Counters(state), settings))
+        self.faults = Faults(faults)
+        self._api = BotApi(self.world, self.token, self.faults)
+        self.chronicle = History()
+        """Everything the bot did, by number."""
+        self._streams = EventStreams()
+        self.world.listen(None, self._notice)
+        self._url = ""
+
+    @property
+    def url(self) -> str:
+        """The Bot API root, without a trailing slash (``TELEGRAM_API_URL``)."""
+        if not self._url:
+            raise RuntimeError("the local Telegram has not been started: await start() first")
+        return self._url
+
+    @property
+    def requests(self) -> list[Request]:
+        """The request log, oldest first, without the token."""
+        return list(self._api.requests)
+
+    @property
+    def requests_seen(self) -> int:
+        """How many requests came in all, also those the log has forgotten."""
+        return self._api.seen
+
+    # -- chats and files ---------------------------------------------------------------------
+
+    def chat(self, chat_id: int) -> Chat:
+        """A chat the bot knows."""
+        return self.world.chat(chat_id)
+
+    def document(self, message: Message) -> Upload:
+        """The file that a message carries, a picture too."""
+        return self.world.files[message.file_id or ""]
+
+    @property
+    def deliveries(self) -> list[Delivery]:
+        """Every try to hand an update to the webhook, oldest first."""
+        return list(self.world.courier.deliveries)
+
+    def set_privacy(self, on: bool) -> None:
+        """Switch privacy mode, as BotFather does: groups the bot is in keep theirs until it is added again."""
+        self.world.options = replace(self.world.options, privacy=on)
+
+    def events(self) -> AsyncIterator[Event]:
+        """Everything that happens in any chat from now on, by people too; never ends by itself."""
+        return self._streams.open()
+
+    def allow_topics(self) -> None:
+        """Let people have topics in their private chats, as BotFather does."""
+        self.world.options = replace(self.world.options, topics=True)
+
+    def rename(self, username: str) -> None:
+        """Give the bot another name, as BotFather does."""
+        self.world.options = replace(self.world.options, username=username)
+        self.world.bot_raw = {**self.world.bot_raw, "username": username}
+
+    # -- updates ---------------------------------------------------------------------------------
+
+    def pending(self) -> list[Raw]:
+        """Updates no getUpdates has confirmed yet, oldest first."""
+        return self.world.updates.pending()
+
+    @property
+    def polling(self) -> bool:
+        """True while a getUpdates is held open, waiting for the next update."""
+        return self.world.updates.held
+
+    def inject(self, *updates: Raw) -> list[Raw]:
+        """Queue raw updates as they are; one without an ``update_id`` gets the next."""
+        return [self.world.inject(update) for update in updates]
+
+    def release(self) -> None:
+        """Close the connections of every hanging request."""
+        self._api.release()
+
+    # -- inside ----------------------------------------------------------------------------------
+
+    def _notice(self, event: Event) -> None:
+        self.chronicle.note(event)
+        self._streams.put(event)
+
+
+def fresh_token() -> str:
+    """A token of the shape Telegram gives, of no bot in the world."""
+    tail = "".join(secrets.choice(_LETTERS) for _ in range(35))
+    return f"{7_000_000_000 + secrets.randbelow(1_000_000_000)}:{tail}"

@@ -1,0 +1,25 @@
+"""The part of `Game` that chats and participants use. `Game` creates them, so they cannot import it."""
+
+from __future__ import annotations
+
+from typing import Protocol
+
+from codemojex.local.telegram import LocalTelegram
+from codemojex.process.wiring import App
+from codemojex.testing.facts import StoredGame, StoredGuess
+from codemojex.testing.transcript import Transcript
+
+
+class Host(Protocol):
+    """A running system under test. See `Game` for the meaning of each member."""
+
+    telegram: LocalTelegram
+    app: App
+    games: list[StoredGame]
+    transcript: Transcript
+
+    async def rest(self) -> None: ...
+
+    async def guesses_of(self, played: StoredGame) -> list[StoredGuess]: ...
+
+    def name_of(self, id: int) -> str: ...
