@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from codemojex.background.runtime import collecting_little
+from codemojex.background.runtime import reduced_gc
 
 MARKS = {
     "matrix": "runs on another queue server than Valkey, or on another database than SQLite",
@@ -114,7 +114,7 @@ def pytest_collection() -> Generator[None, object, object]:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtestloop() -> Generator[None, object, object]:
     """What was collected is left alone while tests run."""
-    with collecting_little():
+    with reduced_gc():
         return (yield)
 
 

@@ -17,7 +17,7 @@ async def rest(stop: asyncio.Event, seconds: float) -> None:
             await stop.wait()
 
 
-def worth_telling(times: int) -> bool:
+def should_log(times: int) -> bool:
     """Whether to log what has happened so often: the 1st, 2nd, 4th, 8th … time, for trouble comes in storms."""
     return times.bit_count() == 1
 

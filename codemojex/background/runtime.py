@@ -17,7 +17,7 @@ _THRESHOLDS = (20_000, 20, 20)
 
 
 @contextlib.contextmanager
-def collecting_little() -> Iterator[None]:
+def reduced_gc() -> Iterator[None]:
     """What there is by now is left alone until the end, and the rest is looked at less often.
 
     Within another one, what there is stays left alone until the end of that.

@@ -21,7 +21,7 @@ from urllib.parse import urlencode
 import structlog
 from telegram.error import Conflict, InvalidToken, TelegramError
 
-from codemojex.background.retry import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, should_log
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
@@ -202,7 +202,7 @@ class Poller:
                     offset = await self._intake.handle(batch)
             except StoreDown as error:
                 seconds = retry.next_s()
-                if worth_telling(retry.failures):
+                if should_log(retry.failures):
                     log.warning("updates wait at Telegram until the database takes them", error=str(error))
                 if self._stop.is_set():
                     return
@@ -219,7 +219,7 @@ class Poller:
             return
         seconds = self._unmoved.next_s()
         self.trouble = "what was confirmed comes again"
-        if worth_telling(self._unmoved.failures):
+        if should_log(self._unmoved.failures):
             log.warning("updates that were confirmed, or cannot be, come again", times=self._unmoved.failures)
         await rest(self._stop, seconds)
 
@@ -271,7 +271,7 @@ class Poller:
         """Wait before the next poll: as long as Telegram asks, or longer each time."""
         seconds = pause_s(error, self._retry)
         self.trouble = trouble(error)
-        if worth_telling(self._retry.failures):
+        if should_log(self._retry.failures):
             log.warning(event, error=self.trouble, tries=self._retry.failures)
         await rest(self._stop, seconds)
 

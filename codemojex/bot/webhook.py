@@ -24,7 +24,7 @@ from telegram import Bot, WebhookInfo
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.background.batcher import Batcher
-from codemojex.background.retry import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, should_log
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate, Unreadable, is_json, read_update
@@ -185,7 +185,7 @@ class Webhook:
         if _place(told.url) != _place(self._door.url):
             self.is_set, self.trouble = False, "somebody has taken it away, or set another"
             self._lost += 1
-            if worth_telling(self._lost):  # two deployments with one token do this to each other for ever
+            if should_log(self._lost):  # two deployments with one token do this to each other for ever
                 log.warning("the webhook was taken away or changed; setting it again", times=self._lost)
             await self._announce()
             return
@@ -214,7 +214,7 @@ class Webhook:
             except TelegramError as error:
                 seconds = pause_s(error, retry)
                 self.trouble = trouble(error)
-                if worth_telling(retry.failures):
+                if should_log(retry.failures):
                     log.warning("Telegram does not take the webhook; trying on", error=self.trouble)
                 await rest(self._stop, seconds)
             else:

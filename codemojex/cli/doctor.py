@@ -77,7 +77,7 @@ async def _database(settings: Settings) -> list[Finding]:
     findings = [Finding("database", Level.OK, f"{store.name}, schema {revision.head()}"), *storage]
     if missing:
         findings.append(
-            Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", indexes.INDEX_CURE)
+            Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", indexes.INDEX_ADVICE)
         )
     if since is not None:
         seen = f"on since {since:%Y-%m-%d %H:%M} UTC; incoming messages are held"

@@ -207,7 +207,7 @@ def main() -> None:
     make_streams_usable()
     # Games that run and their secrets lie in the home folder; nobody else on this machine may read them.
     os.umask(0o077)
-    with runtime.collecting_little():  # most of what a command loads stays until its end
+    with runtime.reduced_gc():  # most of what a command loads stays until its end
         run(app)
 
 

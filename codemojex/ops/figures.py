@@ -163,7 +163,7 @@ def _of_answers(bot: BotParts) -> Iterator[Metric]:
     answers = bot.answers
     taps = {"sent": answers.sent, "dropped": answers.dropped, "failed": answers.failed}
     yield _count("codemojex_taps", "Answers to taps on buttons, by what became of them.", taps, "outcome")
-    yield _count("codemojex_reassured", "Chats told that their guesses are safe.", bot.reassurer.told)
+    yield _count("codemojex_reassured", "Chats told that their guesses are safe.", bot.outage_notifier.told)
 
 
 def _of_telling(notifier: Notifier) -> Iterator[Metric]:

@@ -15,7 +15,7 @@ import structlog
 from sqlalchemy import Connection
 
 import emq
-from codemojex.background.retry import rest, worth_telling
+from codemojex.background.retry import rest, should_log
 from codemojex.ops.readiness import PartState
 from codemojex.redaction import redacted
 from codemojex.store import heartbeats
@@ -87,7 +87,7 @@ class HeartbeatWriter:
             await self._store.transact(partial(self._record, reports), durable=False)
         except StoreError as error:
             self._failures += 1
-            if worth_telling(self._failures):
+            if should_log(self._failures):
                 log.warning("cannot write heartbeat; retrying", error=str(error), tries=self._failures)
             return False
         self._failures = 0

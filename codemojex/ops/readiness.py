@@ -19,7 +19,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from codemojex.store.heartbeats import Role
-from codemojex.store.indexes import INDEX_CURE
+from codemojex.store.indexes import INDEX_ADVICE
 from codemojex.upkeep.sweeper import Sweeper
 from emq.worker.options import WorkerStats
 
@@ -28,10 +28,10 @@ if TYPE_CHECKING:
     from codemojex.bot.polling import Poller
     from codemojex.bot.record import BotRecord
     from codemojex.bot.webhook import Webhook
-    from codemojex.outbound.callback_answers import Answers
+    from codemojex.outbound.callback_answers import CallbackAnswers
     from codemojex.outbound.notifier import Notifier
     from codemojex.outbound.wakeups import NoticeIntake
-    from codemojex.upkeep.outage_notices import Reassurer
+    from codemojex.upkeep.outage_notices import OutageNotifier
 
 
 # A poll to which nobody writes is answered after 25 s; one that hangs is given up after 35 s.
@@ -135,7 +135,7 @@ def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
     """
     if not server.ready or not missing:
         return server
-    reason = f"indexes are missing: {', '.join(missing)}; {INDEX_CURE}"
+    reason = f"indexes are missing: {', '.join(missing)}; {INDEX_ADVICE}"
     return PartState(server.name, not any(missing.values()), "lacks indexes", reason, server.good_at)
 
 
@@ -206,8 +206,8 @@ class BotParts:
     entry: Poller | Webhook
     record: BotRecord
     intake: Intake
-    answers: Answers
-    reassurer: Reassurer
+    answers: CallbackAnswers
+    outage_notifier: OutageNotifier
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,7 +27,7 @@ log = structlog.get_logger(__name__)
 _WAITS = ("connect_timeout", "read_timeout", "write_timeout", "pool_timeout")
 
 
-class Answers:
+class CallbackAnswers:
     """Answers taps and inline queries, several at once.
 
     Attributes:

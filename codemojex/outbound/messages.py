@@ -40,7 +40,7 @@ class Reaction:
 
 
 @dataclass(frozen=True, slots=True)
-class Chores:
+class Housekeeping:
     """What there is to do in a group once a card is sent.
 
     Attributes:
@@ -68,7 +68,7 @@ class Outgoing(NamedTuple):
         only_there: it is for its topic, and where that is closed or gone for nobody.
         document, picture: sent with ``text`` under it.
         reaction: what else may be done when this is told.
-        chores: what is to be done then.
+        housekeeping: what is to be done then.
     """
 
     chat_id: int
@@ -87,7 +87,7 @@ class Outgoing(NamedTuple):
     document: Document | None = None
     picture: ResultCard | None = None
     reaction: Reaction | None = None
-    chores: Chores | None = None
+    housekeeping: Housekeeping | None = None
 
     @property
     def named(self) -> dict[str, str]:

@@ -33,7 +33,7 @@ from codemojex.outbound.messages import (
 )
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outage import Outage
-from codemojex.outbound.outbox import Outbox, Voices
+from codemojex.outbound.outbox import Outbox, TextsByLanguage
 from codemojex.outbound.reactions import Reactions
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.outbound.send import Sender, TokenRefused, TurnResult
@@ -128,7 +128,7 @@ class Notifier:
         self,
         store: Store,
         bot: Bot,
-        voices: Voices,
+        texts_for: TextsByLanguage,
         options: NotifierOptions | None = None,
         clock: Clock | None = None,
         shared: SharedBudgets | None = None,
@@ -140,7 +140,7 @@ class Notifier:
         self._schedule = ChatSchedule(options.budgets, options.held, dice=options.dice)
         self._telegram = Outage("Telegram", options.dice)
         self._database = Outage("the database", options.dice)
-        self._outbox = Outbox(store, voices, clock, options)
+        self._outbox = Outbox(store, texts_for, clock, options)
         self._sender = Sender(
             bot, self._outbox, self._telegram, self._database, clock, options.send_limit_s, shared
         )
@@ -311,8 +311,8 @@ class Notifier:
         self.counts.note(chat_id, told)
         if isinstance(told.outcome, Sent) and told.message is not None:
             self._react(told.message, now)
-            if told.message.chores is not None and told.outcome.message_id is not None:
-                self._reactions.tidy(chat_id, told.outcome.message_id, told.message.chores)
+            if told.message.housekeeping is not None and told.outcome.message_id is not None:
+                self._reactions.tidy(chat_id, told.outcome.message_id, told.message.housekeeping)
 
     def _heed(self, chat_id: int, answer: Outcome, now: float) -> None:
         """What Telegram's own answer says about the chat."""

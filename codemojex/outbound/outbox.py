@@ -43,7 +43,7 @@ from emq import mint
 UNREACHABLE = "unreachable"
 
 # A language as it is written in the database -> what is said in it.
-Voices = Callable[[str], Texts]
+TextsByLanguage = Callable[[str], Texts]
 
 _BATCH = 500  # chats in one transaction
 
@@ -69,9 +69,11 @@ class ClaimedMessage:
 class Outbox:
     """Takes messages out of the database and writes down what became of them, many chats at a time."""
 
-    def __init__(self, store: Store, voices: Voices, clock: Clock, options: NotifierOptions) -> None:
+    def __init__(
+        self, store: Store, texts_for: TextsByLanguage, clock: Clock, options: NotifierOptions
+    ) -> None:
         self._store = store
-        self._voices = voices
+        self._texts_for = texts_for
         self._clock = clock
         self._tz = options.tz
         self._patience = Timeouts(
@@ -136,7 +138,7 @@ class Outbox:
             selections: dict[int, ChatSelection] = {}
             for chat_id, found in message_groups(tx, there).items():
                 chat = about[chat_id]
-                texts = self._voices(chat.language)
+                texts = self._texts_for(chat.language)
                 selections[chat_id] = selection = ChatSelection(tx, texts, now, self._patience, chat)
                 selection.choose(found)
             draw(tx, list(selections.values()), now)

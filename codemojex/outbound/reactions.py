@@ -9,7 +9,7 @@ from typing import Any
 from telegram import Bot
 from telegram.error import RetryAfter, TelegramError
 
-from codemojex.outbound.messages import Chores, Reaction
+from codemojex.outbound.messages import Housekeeping, Reaction
 from codemojex.telegram_http import wait_s
 
 _MOST = 8  # at once
@@ -32,9 +32,9 @@ class Reactions:
         self._start(self._react(chat_id, reaction), "reaction")
         return True
 
-    def tidy(self, chat_id: int, card: int, chores: Chores) -> None:
+    def tidy(self, chat_id: int, card: int, housekeeping: Housekeeping) -> None:
         """Do what ``card``, a message that was just sent or edited, brings with it. Never waits and never fails."""
-        self._start(self._tidy(chat_id, card, chores), "chores")
+        self._start(self._tidy(chat_id, card, housekeeping), "housekeeping")
 
     def in_flight(self) -> int:
         """Return the number of unfinished reactions and clean-ups."""
@@ -54,13 +54,13 @@ class Reactions:
     async def _react(self, chat_id: int, reaction: Reaction) -> None:
         await self._try(chat_id, self._bot.set_message_reaction(chat_id, reaction.message_id, reaction.emoji))
 
-    async def _tidy(self, chat_id: int, card: int, chores: Chores) -> None:
-        if chores.pins:
+    async def _tidy(self, chat_id: int, card: int, housekeeping: Housekeeping) -> None:
+        if housekeeping.pins:
             await self._try(chat_id, self._bot.pin_chat_message(chat_id, card, disable_notification=True))
-        if chores.unpins is not None:
-            await self._try(chat_id, self._bot.unpin_chat_message(chat_id, message_id=chores.unpins))
-        if chores.removes:  # at most 50, and Telegram takes 100
-            await self._try(chat_id, self._bot.delete_messages(chat_id, chores.removes))
+        if housekeeping.unpins is not None:
+            await self._try(chat_id, self._bot.unpin_chat_message(chat_id, message_id=housekeeping.unpins))
+        if housekeeping.removes:  # at most 50, and Telegram takes 100
+            await self._try(chat_id, self._bot.delete_messages(chat_id, housekeeping.removes))
 
     async def _try(self, chat_id: int, request: Awaitable[bool]) -> None:
         try:

@@ -10,7 +10,7 @@ from sqlalchemy import Connection
 
 from codemojex.game.modes import Mode
 from codemojex.game.scoring import crack
-from codemojex.outbound.messages import Chores, Outgoing, Reaction, guesses_of
+from codemojex.outbound.messages import Housekeeping, Outgoing, Reaction, guesses_of
 from codemojex.play.outbox import cards as cards_
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind
@@ -87,7 +87,7 @@ def show(
         edits=None if anew else card.message_id,
         replaces=card.message_id if anew else None,
         reaction=reaction(results[0]) if len(results) == 1 and _reacts(view, chat) else None,
-        chores=_chores(card, view, results, chat, new=anew or card.message_id is None)
+        housekeeping=_housekeeping(card, view, results, chat, new=anew or card.message_id is None)
         if view.shared
         else None,
     )
@@ -118,19 +118,19 @@ def _reacts(view: CardView, chat: Addressee) -> bool:
     return view.shared and not any(preferences.is_chosen(chat, name, "on") for name in ("quiet", "clean"))
 
 
-def _chores(
+def _housekeeping(
     card: Card, view: CardView, results: Sequence[Notice], chat: Addressee, *, new: bool
-) -> Chores | None:
+) -> Housekeeping | None:
     """What the card of a group brings with it, as the group wants it."""
     # Only admins pin, and they are shown every message.
     pins, on = chat.sees_all and not preferences.is_chosen(chat, "pin", "off"), view.game.open
     guesses = [notice.reply_to for notice in results if notice.reply_to is not None and notice.reply_to > 0]
-    chores = Chores(
+    housekeeping = Housekeeping(
         pins=pins and new and on,
         unpins=card.message_id if pins and not new and not on else None,
         removes=tuple(guesses) if preferences.is_chosen(chat, "clean", "on") else (),
     )
-    return None if chores == Chores() else chores
+    return None if housekeeping == Housekeeping() else housekeeping
 
 
 def _with_guesses(

@@ -13,14 +13,14 @@ import structlog
 from telegram import Bot
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.background.retry import Retry, worth_telling
+from codemojex.background.retry import Retry, should_log
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.ops.readiness import BotParts, OutboundParts
-from codemojex.outbound.callback_answers import Answers
+from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.shared_rate_limits import SharedBudgets
@@ -30,7 +30,7 @@ from codemojex.play.context import AfterCommit, Rules
 from codemojex.process.connections import make_bot
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
-from codemojex.scoring.coach_requests import Questions
+from codemojex.scoring.coach_requests import CoachRequests
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import BadSettings, Settings
 from codemojex.store import deployment
@@ -38,8 +38,8 @@ from codemojex.store.clock import Clock
 from codemojex.store.engine import Store
 from codemojex.telegram_http import pause_s, trouble
 from codemojex.texts import texts_in
-from codemojex.upkeep.outage_notices import Reassurer
-from codemojex.upkeep.requester import Requester
+from codemojex.upkeep.outage_notices import OutageNotifier
+from codemojex.upkeep.privacy_requests import PrivacyWorker
 from emq import mint
 
 log = structlog.get_logger(__name__)
@@ -126,15 +126,15 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> list[Part]:
         if notifier is not None:
             notifier.wake(chats)
 
-    answers = Answers(bot)
-    reassurer = Reassurer(app.store, app.bursts.is_troubled, look_after, app.clock)
+    answers = CallbackAnswers(bot)
+    outage_notifier = OutageNotifier(app.store, app.bursts.is_troubled, look_after, app.clock)
     rules = _rules(app)
-    requester = Requester(app.store, app.announce, rules.mark, settings.daily_tz, app.clock)
-    questions = Questions(GuessLanes(app.queue, settings.coach_queue), app.store)
+    privacy_worker = PrivacyWorker(app.store, app.announce, rules.mark, settings.daily_tz, app.clock)
+    questions = CoachRequests(GuessLanes(app.queue, settings.coach_queue), app.store)
 
     def wake() -> None:
         """Somebody has asked for something that is done beside the game."""
-        requester.wake()
+        privacy_worker.wake()
         questions.wake()
 
     after = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
@@ -145,14 +145,14 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> list[Part]:
     else:
         entry = Poller(source, intake, Handover(app.queue.command, bot.id))
     record = BotRecord(bot, entry if isinstance(entry, Webhook) else None)
-    app.watched.bot = BotParts(entry, record, intake, answers, reassurer)
+    app.watched.bot = BotParts(entry, record, intake, answers, outage_notifier)
     return [
         Part("intake", entry.run, entry.stop),
         Part("updates put off", intake.run, intake.stop),
         Part("record", record.run, record.stop),
         Part("bursts", app.bursts.run, app.bursts.stop),
-        Part("reassurance", reassurer.run, reassurer.stop),
-        Part("requests", requester.run, requester.stop),
+        Part("reassurance", outage_notifier.run, outage_notifier.stop),
+        Part("requests", privacy_worker.run, privacy_worker.stop),
         Part("questions", questions.run, questions.stop),
         Part("answers", answers.run, answers.stop),
     ]
@@ -198,7 +198,7 @@ async def _introduced(bot: Bot) -> None:
             raise
         except TelegramError as error:
             seconds = pause_s(error, retry)
-            if worth_telling(retry.failures):
+            if should_log(retry.failures):
                 log.warning(
                     "Telegram cannot be reached yet; trying on", error=trouble(error), tries=retry.failures
                 )

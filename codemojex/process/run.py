@@ -13,7 +13,7 @@ from dataclasses import asdict, dataclass
 
 import structlog
 
-from codemojex.background.runtime import collecting_little
+from codemojex.background.runtime import reduced_gc
 from codemojex.process.connections import open_connections
 from codemojex.process.supervisor import Part, Supervisor
 from codemojex.process.watchdog import watchdog_fed
@@ -102,7 +102,7 @@ async def run(
         if started is not None:
             started(app, supervisor)
         log.info("running", **asdict(roles), queue=settings.guess_queue)
-        with collecting_little():
+        with reduced_gc():
             async with watchdog_fed():
                 await supervisor.run()
         log.info("stopped")

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from codemojex.background.retry import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, should_log
 from emq.errors import NoServer
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ class ServerGuard:
                 await self._server.ensure()
             except NoServer as error:
                 wait_s = retry.next_s()
-                if worth_telling(retry.failures):
+                if should_log(retry.failures):
                     log.warning("no queue server could be started", error=str(error), times=retry.failures)
             else:
                 retry.succeeded()

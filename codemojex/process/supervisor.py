@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from codemojex.background.retry import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, should_log
 
 if TYPE_CHECKING:
     pass
@@ -108,7 +108,7 @@ class Supervisor:
                 if asyncio.get_running_loop().time() - began > _SOUND_S:
                     retry.succeeded()
                 seconds = retry.next_s()
-                if worth_telling(retry.failures):
+                if should_log(retry.failures):
                     log.exception("a part failed and is started again", part=part.name, times=retry.failures)
             if self._stopping.is_set():
                 return

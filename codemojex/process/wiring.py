@@ -33,9 +33,9 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.settings import Settings
 from codemojex.store.clock import SharedClock
-from codemojex.upkeep.mender import Mender
+from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import RetentionTimes
-from codemojex.upkeep.sweeper import Sweeper, SweepPace
+from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 
 if TYPE_CHECKING:
     from codemojex.outbound.notifier import Notifier
@@ -141,11 +141,13 @@ class App:
         """What every process runs: the sweep, the clock, the embedded server's guard; wake-ups where no notifier is."""
         settings = self.settings
         wakeups = self.queue.queue(settings.notify_queue)
-        mender = Mender(self.store, self.guess_lanes, wakeups, self.announce)
+        reconciler = Reconciler(self.store, self.guess_lanes, wakeups, self.announce)
         kept = RetentionTimes.of(settings)
-        pace = SweepPace(settings.sweep_seconds, settings.sweep_after_seconds, settings.daily_tz, kept)
+        pace = SweepIntervals(settings.sweep_seconds, settings.sweep_after_seconds, settings.daily_tz, kept)
         opening = Opening(self.overrides.usual, self.limits, self.overrides.dice)
-        self.sweeper = Sweeper(self.store, self.guess_lanes, self.announce, pace, mender, self.clock, opening)
+        self.sweeper = Sweeper(
+            self.store, self.guess_lanes, self.announce, pace, reconciler, self.clock, opening
+        )
         self.watched.sweeper = self.sweeper
         parts = [
             Part("sweep", self.sweeper.run, self.sweeper.stop),

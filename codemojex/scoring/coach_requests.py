@@ -12,7 +12,7 @@ from functools import partial
 import structlog
 
 import emq
-from codemojex.background.retry import rest, worth_telling
+from codemojex.background.retry import rest, should_log
 from codemojex.play import coaching
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store, StoreDown
@@ -23,7 +23,7 @@ _AT_ONCE = 500
 _EVERY_S = 5.0
 
 
-class Questions:
+class CoachRequests:
     """Sends questions to the queue whenever somebody has asked, and now and then what was left behind.
 
     Args:
@@ -55,7 +55,7 @@ class Questions:
                 failures = 0
             except (StoreDown, emq.EmqError) as error:
                 failures += 1
-                if worth_telling(failures):
+                if should_log(failures):
                     log.warning("questions to the coach wait for a server", error=str(error), times=failures)
             await rest(self._woken, _EVERY_S)
 

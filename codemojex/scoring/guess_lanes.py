@@ -15,7 +15,7 @@ from collections.abc import Sequence
 import structlog
 
 import emq
-from codemojex.background.retry import rest, worth_telling
+from codemojex.background.retry import rest, should_log
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.settings import Settings
 from emq.errors import MalformedArgument
@@ -160,7 +160,7 @@ class GuessLanes:
                 failures = 0
             except emq.EmqError as error:
                 failures += 1
-                if worth_telling(failures):
+                if should_log(failures):
                     log.warning("which shards there are is not known", error=str(error), times=failures)
             await rest(self._stop, _LOOK_S)
 

@@ -20,7 +20,7 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.background.retry import Retry, rest, worth_telling
+from codemojex.background.retry import Retry, rest, should_log
 from codemojex.logs import named, traced
 from codemojex.metrics import Histogram
 from codemojex.play.lifecycle import scores, settlement
@@ -189,7 +189,7 @@ class ScoreWorker:
             except StoreDown as error:
                 # Failing the jobs would spend their attempts on somebody else's outage.
                 seconds = retry.next_s()
-                if worth_telling(retry.failures):
+                if should_log(retry.failures):
                     log.warning("scores wait until the database takes them", error=str(error))
                 await asyncio.sleep(seconds)
 

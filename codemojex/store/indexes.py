@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     pass
 
 
-INDEX_CURE = "`codemojex db upgrade` makes them"
+INDEX_ADVICE = "`codemojex db upgrade` makes them"
 
 OUTLIVED_INDEXES = {
     "ix_guesses_unqueued": text("DROP INDEX IF EXISTS ix_guesses_unqueued"),
@@ -54,7 +54,7 @@ def missing_indexes(tx: Connection) -> dict[str, bool]:
     return {name: _is_unique(part) for name, part in _described(tx.dialect.name) if name not in there}
 
 
-def mend_indexes(connection: Connection) -> list[str]:
+def repair_indexes(connection: Connection) -> list[str]:
     """Make the indexes that are missing; their names.
 
     Raises:

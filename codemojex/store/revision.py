@@ -29,6 +29,7 @@ from sqlalchemy.sql import column
 from codemojex.store.deployment import has_deleted_games
 from codemojex.store.engine import Store, outage
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
+from codemojex.store.indexes import INDEX_ADVICE
 from codemojex.store.schema import AnySelect, metadata
 from codemojex.store.sqlite import begin, copy, prepare
 from codemojex.store.urls import database_url, shown
@@ -37,12 +38,11 @@ if TYPE_CHECKING:
     from alembic.config import Config
     from alembic.script import ScriptDirectory
 from codemojex.store.indexes import (
-    INDEX_CURE,
     OUTLIVED_INDEXES,
     drop_outlived_indexes,
     has_outlived_indexes,
-    mend_indexes,
     missing_indexes,
+    repair_indexes,
 )
 
 T = TypeVar("T")
@@ -131,7 +131,9 @@ async def check_indexes(store: Store) -> None:
     """
     missing = await store.read(missing_indexes)
     if missing:
-        raise SchemaError(f"The database at {store.name} lacks indexes: {', '.join(missing)}; {INDEX_CURE}.")
+        raise SchemaError(
+            f"The database at {store.name} lacks indexes: {', '.join(missing)}; {INDEX_ADVICE}."
+        )
 
 
 async def check_tables(store: Store) -> None:
@@ -285,7 +287,7 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
             kept = _keep(target, found)
         _run_migrations(connection, tz)
     is_current = _revision(connection) == head()
-    made = mend_indexes(connection) if is_current else []
+    made = repair_indexes(connection) if is_current else []
     dropped = " Dropped obsolete indexes." if found == head() and has_outlived_indexes(connection) else ""
     if is_current and found in (None, head()):
         drop_outlived_indexes(connection)

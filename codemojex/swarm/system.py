@@ -17,7 +17,7 @@ from typing import Any
 
 from pydantic import SecretStr
 
-from codemojex.background.runtime import collecting_little
+from codemojex.background.runtime import reduced_gc
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
 from codemojex.process.connections import usage_of
@@ -188,7 +188,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
         # The first poll of a bot signals nothing here.
         await system.until(lambda: telegram.polling, "the bot did not begin to listen in time")
         # Telegram and the players are in this process: its pauses would count as the bot's.
-        stack.enter_context(collecting_little())
+        stack.enter_context(reduced_gc())
         yield system
 
 

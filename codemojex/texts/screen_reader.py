@@ -34,7 +34,7 @@ _PARTS = regex.compile(
 _KEYS = {"⌫": "key-delete", "🗑": "key-clear", "✅": "key-submit"}
 
 
-class Aloud:
+class ScreenReader:
     """Puts what is sent into words of one language."""
 
     def __init__(self, language: Language) -> None:
@@ -90,6 +90,6 @@ class Aloud:
 
 
 @lru_cache
-def aloud(language: Language) -> Aloud:
+def aloud(language: Language) -> ScreenReader:
     """Puts messages into words of ``language``."""
-    return Aloud(language)
+    return ScreenReader(language)

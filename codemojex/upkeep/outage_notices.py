@@ -22,7 +22,7 @@ _EVERY_S = 1.0
 _CHATS = 100
 
 
-class Reassurer:
+class OutageNotifier:
     """Looks on while the queue is in trouble, and costs nothing while it is not.
 
     Args:
@@ -62,7 +62,9 @@ class Reassurer:
         """Tell the chats that have waited for longer than they would like, some at a time."""
         now = self._clock()
         late = now - timedelta(seconds=_PATIENCE_S)
-        refs = await self._store.transact(lambda tx: outage_notices.reassure(tx, mint, now, late, _CHATS))
+        refs = await self._store.transact(
+            lambda tx: outage_notices.notify_outage(tx, mint, now, late, _CHATS)
+        )
         if refs:
             log.warning("players are told that their guesses wait safely", chats=len(refs))
             self.told += len(refs)

@@ -13,8 +13,8 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import Settings
 from codemojex.store.engine import Store
 from codemojex.upkeep import audit
-from codemojex.upkeep.mender import Mender
-from codemojex.upkeep.sweeper import Sweeper, SweepPace
+from codemojex.upkeep.reconciler import Reconciler
+from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 
 # The action that repairs each audit check.
 _IN_DATABASE = {
@@ -64,9 +64,9 @@ async def repair(
     needed = remaining = await _find(store, lanes, wakeups, now)
 
     pending: list[NoticeRef] = []
-    mender = Mender(store, lanes, wakeups, pending.extend)
-    pace = SweepPace(after_s=0, tz=settings.daily_tz)
-    sweeper = Sweeper(store, lanes, pending.extend, pace, mender, lambda: now)
+    reconciler = Reconciler(store, lanes, wakeups, pending.extend)
+    pace = SweepIntervals(after_s=0, tz=settings.daily_tz)
+    sweeper = Sweeper(store, lanes, pending.extend, pace, reconciler, lambda: now)
     while apply and remaining:  # one pass handles a bounded number of rows
         await sweeper.repair()
         await announce(wakeups.lanes, pending)

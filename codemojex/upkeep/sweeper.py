@@ -17,7 +17,7 @@ from typing import TypeVar
 import structlog
 
 import emq
-from codemojex.background.retry import rest, worth_telling
+from codemojex.background.retry import rest, should_log
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
@@ -29,7 +29,7 @@ from codemojex.play.upkeep import broadcasts, sweep
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
-from codemojex.upkeep.mender import Mender
+from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from emq import mint
 
@@ -47,7 +47,7 @@ Work = Callable[[datetime], Awaitable[None]]
 
 
 @dataclass(frozen=True, slots=True)
-class SweepPace:
+class SweepIntervals:
     """How often to look, how long a guess may lie before it counts as lost, and by which zone a day is over.
 
     Attributes:
@@ -74,7 +74,7 @@ class Sweeper:
 
     Args:
         announce: has chats woken that have something to be told.
-        mender: what else is put right, most of it every ten minutes.
+        reconciler: what else is put right, most of it every ten minutes.
         opening: how games are made that begin by themselves.
 
     Attributes:
@@ -86,8 +86,8 @@ class Sweeper:
         store: Store,
         lanes: GuessLanes,
         announce: Callable[[Sequence[NoticeRef]], None],
-        pace: SweepPace,
-        mender: Mender,
+        pace: SweepIntervals,
+        reconciler: Reconciler,
         clock: Callable[[], datetime] = machine_time,
         opening: Opening | None = None,
     ) -> None:
@@ -96,7 +96,7 @@ class Sweeper:
         self._store = store
         self._lanes = lanes
         self._announce = announce
-        self._mender = mender
+        self._reconciler = reconciler
         self._pace = pace
         self._clock = clock
         self._opening = opening or Opening()
@@ -109,12 +109,12 @@ class Sweeper:
             (self._tell, None),
             (self._remind, None),
             (self._broadcast, None),
-            (mender.mend_notices, _SELDOM),
+            (reconciler.repair_notices, _SELDOM),
             (self._forget, _SELDOM),
             (self._count_points, None),
             (self._move_points, _SELDOM),
             (self._requeue, None),
-            (mender.mend_jobs, _SELDOM),
+            (reconciler.repair_jobs, _SELDOM),
             (self._retention.let_go, None),
         ]
         self._taken_at: dict[Work, datetime] = {}
@@ -128,7 +128,7 @@ class Sweeper:
                 failures = 0
             except _PASSING as error:
                 failures += 1
-                if worth_telling(failures):
+                if should_log(failures):
                     log.warning("the sweep waits for a server", error=str(error), times=failures)
             await rest(self._stop, self._pace.every_s)
 
@@ -149,8 +149,14 @@ class Sweeper:
 
     async def repair(self) -> None:
         """Run only the steps that repair something: no scheduled games, reminders, broadcasts or retention."""
-        now, mender = self._clock(), self._mender
-        for step in (self._settle, self._tell, mender.mend_notices, self._requeue, mender.mend_jobs):
+        now, reconciler = self._clock(), self._reconciler
+        for step in (
+            self._settle,
+            self._tell,
+            reconciler.repair_notices,
+            self._requeue,
+            reconciler.repair_jobs,
+        ):
             await step(now)
 
     def _is_due(self, step: Work, every: timedelta | None, now: datetime) -> bool:
@@ -225,7 +231,7 @@ class Sweeper:
         lost = await self._stuck(cutoff, paused) if paused else lost
         if lost:
             # What never gets its turn is soon among the oldest, so no more are looked at on every beat.
-            await self._mender.clear_astray(lost)
+            await self._reconciler.clear_astray(lost)
         while lost and not self._stop.is_set():
             await self._send(lost, now)
             lost = await self._stuck(cutoff, paused, lost[-1].id) if len(lost) == _BATCH else []

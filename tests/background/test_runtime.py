@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from codemojex.background.runtime import collecting_little
+from codemojex.background.runtime import reduced_gc
 
 
 class _Ring:
@@ -36,7 +36,7 @@ def test_what_was_there_at_the_start_is_left_alone_until_the_end() -> None:
     old = _Ring()
     freed = weakref.ref(old)
     # when
-    with collecting_little():
+    with reduced_gc():
         del old
         gc.collect()
         # then
@@ -52,9 +52,9 @@ def test_what_was_there_at_the_start_is_left_alone_until_the_end() -> None:
 @pytest.mark.usefixtures("nothing_frozen")
 def test_who_was_not_the_first_leaves_the_end_to_the_first() -> None:
     # given
-    with collecting_little():
+    with reduced_gc():
         # when
-        with collecting_little():
+        with reduced_gc():
             pass
         # then: a command that ends in a process of somebody else's costs it nothing
         assert gc.get_freeze_count() > 0
@@ -62,7 +62,7 @@ def test_who_was_not_the_first_leaves_the_end_to_the_first() -> None:
 
 def test_a_ring_made_meanwhile_is_freed() -> None:
     # given
-    with collecting_little():
+    with reduced_gc():
         freed = weakref.ref(_Ring())
         # when
         for _ in range(2 * gc.get_threshold()[0]):

@@ -28,7 +28,7 @@ from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.texts import texts_in
 from codemojex.texts.markup import plain
-from codemojex.upkeep.requester import Requester
+from codemojex.upkeep.privacy_requests import PrivacyWorker
 from tests.play.makers import rows
 
 T0 = datetime(2026, 11, 29, 12, tzinfo=UTC)
@@ -103,7 +103,9 @@ class Desk:
             self.queued.extend, self.told.extend, self.answers.extend, self._reread, lambda: None
         )
         self.intake = Intake(Runner(self.store, rules, after), self.bot)
-        self.requester = Requester(self.store, self.told.extend, rules.mark, self.tz, lambda: self.now)
+        self.privacy_worker = PrivacyWorker(
+            self.store, self.told.extend, rules.mark, self.tz, lambda: self.now
+        )
 
     def _reread(self) -> None:
         self.rereads += 1

@@ -142,7 +142,7 @@ async def test_a_group_speaks_the_language_of_who_opened_its_first_game(desk):
 async def test_everything_stored_about_a_person_is_handed_over_as_a_file(desk):
     # when
     await desk.private(ADA, "/new", NEAR, "/privacy export")
-    await desk.requester.once()
+    await desk.privacy_worker.once()
 
     # then
     [document] = [row for row in await desk.notices(ADA) if row.kind == "document"]
@@ -166,7 +166,7 @@ async def test_a_forgotten_person_leaves_guesses_without_a_name(desk, how):
         await desk.tap(ADA, data[0])
     else:
         await desk.private(ADA, how)
-    await desk.requester.once()
+    await desk.privacy_worker.once()
 
     # then
     assert [row.id < 0 for row in await rows(desk.store, schema.players)] == [True]
@@ -199,7 +199,7 @@ async def test_nobody_forgets_somebody_else(desk):
 async def test_what_is_done_while_somebody_is_being_forgotten_is_forgotten_with_the_rest(desk):
     # when
     await desk.private(ADA, "/new", NEAR, "/privacy forget yes", "/giveup yes", "/new", SECRET)
-    await desk.requester.once()
+    await desk.privacy_worker.once()
 
     # then
     assert await desk.guesses() == [NEAR, SECRET]

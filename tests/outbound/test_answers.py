@@ -11,7 +11,7 @@ from structlog.testing import capture_logs
 
 from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.local.telegram.model import EventKind
-from codemojex.outbound.callback_answers import Answers
+from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.play.outbox.buttons import CallbackAnswer
 from tests.outbound.desk import make_bot, until
 
@@ -25,10 +25,10 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
 
 
 @contextlib.asynccontextmanager
-async def answering(tg: LocalTelegram, **options: float) -> AsyncIterator[Answers]:
+async def answering(tg: LocalTelegram, **options: float) -> AsyncIterator[CallbackAnswers]:
     """Answers at work."""
     async with make_bot(tg) as bot:
-        answers = Answers(bot, **options)  # type: ignore[arg-type]
+        answers = CallbackAnswers(bot, **options)  # type: ignore[arg-type]
         run = asyncio.create_task(answers.run())
         try:
             yield answers

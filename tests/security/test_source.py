@@ -193,7 +193,7 @@ def test_one_file_prints_what_commands_say():
 def test_no_handler_steers_the_queue():
     for path in (ROOT / "codemojex/bot").rglob("*.py"):
         names = {getattr(node, "module", "") or "" for node in ast.walk(_tree(path))}
-        assert not names & {"emq", "codemojex.scoring.bursts", "codemojex.upkeep.mender"}, path
+        assert not names & {"emq", "codemojex.scoring.bursts", "codemojex.upkeep.reconciler"}, path
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import postgres
 from codemojex.store.engine import open_store
-from codemojex.upkeep.sweeper import Sweeper, SweepPace
+from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, group, seat
 from tests.system.deployment import until
 from tests.system.test_bursts import running
@@ -122,7 +122,7 @@ async def test_a_game_that_cannot_be_settled_holds_up_no_other_and_no_other_step
         return settle(tx, game_id, *more, **options)
 
     monkeypatch.setattr(settlement, "settle", fail)
-    sweeper = Sweeper(store, Away(), lambda refs: None, SweepPace(), Idle(), lambda: LATER)
+    sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
 
     # when
     with pytest.raises(ValueError, match="nobody can read"):

@@ -32,7 +32,7 @@ async def admitted(table: Table, count: int) -> list[GuessJob]:
 
 
 @asynccontextmanager
-async def running(part: Bursts | ScoreWorker | outage_notices.Reassurer) -> AsyncIterator[None]:
+async def running(part: Bursts | ScoreWorker | outage_notices.OutageNotifier) -> AsyncIterator[None]:
     """Run a part for a while; stop it well at the end."""
     task = asyncio.create_task(part.run())
     try:
@@ -277,10 +277,10 @@ async def test_players_whose_guesses_the_queue_refuses_are_told_that_they_are_sa
     bursts = Bursts(Refuses(), store, PATIENCE)
     assert not bursts.is_troubled()
     told: list[int] = []
-    reassuring = outage_notices.Reassurer(store, bursts.is_troubled, told.extend)
+    notifying = outage_notices.OutageNotifier(store, bursts.is_troubled, told.extend)
 
     # when
-    async with running(bursts), running(reassuring):
+    async with running(bursts), running(notifying):
         bursts.add(await admitted(table, 1))
 
         # then

@@ -22,8 +22,8 @@ from codemojex.settings import Settings
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.testing import queues
-from codemojex.upkeep.mender import Mender
-from codemojex.upkeep.sweeper import Sweeper, SweepPace
+from codemojex.upkeep.reconciler import Reconciler
+from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.keys import Keyspace
 from emq.queue.admin import Admin
 from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, SECRET, T0, Table, group, rows, seat
@@ -65,14 +65,14 @@ class Bench:
         return {bad.name for bad in report.violations}
 
     @property
-    def mender(self) -> Mender:
+    def reconciler(self) -> Reconciler:
         wakeups = self.conn.queue(self.settings.notify_queue)
-        return Mender(self.store, self.lanes, wakeups, self.woken.extend)
+        return Reconciler(self.store, self.lanes, wakeups, self.woken.extend)
 
     async def sweep(self) -> None:
         """One round of a sweep that has just started."""
         await Sweeper(
-            self.store, self.lanes, self.woken.extend, SweepPace(), self.mender, lambda: LATER
+            self.store, self.lanes, self.woken.extend, SweepIntervals(), self.reconciler, lambda: LATER
         ).once()
 
     async def everything(self) -> tuple[object, ...]:
@@ -281,7 +281,9 @@ async def test_damage_is_named_put_right_by_one_round_and_gone(bench: Bench, dam
 
 async def test_a_guess_whose_job_is_in_no_set_is_sent_again_by_the_next_beat(bench: Bench) -> None:
     # given: a sweep that has just mended everything, and will not for ten minutes
-    sweeper = Sweeper(bench.store, bench.lanes, bench.woken.extend, SweepPace(), bench.mender, lambda: LATER)
+    sweeper = Sweeper(
+        bench.store, bench.lanes, bench.woken.extend, SweepIntervals(), bench.reconciler, lambda: LATER
+    )
     await sweeper.once()
     await _astray(bench)
 
@@ -301,8 +303,8 @@ async def test_who_is_in_order_is_left_alone(bench: Bench) -> None:
     before = await bench.everything()
 
     # when
-    await bench.mender.mend_notices(LATER)
-    await bench.mender.mend_jobs(LATER)
+    await bench.reconciler.repair_notices(LATER)
+    await bench.reconciler.repair_jobs(LATER)
 
     # then
     assert await bench.everything() == before

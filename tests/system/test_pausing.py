@@ -19,8 +19,8 @@ from codemojex.scoring.guess_lanes import GuessLanes, lane_of
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.settings import Settings
 from codemojex.store.engine import Store
-from codemojex.upkeep.mender import Mender
-from codemojex.upkeep.sweeper import Sweeper, SweepPace
+from codemojex.upkeep.reconciler import Reconciler
+from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.ids import group_number
 from tests.commands import codemojex_here
 from tests.play.makers import ADA, BO, MISS, SECRET, T0, WRONG, Table, group, seat
@@ -95,7 +95,7 @@ async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_l
         lanes = GuessLanes(conn, queue)
         await lanes.pause(ADA.id)
         await put(table, lanes, ADA, BO)
-        sweeper = Sweeper(store, lanes, lambda refs: None, SweepPace(), Idle(), lambda: table.at(60))
+        sweeper = Sweeper(store, lanes, lambda refs: None, SweepIntervals(), Idle(), lambda: table.at(60))
         stamps = [row.enqueued_at for row in await table.guesses()]
         admin = conn.queue(queue).admin
         assert await admin.drain(lanes=True) == 2
@@ -117,16 +117,16 @@ async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_l
         assert await lanes.waiting(ADA.id) == 1
 
 
-class Idle(Mender):
+class Idle(Reconciler):
     """Mends nothing."""
 
     def __init__(self) -> None:
         pass
 
-    async def mend_notices(self, now: datetime) -> None:
+    async def repair_notices(self, now: datetime) -> None:
         pass
 
-    async def mend_jobs(self, now: datetime) -> None:
+    async def repair_jobs(self, now: datetime) -> None:
         pass
 
     async def clear_astray(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
@@ -149,7 +149,7 @@ async def test_games_end_while_the_queue_does_not_answer(store: Store) -> None:
     await table.score(await table.guess(SECRET))
     lost = await seat(store, (BO,))
     await lost.guess(MISS, BO)
-    sweeper = Sweeper(store, Away(), lambda refs: None, SweepPace(), Idle(), lambda: LATER)
+    sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
 
     # when
     with pytest.raises(emq.NotSent):

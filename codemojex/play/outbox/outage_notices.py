@@ -16,7 +16,9 @@ from codemojex.store.schema import told_once as told
 _SUBJECT = "safe:"
 
 
-def reassure(tx: Connection, mint: Mint, now: datetime, older_than: datetime, limit: int) -> list[NoticeRef]:
+def notify_outage(
+    tx: Connection, mint: Mint, now: datetime, older_than: datetime, limit: int
+) -> list[NoticeRef]:
     """Write a ``safe`` notice for chats with guesses that the queue has not taken for a while.
 
     A chat is told once for the oldest guess that waits there, whoever asks and however often: so once in an

@@ -19,10 +19,10 @@ async def table(store):
     return await seat(store, (ADA, BO))
 
 
-async def reassure(table, seconds: float, limit: int = 10) -> list[int]:
+async def notify_outage(table, seconds: float, limit: int = 10) -> list[int]:
     """The chats told at this moment; a guess may take three seconds."""
     now, late = table.at(seconds), table.at(seconds - 3)
-    refs = await table.store.transact(lambda tx: outage_notices.reassure(tx, mint, now, late, limit))
+    refs = await table.store.transact(lambda tx: outage_notices.notify_outage(tx, mint, now, late, limit))
     return [ref.chat_id for ref in refs]
 
 
@@ -31,7 +31,7 @@ async def test_a_guess_that_waits_is_told_of_once_however_often_somebody_looks(t
     await table.guess(seconds=1)
 
     # when
-    told = [await reassure(table, seconds) for seconds in (2, 5, 6, 60)]
+    told = [await notify_outage(table, seconds) for seconds in (2, 5, 6, 60)]
 
     # then
     assert told == [[], [ADA.id], [], []]
@@ -40,27 +40,27 @@ async def test_a_guess_that_waits_is_told_of_once_however_often_somebody_looks(t
 async def test_guesses_that_come_later_in_the_same_outage_are_not_told_of_again(table):
     # given
     await table.guess(seconds=1)
-    await reassure(table, 5)
+    await notify_outage(table, 5)
 
     # when
     await table.guess(NEAR[::-1], BO, seconds=6)
 
     # then
-    assert await reassure(table, 20) == []
+    assert await notify_outage(table, 20) == []
 
 
 async def test_the_next_outage_is_told_of_again(table):
     # given: the first is over
     first = await table.guess(seconds=1)
-    await reassure(table, 5)
+    await notify_outage(table, 5)
     await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id], table.at(7)))
-    assert await reassure(table, 20) == []
+    assert await notify_outage(table, 20) == []
 
     # when
     await table.guess(NEAR[::-1], seconds=30)
 
     # then
-    assert await reassure(table, 40) == [ADA.id]
+    assert await notify_outage(table, 40) == [ADA.id]
 
 
 async def test_guesses_that_were_scored_meanwhile_are_not_told_of(table):
@@ -68,7 +68,7 @@ async def test_guesses_that_were_scored_meanwhile_are_not_told_of(table):
     await table.score(await table.guess(seconds=1), seconds=2)
 
     # then
-    assert await reassure(table, 10) == []
+    assert await notify_outage(table, 10) == []
 
 
 async def test_more_chats_than_fit_come_with_the_next_look(table):
@@ -77,7 +77,7 @@ async def test_more_chats_than_fit_come_with_the_next_look(table):
         await table.guess(f"{NEAR[n:]}{NEAR[:n]}", seconds=1, chat_id=GROUP + n)
 
     # when
-    told = [await reassure(table, 5, limit=2) for _ in range(3)]
+    told = [await notify_outage(table, 5, limit=2) for _ in range(3)]
 
     # then
     assert [len(chats) for chats in told] == [2, 1, 0]
@@ -98,7 +98,7 @@ async def test_what_they_are_told_counts_their_guesses(table, language, one, mor
     await table.guess(NEAR[::-1], seconds=1)
 
     # when
-    await reassure(table, 5)
+    await notify_outage(table, 5)
 
     # then
     [notice] = [row for row in await rows(table.store, schema.notices) if row.kind == "safe"]

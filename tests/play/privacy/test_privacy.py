@@ -27,7 +27,7 @@ from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
-from codemojex.upkeep.requester import Requester
+from codemojex.upkeep.privacy_requests import PrivacyWorker
 from tests.play.makers import (
     BO,
     CY,
@@ -293,17 +293,17 @@ async def _asks(store, kind, person=ZED):
         requests.ask(tx, Request(player.id, kind, "You are forgotten."), LATER)
 
     await store.transact(ask)
-    return Requester(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
+    return PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
 
 
 async def test_a_long_history_is_forgotten_bit_by_bit_and_as_wholly(store, monkeypatch):
     # given: so little counts as long
     monkeypatch.setattr(forget_, "SOME", 2)
     crowd, _ = await live(store)
-    requester = await _asks(store, RequestKind.FORGET)
+    privacy_worker = await _asks(store, RequestKind.FORGET)
 
     # when
-    await requester.once()
+    await privacy_worker.once()
 
     # then
     left = [row for row in await _everything(store) if any(word in row for word in WORDS)]
@@ -323,7 +323,7 @@ async def test_what_was_asked_for_goes_on_in_another_process_where_it_was(store)
     assert len(await rows(store, schema.requests)) == 1
 
     # when
-    second = Requester(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
+    second = PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
     await second.once()
 
     # then

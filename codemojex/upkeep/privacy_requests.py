@@ -43,7 +43,7 @@ _ROWS_A_FILE = 10_000
 _AGAIN_S = 600.0
 
 
-class Requester:
+class PrivacyWorker:
     """Goes through the requests until stopped.
 
     Args:

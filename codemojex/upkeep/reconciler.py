@@ -29,7 +29,7 @@ log = structlog.get_logger(__name__)
 _BATCH = 1_000
 
 
-class Mender:
+class Reconciler:
     """Mends rows and jobs, a bounded number each time.
 
     Args:
@@ -50,7 +50,7 @@ class Mender:
         self._wakeups = wakeups
         self._announce = announce
 
-    async def mend_notices(self, now: datetime) -> None:
+    async def repair_notices(self, now: datetime) -> None:
         """What was sent counts as told, what nobody will ever read is dropped, and chats that wait for long are woken.
 
         Raises:
@@ -66,7 +66,7 @@ class Mender:
         _say("messages that were sent twice without an answer count as told", given_up)
         self._announce(await self._overdue(now))
 
-    async def mend_jobs(self, now: datetime) -> None:
+    async def repair_jobs(self, now: datetime) -> None:
         """Every guess without a score has a job that somebody can claim, and chats that wait have their wake-up.
 
         Raises:
