@@ -1,4 +1,4 @@
-"""The guess path: players, rooms, games, guesses, updates, poison, notices."""
+"""Create the core tables: players, rooms, games, guesses, updates, poison and notices."""
 
 from __future__ import annotations
 

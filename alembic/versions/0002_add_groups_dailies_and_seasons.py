@@ -1,4 +1,4 @@
-"""The whole game: groups and their settings, link rooms, dailies, pins, hints, votes, composers, seasons."""
+"""Add groups and their settings, link rooms, dailies, pins, hints, votes, composers and seasons."""
 
 from __future__ import annotations
 

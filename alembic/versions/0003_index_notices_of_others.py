@@ -1,4 +1,4 @@
-"""An index of what was told to others than its player, so that strangers are forgotten without a long look."""
+"""Index the notices sent to a chat other than their player's, so that deleting idle players needs no table scan."""
 
 from __future__ import annotations
 

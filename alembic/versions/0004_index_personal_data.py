@@ -1,6 +1,6 @@
-"""What belongs to a person is found by an index; guesses of dropped notices are marked; replies keep no words.
+"""Index rows by player, mark the guesses of dropped notices, and remove the text of stored replies.
 
-Whoever asks to be forgotten, or to have what is stored, is answered without a look at everybody else's rows.
+The indexes let export and deletion requests run without table scans.
 """
 
 from __future__ import annotations

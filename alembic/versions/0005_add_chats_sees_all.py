@@ -1,4 +1,4 @@
-"""Whether the bot is shown every message of a group: privacy mode is off there, or it is an admin."""
+"""Add `chats.sees_all`: whether the bot receives every message in a group, as an admin or with privacy mode off."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who was forgotten in the middle of a game of several goes on where they were, should they come back to it."""
+"""Add pseudonyms, so that a player who was forgotten during a multiplayer game resumes it on returning."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A row for the database as a whole: which bot it belongs to, and when somebody last proved that it can be written."""
+"""Add the single-row `deployment` table: the bot that owns the database, and the time of the last write check."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What people ask for that takes longer the more they have played is noted, and done beside the game."""
+"""Add the `requests` table, so that data exports and deletions can run in the background."""
 
 from __future__ import annotations
 

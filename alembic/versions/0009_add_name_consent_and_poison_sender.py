@@ -1,4 +1,7 @@
-"""Who may be named on everybody's board, which is nobody who was not asked; and who sent what was set aside."""
+"""Record consent to be named on the global leaderboard, and the sender of each poison update.
+
+Existing players have not been asked, so they start without consent.
+"""
 
 from __future__ import annotations
 

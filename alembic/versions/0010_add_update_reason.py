@@ -1,4 +1,4 @@
-"""Why an update came to nothing, beside what became of it."""
+"""Add `updates.reason`: why an update was refused or ignored."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Levels with shorter codes below those there were, which keep their rules under new names.
+"""Rename the existing levels to make room for levels with shorter codes. Their rules do not change.
 
-A crack is a guess with every symbol in its place, however many that are.
+A guess is now correct when all of its symbols are exact, whatever the length of the code.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Who has asked the coach in which game."""
+"""Add the `coachings` table, which records who asked the coach in which game."""
 
 from __future__ import annotations
 

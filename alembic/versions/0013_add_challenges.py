@@ -1,4 +1,4 @@
-"""The code of a finished game can be passed on to friends, who play it in games of their own."""
+"""Add challenges, with which friends replay a finished game's code in games of their own."""
 
 from __future__ import annotations
 

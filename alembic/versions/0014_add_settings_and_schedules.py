@@ -1,4 +1,4 @@
-"""What people and groups have chosen that has no column of its own, and what their rooms are due for."""
+"""Add settings columns for players and chats, the size at which a room starts, and the `schedules` table."""
 
 from __future__ import annotations
 

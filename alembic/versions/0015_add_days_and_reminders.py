@@ -1,6 +1,6 @@
-"""Every day that somebody has finished, with their streak as of then; who wants to be reminded; how many did how well.
+"""Add finished days with their streaks, daily result counts, and reminders.
 
-Streaks are counted anew, since one missed day in seven does not break them any more: nobody's becomes shorter.
+Streaks are recounted, because one missed day in seven no longer breaks them. No streak becomes shorter.
 """
 
 from __future__ import annotations

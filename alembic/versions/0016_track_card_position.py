@@ -1,4 +1,4 @@
-"""What lies below a card, so that it is sent anew before it is out of sight; and in which topic it stands."""
+"""Record a card's topic and the messages below it, so that it is sent again before it scrolls out of view."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Ratings instead of sums of points: what everybody has played is rated in the order of time.
+"""Replace season points with ratings, computed from all finished games in chronological order.
 
-The formula is the program's own, and goes on with these ratings: a copy here would rate one history in two ways.
+This migration calls the application's rating formula. With a copy, past and future games could be rated differently.
 """
 
 from __future__ import annotations

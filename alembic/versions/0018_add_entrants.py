@@ -1,4 +1,4 @@
-"""Who plays the puzzle of a day from the post of a group, and so stands on it."""
+"""Add the `entrants` table: the players who joined a daily from a group's post and are listed on it."""
 
 from __future__ import annotations
 

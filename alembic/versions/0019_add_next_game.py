@@ -1,4 +1,4 @@
-"""The game that somebody wants next, while another one is on in their group."""
+"""Add `games.next`: the options requested for the next game while another is running in the group."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""What is left of old games, and since when everything is there. A version before keeps working beside it."""
+"""Add the totals of deleted games, and the times from which the history is complete.
+
+Processes that use the previous revision keep working.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""One index for guesses that wait for anything. Those that it replaces are still there for the version before."""
+"""Add one partial index for all pending guesses.
+
+The indexes that it replaces remain, for processes that use the previous revision.
+"""
 
 from __future__ import annotations
 

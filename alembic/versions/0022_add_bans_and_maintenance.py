@@ -1,4 +1,7 @@
-"""Who may not play, and whether the bot is in maintenance. A version before keeps working beside it."""
+"""Add bans and maintenance mode.
+
+Processes that use the previous revision keep working.
+"""
 
 from __future__ import annotations
 

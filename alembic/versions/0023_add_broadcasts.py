@@ -1,4 +1,7 @@
-"""What an operator has everybody told. A version before keeps working beside it."""
+"""Add operator broadcasts.
+
+Processes that use the previous revision keep working.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Up to when the audit has found nothing. A version before keeps working beside it."""
+"""Add `deployment.verified_at`: the time up to which the audit found no violations.
+
+Processes that use the previous revision keep working.
+"""
 
 from __future__ import annotations
 
