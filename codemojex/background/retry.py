@@ -18,7 +18,7 @@ async def rest(stop: asyncio.Event, seconds: float) -> None:
 
 
 def should_log(times: int) -> bool:
-    """Whether to log what has happened so often: the 1st, 2nd, 4th, 8th … time, for trouble comes in storms."""
+    """Return whether to log the nth occurrence of an event: only the 1st, 2nd, 4th, 8th and so on."""
     return times.bit_count() == 1
 
 

@@ -18,9 +18,9 @@ _THRESHOLDS = (20_000, 20, 20)
 
 @contextlib.contextmanager
 def reduced_gc() -> Iterator[None]:
-    """What there is by now is left alone until the end, and the rest is looked at less often.
+    """Freeze the existing objects and collect new garbage less often, until the block ends.
 
-    Within another one, what there is stays left alone until the end of that.
+    In nested use, objects stay frozen until the outermost block ends.
     """
     before = gc.get_threshold()
     gc.freeze()  # without a look before: what was loaded so far has no cycles that nobody holds

@@ -28,10 +28,10 @@ _WAITS = ("connect_timeout", "read_timeout", "write_timeout", "pool_timeout")
 
 
 class CallbackAnswers:
-    """Answers taps and inline queries, several at once.
+    """Answer button presses and inline queries concurrently.
 
     Attributes:
-        sent, dropped, failed: how many answers Telegram took, gave way to newer ones, and came to nothing.
+        sent, dropped, failed: counts of answers that were accepted, displaced by newer ones, or unsuccessful.
     """
 
     def __init__(self, bot: Bot, *, bound: int = 1_000, parallel: int = 8, limit_s: float = 5.0) -> None:

@@ -41,12 +41,12 @@ class Reaction:
 
 @dataclass(frozen=True, slots=True)
 class Housekeeping:
-    """What there is to do in a group once a card is sent.
+    """The follow-up actions in a group after a card is sent.
 
     Attributes:
-        pins: the message that shows it is pinned.
-        unpins: one that is pinned no more.
-        removes: guesses that stand on the card.
+        pins: whether to pin the new message.
+        unpins: the id of a message to unpin.
+        removes: the ids of guess messages to delete, because the card now shows them.
     """
 
     pins: bool = False

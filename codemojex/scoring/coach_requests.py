@@ -24,10 +24,10 @@ _EVERY_S = 5.0
 
 
 class CoachRequests:
-    """Sends questions to the queue whenever somebody has asked, and now and then what was left behind.
+    """Enqueue coach requests when they are made, and periodically any that are still unanswered.
 
     Args:
-        lanes: of the coach's queue; a player's questions wait behind their own alone.
+        lanes: the lanes of the coach's queue, one per player.
     """
 
     def __init__(self, lanes: GuessLanes, store: Store) -> None:

@@ -55,10 +55,10 @@ def missing_indexes(tx: Connection) -> dict[str, bool]:
 
 
 def repair_indexes(connection: Connection) -> list[str]:
-    """Make the indexes that are missing; their names.
+    """Create the missing indexes and return their names.
 
     Raises:
-        SchemaError: rows are there twice that must not be.
+        SchemaError: duplicate rows prevent a unique index.
     """
     dialect = connection.dialect.name
     there = set(connection.execute(_THERE[dialect]).scalars())

@@ -35,7 +35,7 @@ _KEYS = {"⌫": "key-delete", "🗑": "key-clear", "✅": "key-submit"}
 
 
 class ScreenReader:
-    """Puts what is sent into words of one language."""
+    """Convert messages to plain words in one language."""
 
     def __init__(self, language: Language) -> None:
         self._language = language

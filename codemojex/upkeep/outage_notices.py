@@ -23,11 +23,11 @@ _CHATS = 100
 
 
 class OutageNotifier:
-    """Looks on while the queue is in trouble, and costs nothing while it is not.
+    """Write outage notices while the queue is unavailable. It makes no queries while the queue is healthy.
 
     Args:
-        is_troubled: whether guesses may wait that the queue has not taken.
-        wake: has the notifier look after chats; the queue, which is away, cannot.
+        is_troubled: returns whether there may be guesses that the queue has not accepted.
+        wake: wakes the notifier directly, since the queue cannot.
     """
 
     def __init__(

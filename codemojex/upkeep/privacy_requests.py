@@ -44,11 +44,11 @@ _AGAIN_S = 600.0
 
 
 class PrivacyWorker:
-    """Goes through the requests until stopped.
+    """Process privacy requests until stopped.
 
     Args:
-        announce: has chats woken that have something to be told.
-        mark: what is kept of somebody who is forgotten, see `pseudonyms`.
+        announce: wakes the chats of the given notices.
+        mark: computes the mark that remains of a forgotten player; see `pseudonyms`.
         tz: DAILY_TZ.
     """
 

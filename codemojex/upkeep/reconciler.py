@@ -30,12 +30,12 @@ _BATCH = 1_000
 
 
 class Reconciler:
-    """Mends rows and jobs, a bounded number each time.
+    """Repair a bounded number of rows and jobs on each call.
 
     Args:
-        lanes: where guesses wait.
-        wakeups: the queue of wake-ups.
-        announce: has chats woken whose notices these are.
+        lanes: the queues of guesses.
+        wakeups: the queue of notifier wake-ups.
+        announce: wakes the chats of the given notices.
     """
 
     def __init__(

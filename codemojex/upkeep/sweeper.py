@@ -48,10 +48,13 @@ Work = Callable[[datetime], Awaitable[None]]
 
 @dataclass(frozen=True, slots=True)
 class SweepIntervals:
-    """How often to look, how long a guess may lie before it counts as lost, and by which zone a day is over.
+    """Timing settings of the sweep.
 
     Attributes:
-        kept: for how long what is over is kept.
+        every_s: the interval between sweeps.
+        after_s: how long a guess may be pending before it counts as lost.
+        tz: the time zone in which a daily ends.
+        kept: the retention periods.
     """
 
     every_s: float = 5.0

@@ -19,14 +19,13 @@ _SUBJECT = "safe:"
 def notify_outage(
     tx: Connection, mint: Mint, now: datetime, older_than: datetime, limit: int
 ) -> list[NoticeRef]:
-    """Write a ``safe`` notice for chats with guesses that the queue has not taken for a while.
+    """Write a ``safe`` notice for each chat with guesses that the queue has not accepted in time.
 
-    A chat is told once for the oldest guess that waits there, whoever asks and however often: so once in an
-    outage.
+    A chat gets one notice for its oldest pending guess, however often this runs, and so one per outage.
 
     Args:
-        older_than: guesses admitted later may still be on their way.
-        limit: chats at most; the others come with the next call.
+        older_than: guesses admitted after this time are ignored, because they may still be in flight.
+        limit: the maximum number of chats. The next call handles the rest.
     """
     waiting = (
         select(guesses.c.chat_id, guesses.c.thread_id)
