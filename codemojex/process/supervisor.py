@@ -5,15 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 import structlog
 
 from codemojex.background.retry import Retry, rest, should_log
-
-if TYPE_CHECKING:
-    pass
-
 
 log = structlog.get_logger(__name__)
 

@@ -10,11 +10,6 @@ import contextlib
 import os
 import socket
 from collections.abc import AsyncIterator
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    pass
-
 
 _OFTEN = 3  # times within the time after which systemd restarts a silent process
 

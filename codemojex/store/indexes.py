@@ -6,7 +6,6 @@ A missing unique index makes the upserts that depend on it fail. Any other missi
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from sqlalchemy import (
     Connection,
@@ -23,10 +22,6 @@ from codemojex.store.errors import (
     SchemaError,
 )
 from codemojex.store.schema import metadata
-
-if TYPE_CHECKING:
-    pass
-
 
 INDEX_ADVICE = "`codemojex db upgrade` makes them"
 

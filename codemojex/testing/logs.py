@@ -6,15 +6,11 @@ import contextlib
 import io
 import logging
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 import structlog
 
 from codemojex.logs import start_logs
 from codemojex.settings import Settings
-
-if TYPE_CHECKING:
-    pass
 
 
 class Log:

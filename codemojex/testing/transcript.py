@@ -3,13 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 from codemojex.local.telegram import Event, EventKind
-
-if TYPE_CHECKING:
-    pass
-
 
 _DID = {
     EventKind.MESSAGE: "",

@@ -4,13 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import TYPE_CHECKING
 
 from codemojex.local.telegram.model import Message, Raw
 from codemojex.local.telegram.refusals import bad_request, forbidden, migrated
-
-if TYPE_CHECKING:
-    pass
 
 _MOST_STATES = 1_000
 

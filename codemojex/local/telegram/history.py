@@ -7,13 +7,8 @@ import weakref
 from collections import deque
 from collections.abc import AsyncIterator
 from itertools import islice
-from typing import TYPE_CHECKING
 
 from codemojex.local.telegram.model import Event
-
-if TYPE_CHECKING:
-    pass
-
 
 _KEPT = 50_000
 _MOST = 1_000

@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from codemojex.local.telegram.chats import Chat, Status
 from codemojex.local.telegram.model import Raw
-
-if TYPE_CHECKING:
-    pass
-
 
 ANONYMOUS: Raw = {
     "id": 1087968824,

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import orjson
 
-if TYPE_CHECKING:
-    pass
 from codemojex.local.telegram.refusals import Refusal, bad_request
 
 Reader = Callable[[str, Any], Any]
