@@ -9,6 +9,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
 async def test_pins_fill_their_positions(game):
+    """Pins fill their positions until the game ends, and the merged guess is validated."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎", "/pin 3 🍇")
@@ -82,6 +83,7 @@ async def test_pins_end_with_the_game(game):
 
 
 async def test_two_hints_name_two_symbols_of_the_secret_and_cost_sixty_each(game):
+    """A hint names one symbol of the secret. Each of the two hints costs 60 points of the final best."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new 15")

@@ -16,6 +16,7 @@ MISS = "🥝🍑🍋🍉🍈🍐"  # 0
 
 
 async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
+    """Classic mode reports the total, percentage, best and rank, but no per-position marks."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -33,6 +34,7 @@ async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
 
 
 async def test_six_right_end_the_game_and_show_secret_and_nonce(game):
+    """The earliest admitted correct guess wins and ends the game. Later guesses do not count."""
     # given
     bo = await game.person("Bo")
     await bo.says("/new")
@@ -49,6 +51,7 @@ async def test_six_right_end_the_game_and_show_secret_and_nonce(game):
 
 
 async def test_giving_up_alone_asks_once_and_then_ends_the_game(game):
+    """A solo player confirms /giveup. With several players it takes a majority, and an admin has one vote."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -130,6 +133,7 @@ async def test_there_is_one_game_at_a_time(game):
 
 
 async def test_the_commitment_shown_at_the_start_is_that_of_the_secret_shown_at_the_end(game):
+    """The commitment is shown at the start, and the secret and nonce at the end."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -185,6 +189,7 @@ async def test_an_open_game_cannot_be_verified(game):
     ],
 )
 async def test_what_is_no_guess_is_refused_with_the_reason_and_costs_nothing(game, text, reason):
+    """A guess needs one distinct keyboard symbol per position. A refusal names the reason and position."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -215,6 +220,7 @@ async def test_a_guess_may_be_written_in_many_ways(game, text):
 
 @pytest.mark.game(guesses_per_second=1, guesses_burst=3)
 async def test_a_flood_is_slowed_down_and_told_once(game):
+    """The limit is one guess per second. A flood gets one warning."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")

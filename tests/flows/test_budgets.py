@@ -15,6 +15,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 
 async def test_sixty_guesses_at_once_are_all_scored_and_shown_and_a_guess_elsewhere_is_answered_at_once(game):
+    """Rate limits apply per chat, so one chat's flood delays no other."""
     # given
     names = [f"P{n}" for n in range(20)]
     group = await game.group("Storm", *names)

@@ -17,6 +17,7 @@ def cards(chat) -> list[str]:
 
 
 async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
+    """Each game has one card per chat. It is sent again when it has scrolled out of view."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new pegs")

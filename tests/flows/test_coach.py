@@ -9,6 +9,7 @@ FAR = "🍋🍉🍎🍌🍇🍓"
 
 
 async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
+    """In a game the coach gives the number of possible codes and one deduction. Later it rates each guess."""
     # given
     ada = await game.person("Ada")
     await ada.says("/coach")

@@ -8,6 +8,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 
 async def test_a_guess_is_put_together_with_buttons(game):
+    """The composer has six symbols per row, shows the draft and pins, and offers delete, clear and submit."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -72,6 +73,7 @@ async def test_a_symbol_in_the_guess_already_and_an_unfinished_guess_change_noth
 
 
 async def test_a_second_tap_on_submit_is_answered_and_counts_once(game):
+    """A stale draft version never counts twice, and every press is answered."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -203,6 +205,7 @@ async def test_nobody_plays_in_a_game_of_others(game):
 
 
 async def test_a_press_on_a_message_too_old_to_be_seen_is_answered(game):
+    """Telegram omits the text of an old message from a button press."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")

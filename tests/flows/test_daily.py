@@ -33,6 +33,7 @@ def misses(played, n: int) -> list[str]:
 
 
 async def test_everybody_has_the_same_secret_ten_guesses_and_pegs(game):
+    """The daily is in pegs mode with ten guesses. Its level is easy, or normal at weekends."""
     # when
     ada, bo = await begins(game, "Ada"), await begins(game, "Bo")
 
@@ -119,6 +120,7 @@ async def test_it_closes_ten_minutes_after_its_day_and_who_was_not_through_is_to
 
 
 async def test_a_message_of_yesterday_counts_for_yesterday_while_it_may_be_on_its_way(game):
+    """The day is the local date of the message's own timestamp, also on days of 23 or 25 hours."""
     # given
     ada = await begins(game, "Ada")
     played = game.games[0]

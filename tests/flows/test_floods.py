@@ -28,6 +28,7 @@ def told(seat) -> int:
     ],
 )
 async def test_commands_and_chatter_are_slowed_down_and_told_once(game, text):
+    """Commands, buttons, room codes, exports and invalid input are rate limited too."""
     # given
     ada = await game.person("Ada")
 

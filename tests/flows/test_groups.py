@@ -29,6 +29,7 @@ async def test_bo_cracks_it(game):
 
 
 async def test_the_bot_greets_a_group_and_says_how_to_guess(game):
+    """With privacy mode on, /guess and replies to the board work. The greeting explains how to turn it off."""
     # when
     group = await game.group("Fruit", "Ada")
 
@@ -49,6 +50,7 @@ async def test_with_privacy_mode_on_the_greeting_says_how_to_switch_it_off(game)
 
 
 async def test_one_board_message_shows_every_guess_and_nobody_is_answered_one_by_one(game):
+    """A group's board is one message, edited at most once in 3 seconds. Guesses get a reaction."""
     # given
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new")
@@ -122,6 +124,7 @@ async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
 
 
 async def test_ranks_go_by_best_then_by_who_was_first(game):
+    """Players rank by best total, then earlier guess, then id. A player without points is unranked."""
     # given
     group = await game.group("Fruit", "Ada", "Bo", "Cy", "Di")
     await group.ada.says("/new")
@@ -295,6 +298,7 @@ async def test_what_people_say_to_each_other_is_none_of_the_bots_business(game):
 
 @pytest.mark.game(privacy=True)
 async def test_a_command_may_name_the_bot(game):
+    """A command may be addressed to this bot or to another one."""
     # given
     group = await game.group("Fruit", "Ada")
 

@@ -16,6 +16,7 @@ def kind(played) -> tuple[str, str, int]:
 
 
 async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_played_last(game):
+    """/new starts in pegs mode at the first level, and later at the level played last."""
     # given
     ada = await game.person("Ada")
 
@@ -57,6 +58,7 @@ async def test_a_group_begins_at_the_first_level_too_and_what_somebody_plays_the
 
 
 async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
+    """A solo player has no clock and one game at a time, which they may replace."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -106,6 +108,7 @@ async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(gam
 
 
 async def test_levels_and_modes_are_chosen_with_buttons(game):
+    """Level and mode are chosen with buttons, or with words in the player's language."""
     # given
     ada = await game.person("Ada")
 

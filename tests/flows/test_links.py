@@ -23,6 +23,7 @@ async def friends(game, *names):
 
 
 async def test_friends_play_one_secret_in_their_own_chats(game):
+    """Friends join by code or link. They see each other's names and best results, but not guesses."""
     # given
     await friends(game, "Bo", "Cy")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]

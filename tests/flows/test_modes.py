@@ -57,6 +57,7 @@ async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
     [("classic", "560 points"), ("pegs", "4 in place, 2 elsewhere"), ("blind", "it was your guess number 1")],
 )
 async def test_the_same_guess_again_costs_nothing_and_tells_what_its_mode_tells(game, mode, told):
+    """A repeated guess is refused at no cost, with the feedback that it received the first time."""
     # given
     ada = await game.person("Ada")
     await ada.says("/invite", f"/new {mode}")
@@ -116,6 +117,7 @@ async def test_a_crack_wins_in_every_mode(game, mode):
 
 @pytest.mark.parametrize("level", list(Level))
 async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
+    """The levels have 4 positions of 6 symbols, 5 of 8, 6 of 8, 6 of 12 and 6 of 18."""
     # given
     ada = await game.person("Ada")
 
@@ -133,6 +135,7 @@ async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
 
 @pytest.mark.parametrize("theme", THEMES)
 async def test_every_theme_can_be_played(game, theme):
+    """The secret consists of distinct random symbols, one for each position of the level."""
     # given
     ada = await game.person("Ada")
 

@@ -58,6 +58,7 @@ async def test_a_block_in_the_middle_of_a_room_delays_nobody(game):
     ],
 )
 async def test_a_name_is_shown_literally(game, name, shown):
+    """A name may contain markup or bidi controls, or be blank."""
     # given
     group = await game.group("Fruit", "Ada", name)
     await group.ada.says("/new")

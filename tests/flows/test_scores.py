@@ -15,6 +15,7 @@ ROWS = sorted(VECTORS["rows"], key=lambda row: row["total"])
 
 @pytest.mark.game(secret=VECTORS["secret"])
 async def test_a_guess_earns_what_the_vectors_say(game):
+    """A symbol earns 100 points, minus 20 for each position that it is off."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new hard")

@@ -26,6 +26,7 @@ def rating(text):
 
 
 async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whether_to_be_named(game):
+    """The global leaderboard names only players who consented. Each player is asked once."""
     # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     for _ in range(9):
@@ -58,6 +59,7 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
 
 
 async def test_fewer_guesses_and_harder_codes_are_worth_more_and_giving_up_alone_is_a_loss(game):
+    """A rating depends on the level and the guesses used, and is provisional for ten games."""
     # given
     found = {}
     for name, level, before in (("Ada", "easy", 1), ("Bo", "easy", 4), ("Cy", "hard", 4)):

@@ -113,6 +113,7 @@ async def test_a_group_may_leave_it_to_its_admins_to_begin_games(game):
 
 
 async def test_the_card_is_pinned_and_guesses_go_where_the_bot_may_and_the_group_wants_it(game):
+    """The card is pinned while its game is open, and guesses are deleted if the group chose that."""
     # given: a quiet group whose bot is an admin
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     group.group.promote_bot()

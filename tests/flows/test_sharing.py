@@ -99,6 +99,7 @@ async def test_who_was_forgotten_challenges_nobody(game):
 
 
 async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(game):
+    """A result is shared as marks, as words, or as a picture captioned with the words."""
     # given
     pytest.importorskip("PIL")
     ada = await game.person("Ada")
@@ -128,6 +129,7 @@ async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(ga
 
 
 async def test_in_any_chat_the_bot_offers_ones_last_code_ones_day_and_todays_puzzle(game):
+    """Inline mode offers the player's last code, their daily result and today's puzzle."""
     # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     group = await game.group("Fruit", "Ada", "Bo")

@@ -39,6 +39,7 @@ async def test_an_edited_guess_is_not_guessed_again(game):
 
 @pytest.mark.parametrize("hidden", [False, True])
 async def test_a_forwarded_guess_does_not_count(game, hidden):
+    """Forwarded messages are not guesses, and bots cannot play."""
     # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
@@ -116,6 +117,7 @@ async def test_channel_posts_and_what_a_linked_channel_forwards_are_ignored(game
 
 
 async def test_a_lone_dice_is_passed_over(game):
+    """Telegram delivers a lone dice emoji as a dice message without text."""
     # given
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
@@ -147,6 +149,7 @@ async def test_another_bot_does_not_play(game):
 
 
 async def test_an_update_of_a_kind_nobody_knows_holds_nobody_up(game):
+    """An update of an unknown kind arrives with all fields set to None."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -160,6 +163,7 @@ async def test_an_update_of_a_kind_nobody_knows_holds_nobody_up(game):
 
 
 async def test_the_same_message_twice_is_one_guess(game):
+    """Telegram has been seen to deliver one message under two update ids."""
     # given
     ada = await game.person("Ada")
     await ada.says("/new")

@@ -39,6 +39,7 @@ def asked_for(game, seat) -> int:
 
 
 async def test_who_finishes_hears_how_it_went_and_when_the_next_one_comes(game):
+    """A finisher sees their code behind a spoiler, a five-week calendar and the time of the next daily."""
     # given
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
     await ada.says("/daily")
@@ -116,6 +117,7 @@ async def test_a_missed_day_is_forgiven_once_in_seven(game):
 
 
 async def test_who_comes_back_is_asked_once_and_reminded_once_a_day(game):
+    """A player gets one reminder a day, at their own hour. Unanswered reminders stop automatically."""
     # given: twice at noon
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await plays(ada)

@@ -24,6 +24,7 @@ async def test_each_topic_has_a_game_of_its_own(game):
 
 
 async def test_general_is_a_room_too_and_is_answered_without_a_thread(game):
+    """A reply in a forum's General topic has no usable thread id."""
     # given
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
     topic = await forum.opens_topic("Fruit")

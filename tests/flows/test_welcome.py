@@ -78,6 +78,7 @@ async def test_who_is_refused_is_shown_the_next_step(game):
     ],
 )
 async def test_a_guess_in_words_counts_in_private(game, language, text):
+    """A guess may use names, prefixes, letters or numbers, and may be surrounded by other words."""
     # given
     ada = await game.person("Ada", language=language)
     await ada.says("/new")
@@ -160,6 +161,7 @@ async def test_a_pasted_link_is_followed_whatever_it_opens(game):
     [("en", "apple", "4 in place"), ("ru", "яблоко", "4 на месте")],
 )
 async def test_for_a_screen_reader_everything_is_in_words(game, language, apple, told):
+    """Screen reader mode has no bars, reports results in words and labels buttons with names."""
     # given
     ada = await game.person("Ada", language=language)
     await ada.says("/settings reader on", "/new pegs")
@@ -178,6 +180,7 @@ async def test_for_a_screen_reader_everything_is_in_words(game, language, apple,
 
 @pytest.mark.game(usual="", secret="🍌🍎🍇🍓")
 async def test_the_first_game_is_led_by_the_hand_and_then_let_go(game):
+    """The tutorial covers the first three guesses. It can be skipped and is shown only once."""
     # given
     ada = await game.person("Ada")
     await ada.starts()
