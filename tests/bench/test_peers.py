@@ -18,6 +18,8 @@ PINS = tomllib.loads(Path(installing.__file__).with_name("pins.toml").read_text(
 EXACT = re.compile(r"[A-Za-z0-9._-]+==[^=@/:]+|[a-z0-9-]+@[0-9.]+")
 
 STUB = """
+import time
+
 from protocol import handled, serve
 
 async def enqueue(jobs):
@@ -27,6 +29,7 @@ def drain(jobs):
     handled.expect(jobs)
     for _ in range(jobs):
         handled.one("payload")
+        time.sleep(0.001)
     print("a library that chats")
     return handled.wait()
 
@@ -57,7 +60,7 @@ async def test_a_driver_answers_seconds_and_says_what_it_lacks_and_what_broke(tm
     async with Driver(program, "redis://127.0.0.1:1/0", tmp_path / "log") as driver:
         # then
         assert await driver.seconds("enqueue", 500) == 0.5
-        assert await driver.seconds("drain", 50) >= 0
+        assert await driver.seconds("drain", 50) >= 0.049  # the pauses between the first job and the last
         with pytest.raises(Missing):
             await driver.text("script")
         with pytest.raises(Broken, match="no leases today"):

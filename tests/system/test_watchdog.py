@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
+from unittest.mock import MagicMock
 
 from codemojex.process import watchdog
 
@@ -24,7 +25,13 @@ async def test_a_process_says_that_it_is_ready_and_that_it_lives(short_folder, m
         assert heard == [b"READY=1", *[b"WATCHDOG=1"] * 3]
 
 
-async def test_without_systemd_nothing_is_said(monkeypatch):
+async def test_no_socket_is_opened_without_notify_socket(monkeypatch):
     monkeypatch.delenv("NOTIFY_SOCKET", raising=False)
+    monkeypatch.setenv("WATCHDOG_USEC", "30000")
+    sockets = MagicMock()
+    monkeypatch.setattr(watchdog, "socket", sockets)
+
     async with watchdog.watchdog_fed():
         await asyncio.sleep(0)
+
+    assert sockets.mock_calls == []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 import threading
 from collections.abc import Callable, Coroutine
 from typing import Any
@@ -175,10 +176,19 @@ async def test_native_commands_are_refused_with_the_alternative(valkey_url: str)
         assert conn.url == valkey_url
 
 
-async def test_importing_and_building_opens_nothing(conn: emq.Connector) -> None:
+async def test_building_queue_objects_opens_no_socket(
+    conn: emq.Connector, monkeypatch: pytest.MonkeyPatch
+) -> None:
     await conn.close()
+    tasks = asyncio.all_tasks()
+    opened: list[object] = []
 
-    emq.Jobs(conn, "cm"), conn.queue("cm").admin, script("enqueue")
+    with monkeypatch.context() as patch:
+        patch.setattr(socket.socket, "__init__", lambda *args, **_: opened.append(args))
+        emq.Jobs(conn, "cm"), conn.queue("cm").admin, script("enqueue")
+
+    assert opened == []
+    assert asyncio.all_tasks() == tasks  # nothing was started that could connect later
 
 
 async def test_a_connection_is_tried_for_as_long_as_was_said(valkey_url: str) -> None:

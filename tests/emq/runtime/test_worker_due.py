@@ -52,9 +52,13 @@ async def test_a_job_that_was_scheduled_before_a_worker_began_begins_when_it_is_
     jobs: emq.Jobs, worker: emq.Worker, given: list[str]
 ) -> None:
     id = emq.mint("JOB")
+    began = time.monotonic()
     await jobs.enqueue_in(id, b"", 300)
     async with running(worker):
         await until(lambda: given == [id])
+        waited = time.monotonic() - began
+
+    assert waited >= 0.299  # the server truncates its clock to milliseconds
 
 
 @pytest.mark.parametrize("payload", ["twice", "later"])

@@ -444,6 +444,8 @@ async def test_the_audit_of_a_give_up_and_of_the_clock_finds_nothing(store):
 
 async def test_an_audit_may_think_longer_than_a_transaction_may_lie_idle(store, monkeypatch):
     # given: longer than a statement has to wait for its turn
+    await group(store)
+
     def think(*_):
         time.sleep(2.5)  # computes
         return []
@@ -459,4 +461,4 @@ async def test_an_audit_may_think_longer_than_a_transaction_may_lie_idle(store, 
     report = await store.read(impatient)
 
     # then
-    assert report.counts["players"] >= 0
+    assert (report.counts["players"], report.violations) == (3, [])
