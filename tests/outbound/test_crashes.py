@@ -64,10 +64,10 @@ async def test_a_task_killed_in_mid_send_leaves_its_message_to_the_next_notifier
     # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
-    desk.tg.hang("sendMessage")
+    hanging = desk.tg.hang("sendMessage")
     killed = desk.notifier(dataclasses.replace(OPTIONS, grace_s=0.0))
     run = asyncio.create_task(killed.run())
-    await until(lambda: desk.waiting_in_flight(ada.id))
+    await until(lambda: hanging.hits == 1)
     run.cancel()
     await asyncio.gather(run, return_exceptions=True)
 
