@@ -62,7 +62,7 @@ def test_a_refusal_nobody_has_a_sentence_for_is_answered_all_the_same() -> None:
             refusals.OneOfAKind("level", "easy", "hard"),
             "Only one of first, easy, normal, hard or expert fits",
         ),
-        (refusals.OneOfAKind("mode", "pegs", "blind"), "Only one of marks, points or blind fits"),
+        (refusals.OneOfAKind("mode", "pegs", "blind"), "fits a game: pegs or blind?"),
         (refusals.OneOfAKind("theme", "fruit", "food"), "Only one theme fits a game: fruit or food?"),
         (refusals.OneOfAKind("minutes", "10", "20"), "only one clock: 10 or 20 minutes?"),
         (refusals.BadMinutes("0", 1, 1_440), "“0” is no time for a game. Give it 1 to 1440 minutes"),
