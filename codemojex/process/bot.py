@@ -19,7 +19,7 @@ from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
-from codemojex.ops.readiness import BotParts, OutboundParts
+from codemojex.ops.parts import BotParts, OutboundParts
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions

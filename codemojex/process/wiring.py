@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING
 
 import emq
 from codemojex.ops.heartbeat import HeartbeatWriter
-from codemojex.ops.readiness import Parts, of_roles
+from codemojex.ops.parts import Parts
+from codemojex.ops.readiness import of_roles
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.outbound.wakeups import Waker
 from codemojex.play.lifecycle.schedules import Opening

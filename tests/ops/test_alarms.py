@@ -19,8 +19,8 @@ from sqlalchemy import text
 
 import emq
 from codemojex.bot.batch import Outcome
-from codemojex.ops import figures, health
-from codemojex.ops.listener import Prober
+from codemojex.ops import health, metrics
+from codemojex.ops.prober import Prober
 from codemojex.play.upkeep.backlog import Backlog
 from codemojex.store import heartbeats
 from codemojex.store.deployment import set_maintenance
@@ -133,7 +133,7 @@ def _leases(scene: Scene, **counts: int) -> None:
 
 def _full(scene: Scene) -> None:
     usage = namedtuple("usage", "total used free")
-    scene.patch.setattr(figures.shutil, "disk_usage", lambda _: usage(9, 9, 0))
+    scene.patch.setattr(metrics.shutil, "disk_usage", lambda _: usage(9, 9, 0))
 
 
 async def _heartbeats(scene: Scene, seen_s: float) -> None:

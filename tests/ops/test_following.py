@@ -8,7 +8,7 @@ import time
 from prometheus_client import CollectorRegistry
 
 from codemojex.metrics import BOUNDS_S, Histogram
-from codemojex.ops.figures import Durations
+from codemojex.ops.metrics import Durations
 from codemojex.store import wal
 from codemojex.testing.game import Game
 from tests.play.makers import NEAR

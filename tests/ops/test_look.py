@@ -8,8 +8,8 @@ import time
 
 import pytest
 
-from codemojex.ops import listener as looking
-from codemojex.ops.listener import Probe
+from codemojex.ops import prober as looking
+from codemojex.ops.prober import Probe
 
 
 class Server:

@@ -19,7 +19,8 @@ from prometheus_client.registry import Collector
 import emq
 from codemojex.metrics import BOUNDS_S, Histogram
 from codemojex.ops.health import Health
-from codemojex.ops.readiness import BotParts, Parts, PartState
+from codemojex.ops.parts import BotParts, Parts
+from codemojex.ops.readiness import PartState
 from codemojex.ops.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
 from emq.queue import metrics
