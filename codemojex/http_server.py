@@ -1,6 +1,6 @@
-"""HTTP servers of our own: whoever is refused is answered at once, and what they send is left alone.
+"""Shared setup for the HTTP servers. A rejected request is answered at once, and its body is not read.
 
-The library would read a refused body to its end, and unpack it only to throw it away.
+By default, aiohttp would read and decompress a rejected body only to discard it.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from codemojex.settings import BadSettings
 HEADER_BYTES = 64 * 1024
 """One request header. Browsers send the cookies of every application on a host, whatever its port."""
 
-# Nobody who has business here packs what they send.
+# No legitimate client compresses its requests.
 _AS_IT_COMES: dict[str, Any] = {"auto_decompress": False, "lingering_time": 0.0, "access_log": None}
 
 
@@ -31,7 +31,7 @@ def server_runner(
     make_request: Callable[..., BaseRequest],
     stop_s: float,
 ) -> web.ServerRunner:
-    """Serves one function, which is cancelled when its client goes away."""
+    """Return a runner for one handler function, which is cancelled if its client disconnects."""
 
     async def answer(request: BaseRequest) -> web.StreamResponse:
         response = await handle(request)
@@ -49,24 +49,24 @@ def server_runner(
 
 
 async def listen(runner: web.AppRunner, host: str, port: int, variable: str) -> None:
-    """Have ``runner``, which is set up, answer on ``host`` and ``port``; 0 is any port that is free.
+    """Make ``runner``, which must be set up, listen on ``host`` and ``port``. Port 0 picks a free one.
 
     Args:
         variable: the setting that names the address.
 
     Raises:
-        BadSettings: nothing can listen there.
+        BadSettings: the address is unavailable.
     """
     try:
         await web.TCPSite(runner, host, port).start()
     except OSError as error:
         raise BadSettings(
-            f"{variable}: nothing can listen on {host}:{port} ({error.strerror}). Name a free address."
+            f"{variable}: cannot listen on {host}:{port} ({error.strerror}). Choose a free address."
         ) from error
 
 
 async def _part(request: BaseRequest, response: web.StreamResponse) -> None:
-    """Say that the connection ends here, where a body was not read to its end: the rest of it will not be."""
+    """Close the connection after this response if the request's body was not fully read."""
     if not request.content.is_eof():
         response.force_close()
         response.headers["Connection"] = "close"

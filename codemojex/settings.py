@@ -44,12 +44,12 @@ _QUOTES = "\"'`«„“”\u2018\u2019"
 _LISTEN = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
 
 
-class BadSettings(Exception):  # named for what is wrong
+class BadSettings(Exception):
     """A setting or argument is missing or invalid. The message names it and the fix."""
 
 
 class LogFormat(StrEnum):
-    """How a log line is written: for a person, or for a machine."""
+    """The log format: text for people or JSON for machines."""
 
     TEXT = "text"
     JSON = "json"
@@ -107,7 +107,7 @@ def _is_queue_name(value: str) -> str:
 
 
 def _is_public(value: str | None) -> str | None:
-    """An address that Telegram can post to."""
+    """Validate a webhook URL."""
     if value is None:
         return None
     _is_web_root(value)
@@ -247,24 +247,22 @@ class Settings(BaseSettings):
 
     @model_validator(mode="after")
     def _two_queues(self) -> Settings:
-        """One queue for both would have each kind of worker set the other's jobs aside."""
+        """With one shared queue, each kind of worker would dead-letter the other's jobs."""
         if self.guess_queue == self.notify_queue:
             raise ValueError("GUESS_QUEUE and NOTIFY_QUEUE are the same; give each its own name")
         added = re.compile(rf"{re.escape(self.guess_queue)}\.\d+")
         if self.guess_shards > 1 and added.fullmatch(self.notify_queue):
-            raise ValueError(
-                "NOTIFY_QUEUE is named like a queue that GUESS_SHARDS adds; give it another name"
-            )
+            raise ValueError("NOTIFY_QUEUE clashes with the name of a guess shard; give it another name")
         return self
 
     @property
     def coach_queue(self) -> str:
-        """The queue of questions to the coach."""
+        """The name of the queue for coach requests."""
         return f"{self.guess_queue}.coach"
 
     @property
     def home(self) -> Path:
-        """The folder for embedded state, with `~` resolved; without CODEMOJEX_HOME where XDG_DATA_HOME wants it."""
+        """The data folder, with `~` expanded. If CODEMOJEX_HOME is unset, XDG_DATA_HOME applies."""
         data = Path(os.environ.get("XDG_DATA_HOME", ""))
         if "codemojex_home" not in self.model_fields_set and data.is_absolute():
             return data / "codemojex"
@@ -288,18 +286,22 @@ class Settings(BaseSettings):
         return None if self.ops_listen is None else _host_and_port(self.ops_listen)
 
     def make_home(self) -> Path:
-        """Make the home folder, for this user alone, where there is none.
+        """Create the data folder if it is missing, with access for this user only.
 
         Raises:
-            BadSettings: it cannot be made; the text says why.
+            BadSettings: it cannot be created.
         """
         if "codemojex_home" in self.model_fields_set and not self.home.parent.exists():
-            log.warning("CODEMOJEX_HOME: %s is made, with folders above it that were not there", self.home)
+            log.warning(
+                "creating CODEMOJEX_HOME and its missing parent folders; check the path: %s",
+                self.home,
+                extra={"event_key": "settings.home_created"},
+            )
         try:
             self.home.mkdir(mode=0o700, parents=True, exist_ok=True)
         except OSError as error:
             raise BadSettings(
-                f"CODEMOJEX_HOME: the folder {self.home} cannot be made: {error.strerror}. Name one that you can write."
+                f"CODEMOJEX_HOME: cannot create {self.home}: {error.strerror}. Choose a writable folder."
             ) from None
         return self.home
 
@@ -309,10 +311,10 @@ class Settings(BaseSettings):
         return self.database_url or f"sqlite:///{self.home / 'codemojex.sqlite3'}"
 
     def token(self) -> str:
-        """The bot token.
+        """Return the bot token.
 
         Raises:
-            BadSettings: there is none; the text says where to get one.
+            BadSettings: it is not set.
         """
         if self.telegram_token is None or not self.telegram_token.get_secret_value().strip():
             raise BadSettings(
@@ -350,7 +352,7 @@ _ALMOST_THE_SAME = 0.85  # the environment is full of other programs' names
 
 @dataclass(frozen=True, slots=True)
 class UnknownName:
-    """A name nothing reads, and the one that may have been meant; None where none is like it."""
+    """An unknown setting name, and the similar known name that was probably meant, if any."""
 
     name: str
     meant: str | None
@@ -366,7 +368,7 @@ def unread_names() -> list[UnknownName]:
 
 
 def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownName]:
-    """The names in the environment that are no setting, and almost one that is not set."""
+    """Return the environment variables that look like a misspelling of an unset setting."""
     known = set(NAMES)
     absent = sorted(known - {name.upper() for name in environment})
     found = []
@@ -377,7 +379,7 @@ def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownN
 
 
 def _meant(name: str) -> str | None:
-    """TELEGRAM_TOKN and TOKEN are both TELEGRAM_TOKEN; another program's name is none."""
+    """Return the setting that ``name`` resembles: TELEGRAM_TOKEN for TELEGRAM_TOKN or TOKEN, else None."""
     close = get_close_matches(name, NAMES, 1, _ALIKE)
     words = set(name.split("_"))
     within = [each for each in NAMES if words < set(each.split("_"))]

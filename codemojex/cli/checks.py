@@ -9,6 +9,7 @@ import typer
 
 from codemojex.background import runtime
 from codemojex.cli import echo
+from codemojex.cli.audit_fixes import FIXES
 from codemojex.cli.common import Json, load_admin_settings, load_settings
 
 
@@ -79,6 +80,9 @@ def audit(
             echo(f"{name:<16} {count:>9}")
         for bad in report.violations:
             echo(f"BROKEN {bad.name}: {bad.count} (for example {', '.join(map(str, bad.samples))})")
+            echo(f"       Rule: {bad.promise}")
+            if fix := FIXES.get(bad.name):
+                echo(f"       Fix: {fix}")
         if report.unasked:
             echo(f"The queue was not checked: {report.unasked}")
         echo(f"Finished in {report.took_s:.1f} s.")

@@ -147,7 +147,7 @@ async def _one_queue(queue: emq.Queue) -> Finding:
         cure = f"run `codemojex queue resume {queue.name}` when you are done"
         return Finding(what, Level.NOTE, f"paused; {seen}", cure)
     if counts.dead:
-        return Finding(what, Level.NOTE, seen, "read the dead jobs' last_error before deleting them")
+        return Finding(what, Level.NOTE, seen, f"see the errors with `codemojex queue dead {queue.name}`")
     return Finding(what, Level.OK, seen)
 
 
@@ -197,7 +197,7 @@ async def _telegram(settings: Settings) -> list[Finding]:
         return [Finding("telegram", Level.FAILED, "Telegram rejects the token", cure)]
     except TelegramError as error:
         cure = "check the network and TELEGRAM_API_URL, and try again"
-        return [Finding("telegram", Level.FAILED, f"no answer: {trouble(error)}", cure)]
+        return [Finding("telegram", Level.FAILED, f"no response: {trouble(error)}", cure)]
     finally:
         await bot.shutdown()
 
@@ -235,13 +235,13 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
         if info.url:
             cure = "no action is needed for polling: the bot deletes the webhook when it starts"
             return Finding("updates", Level.NOTE, f"a webhook is set, WEBHOOK_URL is not; {waiting}", cure)
-        return Finding("updates", Level.OK, f"polled; {waiting}")
+        return Finding("updates", Level.OK, f"long polling; {waiting}")
     if _real(settings) and not settings.webhook_url.startswith("https://"):
-        cure = "give WEBHOOK_URL an https address"
-        return Finding("updates", Level.FAILED, "Telegram posts to https only", cure)
+        cure = "use an https:// address in WEBHOOK_URL"
+        return Finding("updates", Level.FAILED, "Telegram requires HTTPS for webhooks", cure)
     port = urlsplit(settings.webhook_url).port or 443
     if _real(settings) and port not in _POSTED_TO:
-        cure = "give WEBHOOK_URL one of the ports 443, 80, 88 and 8443"
+        cure = "use port 443, 80, 88 or 8443 in WEBHOOK_URL"
         return Finding("updates", Level.FAILED, f"Telegram does not post to port {port}", cure)
     if info.url != settings.webhook_url:
         cure = "start the bot, which sets the webhook, or run `codemojex webhook set`"
@@ -250,7 +250,7 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
         cure = "check that WEBHOOK_URL is publicly reachable and forwards to WEBHOOK_LISTEN"
         seen = f"the last post failed: {info.last_error_message}; {waiting}"
         return Finding("updates", Level.FAILED, seen, cure)
-    return Finding("updates", Level.OK, f"posted to WEBHOOK_URL; {waiting}")
+    return Finding("updates", Level.OK, f"webhook at WEBHOOK_URL; {waiting}")
 
 
 def _real(settings: Settings) -> bool:
@@ -290,4 +290,4 @@ def _unread(where: str, found: Sequence[UnknownName]) -> list[Finding]:
 
 async def _calendar(settings: Settings) -> list[Finding]:
     day = local_day(datetime.now(UTC), settings.daily_tz)
-    return [Finding("daily", Level.OK, f"it is {day} in {settings.daily_tz} (DAILY_TZ)")]
+    return [Finding("daily", Level.OK, f"today is {day} in {settings.daily_tz} (DAILY_TZ)")]

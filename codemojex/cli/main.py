@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Annotated, Any, NoReturn
 
 import typer
-from typer.core import TyperGroup
+from typer.core import TyperCommand, TyperGroup
 from typer.exceptions import TyperException
 from typer.main import get_command
 
@@ -115,10 +115,9 @@ def _fail(sentences: str, code: int) -> NoReturn:
 
 
 def make_streams_usable() -> None:
-    """Open what is closed among stdin, stdout and stderr, and make them and the command line speak UTF-8.
+    """Reopen any closed standard stream on /dev/null, and switch the streams and arguments to UTF-8.
 
-    A program that is started with one of them closed would be given its number for the next socket or file, and
-    event loops refuse to work with those. And a game of emojis has no use for a locale that knows none.
+    Otherwise the next socket or file would get a closed stream's descriptor, which event loops reject.
     """
     sys.argv = [os.fsencode(word).decode("utf-8", "surrogateescape") for word in sys.argv]
     for number, name, mode in ((0, "stdin", "r"), (1, "stdout", "w"), (2, "stderr", "w")):
@@ -137,50 +136,39 @@ def make_streams_usable() -> None:
         sys.stdout.reconfigure(errors="backslashreplace")  # file names need not be UTF-8
 
 
-# As `--help` lists them: what is needed most comes first.
-_ORDER = (
-    "play",
-    "init",
-    "up",
-    "bot",
-    "worker",
-    "notifier",
-    "db",
-    "backup",
-    "restore",
-    "settings",
-    "doctor",
-    "audit",
-    "repair",
-    "stats",
-    "trace",
-    "player",
-    "game",
-    "notices",
-    "updates",
-    "webhook",
-    "queue",
-    "console",
-    "broadcast",
-    "maintenance",
-    "swarm",
-)
+# The sections of `--help` and the order of their commands.
+_SECTIONS = {
+    "Get started": ("play", "init", "up"),
+    "Run one role": ("bot", "worker", "notifier"),
+    "Monitor and diagnose": ("doctor", "console", "stats", "trace", "audit", "repair", "settings"),
+    "Administer": ("player", "game", "broadcast", "maintenance", "notices", "updates", "webhook", "queue"),
+    "Database": ("db", "backup", "restore"),
+    "Load test": ("swarm",),
+}
+_SECTION_OF = {name: section for section, names in _SECTIONS.items() for name in names}
 
 
-class _Ordered(TyperGroup):
-    """The commands in the order of `_ORDER`."""
+class _SectionedGroup(TyperGroup):
+    """Lists the commands as `_SECTIONS` arranges them, followed by any others."""
 
     def list_commands(self, ctx: Any) -> list[str]:
-        """The names, those of `_ORDER` first."""
-        names = super().list_commands(ctx)
-        return sorted(names, key=lambda name: _ORDER.index(name) if name in _ORDER else len(_ORDER))
+        """Return the command names in display order."""
+        return list(dict.fromkeys([*_SECTION_OF, *super().list_commands(ctx)]))
+
+    def format_help(self, ctx: Any, formatter: Any) -> None:
+        """Put each command in its section, then show the help."""
+        for name, each in self.commands.items():
+            if isinstance(each, TyperCommand | TyperGroup):
+                each.rich_help_panel = _SECTION_OF.get(name)
+        super().format_help(ctx, formatter)
 
 
 app = typer.Typer(
     name="codemojex",
-    cls=_Ordered,
+    cls=_SectionedGroup,
     no_args_is_help=True,
     pretty_exceptions_enable=False,
+    context_settings={"help_option_names": ["-h", "--help"]},
 )
 app.add_typer(database.db, name="db")
 app.add_typer(players.app, name="player")
@@ -205,9 +193,9 @@ app.command("swarm")(command.swarm)
 def main() -> None:
     """Run the command line."""
     make_streams_usable()
-    # Games that run and their secrets lie in the home folder; nobody else on this machine may read them.
+    # The data folder holds the secrets of open games, so other users must not read it.
     os.umask(0o077)
-    with runtime.reduced_gc():  # most of what a command loads stays until its end
+    with runtime.reduced_gc():  # most of what a command loads lives until it exits
         run(app)
 
 
@@ -227,7 +215,7 @@ def _options(
         bool, typer.Option("--version", callback=_version, is_eager=True, help="Show the version and exit.")
     ] = False,
 ) -> None:
-    """Crack a hidden code of emojis: a Telegram game, its workers and its tools."""
+    """Run and administer codemojex, a Mastermind-style Telegram game."""
     if env_file is None:
         return
     if context.invoked_subcommand in ("play", "swarm"):
@@ -254,29 +242,35 @@ def bot(
     notifier: Annotated[
         bool,
         typer.Option(
-            "--notifier/--no-notifier", help="Send messages as well, or leave them to `codemojex notifier`."
+            "--notifier/--no-notifier", help="Also send messages, or leave that to `codemojex notifier`."
         ),
     ] = True,
 ) -> None:
-    """Run the bot: receive messages, admit guesses, send the answers."""
+    """Run the bot, which receives updates, admits guesses and sends replies."""
     _run(bot=True, notifier=notifier)
 
 
 @app.command()
 def worker() -> None:
-    """Run a scoring worker. Any number may run, on any machine that reaches the two servers."""
+    """Run a worker, which scores guesses.
+
+    Run any number, on any machines that can reach the database and the queue server.
+    """
     _run(worker=True)
 
 
 @app.command()
 def notifier() -> None:
-    """Run a process that sends messages. Any number may run, on any machine."""
+    """Run a notifier, which sends messages.
+
+    Run any number, on any machines that can reach the database and the queue server.
+    """
     _run(notifier=True)
 
 
 @app.command()
 def up() -> None:
-    """Run the bot and a scoring worker in one process: all it needs is a token.
+    """Run all roles in one process. Only a bot token is required.
 
     Without DATABASE_URL it creates and migrates its own SQLite database.
     """
@@ -286,27 +280,26 @@ def up() -> None:
 @app.command()
 def play(
     secret: Annotated[
-        str, typer.Option(help="Fix the secret of every game that can have it, and the level by its length.")
+        str, typer.Option(help="Use this secret code in every game that it fits. Its length sets the level.")
     ] = "",
     keyboard: Annotated[
         str,
-        typer.Option(help="The level: first, easy, normal, hard or expert. By default it rises as you win."),
+        typer.Option(help="first, easy, normal, hard or expert. By default, the level rises as you win."),
     ] = "",
     mode: Annotated[
         str, typer.Option(help="Feedback per guess: pegs (marks), classic (points) or blind (none).")
     ] = "pegs",
-    theme: Annotated[str, typer.Option(help="The set of emojis.")] = "fruit",
+    theme: Annotated[str, typer.Option(help="The emoji theme.")] = "fruit",
     ephemeral: Annotated[bool, typer.Option("--ephemeral", help="Do not save games.")] = False,
     web: Annotated[bool, typer.Option("--web", help="Play in a browser, with several players.")] = False,
 ) -> None:
     """Play locally against a simulated Telegram. No token is needed.
 
-    With a terminal it is a chat. With --web it is a page for a browser on this machine, where several people
-    play in private and in groups, until Ctrl-C. With piped input each line is sent as a message and the replies are
-    printed; the program ends when the input has ended and every guess has its answer.
+    In a terminal, it opens a chat. With --web, it serves a local page where several people can play in private chats
+    and groups. With piped input, it sends each line as a message, prints the replies, and exits after the last one.
     """
     if sys.stderr.isatty():
-        echo("Starting a game …", err=True)  # what comes next is loaded for some seconds on a slow machine
+        echo("Starting a game …", err=True)  # loading takes a few seconds on a slow machine
     from codemojex.local.play import play_here
     from codemojex.local.play_options import PlayOptions
 
@@ -314,7 +307,7 @@ def play(
     raise SystemExit(runtime.run(lambda: play_here(options)))
 
 
-# The words after `queue` reach the verbs as they were typed.
+# Pass the arguments after `queue` to emq unchanged.
 _AS_TYPED = {
     "allow_extra_args": True,
     "allow_interspersed_args": False,
@@ -324,7 +317,7 @@ _AS_TYPED = {
 
 
 def _verbs(context: typer.Context, incomplete: str) -> list[tuple[str, str]]:
-    """What the shell completes after `queue`."""
+    """Return shell completions for the subcommands of `queue`."""
     from emq.cli.main import app
 
     verbs = {} if context.params.get("words") else getattr(_command(app), "commands", {})
@@ -341,10 +334,10 @@ def queue(
     from emq.cli.main import app
 
     words = words or []
-    if {"--help", "--version"} & set(words) or not words:
+    if {"-h", "--help", "--version"} & set(words) or not words:
         raise SystemExit(app(words, prog_name=context.command_path, standalone_mode=False))
     with queue_address(read_settings()) as url:
-        os.environ["REDIS_URL"] = url  # where the verbs look for it
+        os.environ["REDIS_URL"] = url  # emq reads its URL from here
         code = app(words, prog_name=context.command_path, standalone_mode=False)
     raise SystemExit(code)
 

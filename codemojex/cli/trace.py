@@ -28,5 +28,5 @@ def trace(
             f"There is no guess {guess!r}; `codemojex player trace NAME` lists a player's guesses."
         )
     for step in steps:
-        line = f"{format_time(step.at) if step.at else 'not yet':<23} {step.what:<15} {step.about}"
+        line = f"{format_time(step.at) if step.at else 'not yet':<23} {step.label:<15} {step.about}"
         show_result(as_json, line.rstrip(), **asdict(step))

@@ -1,1 +1,1 @@
-"""What an operator is told of a running process: whether it lives, whether it is ready, and its figures."""
+"""Monitoring: heartbeats, health endpoints, metrics and the game's console pages."""

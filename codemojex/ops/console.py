@@ -404,7 +404,7 @@ def _guess_table(those: Sequence[GuessTimes]) -> Html:
 def guesses(newest: Sequence[GuessTimes]) -> Html:
     """Render the newest guesses and a search form."""
     find = tag(
-        "input", name="id", placeholder="JOB…", aria_label="Find a guess by its id", required=True, size=16
+        "input", name="id", placeholder="JOB…", aria_label="Find a guess by ID", required=True, size=16
     )
     form = tag("form", find, tag("button", "Trace"), class_="find")
     return join(
@@ -448,7 +448,7 @@ def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
     scored = any(step.what == "scored" and step.at for step in steps)
     rows = [
         (
-            step.what.capitalize(),
+            step.label.capitalize(),
             tag("time", f"{step.at:%H:%M:%S.%f}"[:-3], title=f"{step.at:%Y-%m-%d} UTC")
             if step.at
             else tag("em", "not yet"),
@@ -484,7 +484,7 @@ def players(paused: Sequence[tuple[int, int]]) -> Html:
         for player, waiting in paused
     ]
     which = tag(
-        "input", name="player", placeholder="Telegram id", aria_label="A player's id", required=True, size=14
+        "input", name="player", placeholder="Telegram ID", aria_label="Player ID", required=True, size=14
     )
     return join(
         [

@@ -88,7 +88,12 @@ class HeartbeatWriter:
         except StoreError as error:
             self._failures += 1
             if should_log(self._failures):
-                log.warning("cannot write heartbeat; retrying", error=str(error), tries=self._failures)
+                log.warning(
+                    "cannot write heartbeat; retrying",
+                    event_key="heartbeat.write_failed",
+                    error=str(error),
+                    tries=self._failures,
+                )
             return False
         self._failures = 0
         return True

@@ -33,13 +33,13 @@ _UNSTORED = {"Cache-Control": "no-store"}
 async def listening(
     settings: Settings, address: tuple[str, int], stopping: asyncio.Event
 ) -> AsyncIterator[Listener]:
-    """Answer on ``address``, which OPS_LISTEN names, from now on.
+    """Serve the health and metrics endpoints on ``address`` (OPS_LISTEN) for the duration of the block.
 
     Args:
-        stopping: set when the process is told to stop.
+        stopping: set when the process begins to shut down.
 
     Raises:
-        BadSettings: nothing can listen there.
+        BadSettings: the address is unavailable.
     """
     listener = Listener(stopping, secrets_of(settings))
     runner = app_runner(listener.app(), _STOP_S)
@@ -48,28 +48,30 @@ async def listening(
         await listen(runner, *address, "OPS_LISTEN")
         host, port = runner.addresses[0][:2]
         shown = f"[{host}]" if ":" in host else host
-        log.info("answering operators", address=f"http://{shown}:{port}")
+        log.info(
+            "health and metrics server listening", event_key="ops.listening", address=f"http://{shown}:{port}"
+        )
         yield listener
     finally:
         await runner.cleanup()
 
 
 class Listener:
-    """Answers operators, from before the first connection of the process to after its last.
+    """The endpoints. They respond from before the process connects to its servers until after it disconnects.
 
     Args:
-        stopping: set when the process is told to stop.
-        secrets: what no answer may carry.
+        stopping: set when the process begins to shut down.
+        secrets: values to redact from responses.
     """
 
     def __init__(self, stopping: asyncio.Event, secrets: Iterable[str] = ()) -> None:
         self._stopping = stopping
         self._secrets = tuple(secrets)
-        self._lookout: Prober | None = None
+        self._prober: Prober | None = None
         self._inside = 0
 
     def app(self) -> web.Application:
-        """What is to be served."""
+        """Return the aiohttp application."""
         app = web.Application(middlewares=[self._bounded])
         app.router.add_get("/live", self._live)
         app.router.add_get("/ready", self._ready)
@@ -78,19 +80,19 @@ class Listener:
 
     @contextlib.asynccontextmanager
     async def watch(self, watched: Parts) -> AsyncIterator[None]:
-        """Tell of these parts, which run now, as long as the block lasts."""
-        self._lookout = Prober(watched)
+        """Report on these running parts for the duration of the block."""
+        self._prober = Prober(watched)
         try:
             yield
         finally:
-            lookout, self._lookout = self._lookout, None
-            await lookout.close()
+            prober, self._prober = self._prober, None
+            await prober.close()
 
     @web.middleware
     async def _bounded(self, request: web.Request, handler: Handler) -> web.StreamResponse:
-        """Whoever asks faster than is answered gets 503, so that askers never pile up."""
+        """Reject excess concurrent requests with 503, so that they cannot pile up."""
         if self._inside >= _INSIDE:
-            raise web.HTTPServiceUnavailable(text="too many at once")
+            raise web.HTTPServiceUnavailable(text="too many concurrent requests")
         self._inside += 1
         try:
             response: web.StreamResponse = await handler(request)
@@ -99,12 +101,12 @@ class Listener:
             self._inside -= 1
 
     async def _live(self, _: web.Request) -> web.Response:
-        """200 as long as the event loop turns."""
+        """Return 200, which shows that the event loop is running."""
         return self._json({"live": True}, 200)
 
     async def _ready(self, _: web.Request) -> web.Response:
-        """200 when every part does its work, else 503; either way how each of them is."""
-        states = [] if self._lookout is None else await self._lookout.states()
+        """Return each part's state, with 200 if all are ready and 503 otherwise."""
+        states = [] if self._prober is None else await self._prober.states()
         state = self._state()
         ready = state == "running" and readiness.ready(states)
         now = time.monotonic()
@@ -112,18 +114,18 @@ class Listener:
         return self._json({"ready": ready, "state": state, "parts": parts}, 200 if ready else 503)
 
     async def _metrics(self, request: web.Request) -> web.Response:
-        lookout = self._lookout
-        figures = [] if lookout is None else await lookout.figures()
+        prober = self._prober
+        figures = [] if prober is None else await prober.figures()
         told = registry(lambda: figures)
-        if lookout is not None:
-            told.register(lookout.durations)
+        if prober is not None:
+            told.register(prober.durations)
         encode, kind = choose_encoder(request.headers.get("Accept", ""))
         return web.Response(body=encode(told), headers={"Content-Type": kind, **_UNSTORED})
 
     def _state(self) -> str:
         if self._stopping.is_set():
             return "stopping"
-        return "starting" if self._lookout is None else "running"
+        return "starting" if self._prober is None else "running"
 
     def _json(self, told: dict[str, Any], status: int) -> web.Response:
         text = redacted(json.dumps(told, ensure_ascii=False, indent=1), self._secrets)

@@ -29,11 +29,11 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class BotParts:
-    """What a process has that runs the bot.
+    """The components of a process that runs the bot.
 
     Attributes:
-        entry: brings updates in.
-        record: knows what Telegram says of the bot.
+        entry: receives updates.
+        record: tracks the bot's status at Telegram.
     """
 
     entry: Poller | Webhook
@@ -45,10 +45,10 @@ class BotParts:
 
 @dataclass(frozen=True, slots=True)
 class OutboundParts:
-    """What a process has that sends messages.
+    """The components of a process that sends messages.
 
     Attributes:
-        wakeups: hears of chats with something to be told.
+        wakeups: receives the IDs of chats with pending messages.
     """
 
     notifier: Notifier
@@ -57,15 +57,15 @@ class OutboundParts:
 
 @dataclass(slots=True)
 class Parts:
-    """Everything of a process that can be looked at.
+    """All components of a process.
 
     Attributes:
-        guess_lanes: the queues of guesses.
-        notify_queue, coach_queue: names of the others.
-        clock: the time by which rows are dated.
-        folders: where servers of this deployment write on this machine, by which of them: database, queue.
-        bot, outbound, worker, coach: None where the process does not run it.
-        restarts: how often each part failed and was started again.
+        guess_lanes: the guess queues.
+        notify_queue, coach_queue: the names of the other queues.
+        clock: the clock used for timestamps in the database.
+        folders: the local data folders of the ``database`` and the ``queue``, if they are embedded.
+        bot, outbound, worker, coach: None if the process does not run it.
+        restarts: how often each part has been restarted after a crash.
     """
 
     store: Store

@@ -24,19 +24,18 @@ PATIENCE_S = 2.0
 
 
 class Probe(Generic[T]):
-    """Asks a server and remembers what it said.
+    """Checks a server and caches the result for a second.
 
-    Whoever asks while an answer is fresh gets that answer; whoever asks while a question is on its way waits for that
-    one, and not for long. So neither many askers nor a server that hangs make questions pile up.
+    Concurrent callers share one check and wait at most two seconds, so checks cannot pile up behind a hung server.
 
     Args:
-        ask: asks the server; what it raises says why there is no answer.
-        explain: what to tell an operator of that.
+        ask: performs the check and raises if it fails.
+        explain: turns that exception into a message for operators.
 
     Attributes:
-        found: the last answer, None where the last question has none.
-        trouble: why there is none; empty where there is one, or nobody has asked yet.
-        good_at: when there was one last, monotonic seconds; None before the first.
+        found: the last result, or None if the last check failed.
+        trouble: why the last check failed, or empty.
+        good_at: the monotonic time of the last success, if any.
     """
 
     def __init__(self, ask: Callable[[], Awaitable[T]], explain: Callable[[Exception], str]) -> None:
@@ -49,21 +48,21 @@ class Probe(Generic[T]):
         self._asking: asyncio.Task[None] | None = None
 
     async def refresh(self) -> None:
-        """Have a fresh answer, or the reason why there is none; after two seconds that is the reason."""
+        """Update ``found`` and ``trouble`` unless they are fresh. A check that takes two seconds counts as failed."""
         if self._asking is None:
             if time.monotonic() - self._asked_at < FRESH_S:
                 return
             self._asked_at = time.monotonic()
             self._asking = asyncio.create_task(self._once(), name="ops: look")
         asking = self._asking
-        # It is never cut off: a driver's connection would be lost with it, and the next question be no better.
+        # Do not cancel a slow check: that would drop the driver's connection, and the next would be no faster.
         await asyncio.wait([asking], timeout=max(0.0, self._asked_at + PATIENCE_S - time.monotonic()))
         if not asking.done():
             self.found = None
-            self.trouble = f"no answer for {time.monotonic() - self._asked_at:.0f} s"
+            self.trouble = f"no response for {time.monotonic() - self._asked_at:.0f} s"
 
     async def close(self) -> None:
-        """Give up the question on its way."""
+        """Cancel the running check."""
         if self._asking is not None:
             self._asking.cancel()
             await asyncio.gather(self._asking, return_exceptions=True)
@@ -80,10 +79,10 @@ class Probe(Generic[T]):
 
 
 class Prober:
-    """Says how each part of a process is, and its figures.
+    """Collects a process's readiness and metrics.
 
     Attributes:
-        durations: how long its work takes, for a registry of Prometheus.
+        durations: the collector of its latency histograms.
     """
 
     def __init__(self, watched: Parts) -> None:
@@ -93,7 +92,7 @@ class Prober:
         self._queue: Probe[list[Metric]] = Probe(self._ask_queue, _explain)
 
     async def states(self) -> list[PartState]:
-        """How each part is now."""
+        """Return the current state of each part."""
         await asyncio.gather(self._database.refresh(), self._queue.refresh())
         watched, now = self._watched, time.monotonic()
         states = [self._of_database(), self._of_queue()]
@@ -106,7 +105,7 @@ class Prober:
         return states
 
     async def figures(self) -> list[Metric]:
-        """Every figure there is now; those of a server that does not answer are left out."""
+        """Return the current metrics, omitting those of an unavailable server."""
         states = await self.states()
         found = list(metrics.of_process(self._watched, states))
         if self._database.found is not None:
@@ -114,7 +113,7 @@ class Prober:
         return found + (self._queue.found or [])
 
     async def close(self) -> None:
-        """Give up the questions on their way."""
+        """Cancel the running checks."""
         await asyncio.gather(self._database.close(), self._queue.close())
 
     async def _ask_database(self) -> Health:
@@ -147,7 +146,7 @@ class Prober:
 
 
 def _explain(error: Exception) -> str:
-    """What went wrong, in words; of what nobody foresaw its kind alone, for its text may quote a player."""
+    """Describe an error. An unexpected one is reduced to its type, because its text may quote a player."""
     if isinstance(error, StoreError | emq.EmqError):
         return str(error)
-    return f"asking failed: {type(error).__name__}"
+    return f"the check failed: {type(error).__name__}"

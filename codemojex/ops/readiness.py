@@ -18,23 +18,23 @@ if TYPE_CHECKING:
     from codemojex.bot.webhook import Webhook
 
 
-# A poll to which nobody writes is answered after 25 s; one that hangs is given up after 35 s.
+# An idle long poll returns after 25 s, and a hung one times out after 35 s.
 SILENT_S = 60.0
-# A claim is answered within a second or two, unless everything in hand waits for the database.
+# A claim returns within two seconds, unless all jobs in flight are waiting for the database.
 UNCLAIMED_S = 15.0
 
-STANDING_BY = "another process polls with this token; this one takes over when it leaves"
+STANDING_BY = "another process is polling with this token; this one takes over when it stops"
 
 
 @dataclass(frozen=True, slots=True)
 class PartState:
-    """How a part of a process is.
+    """The readiness of one part of a process.
 
     Attributes:
-        ready: it does its work.
-        state: a word or two that stay the same, like ``polling`` or ``standing by``.
-        reason: why it is so; empty where there is nothing to say.
-        good_at: when it last did what it is for, monotonic seconds; None before the first time.
+        ready: whether it is working.
+        state: a stable label, like ``polling`` or ``standing by``.
+        reason: an explanation, or empty.
+        good_at: the monotonic time of its last success, if any.
     """
 
     name: str
@@ -44,7 +44,7 @@ class PartState:
     good_at: float | None = None
 
     def as_dict(self, now: float) -> dict[str, Any]:
-        """Plain values for `json.dumps`; ``now`` in monotonic seconds."""
+        """Return the part as `/ready` reports it. ``now`` is in monotonic seconds."""
         good = None if self.good_at is None else max(0.0, now - self.good_at)
         at = None if good is None else datetime.now(UTC) - timedelta(seconds=good)
         return {
@@ -58,7 +58,7 @@ class PartState:
 
 def of_updates(entry: Poller | Webhook, now: float) -> PartState:
     """Return whether the bot receives and commits updates."""
-    # Loaded already where there is a bot, and a worker does without.
+    # Deferred, so that workers need not load the bot.
     from codemojex.bot.webhook import Webhook
 
     if problem := entry.commits.problem(now):
@@ -91,31 +91,35 @@ def _of_webhook(webhook: Webhook, now: float) -> PartState:
         return PartState("updates", False, "silent", reason, webhook.last_good_at)
     if webhook.trouble:
         return PartState(
-            "updates", False, "unreached", f"posts fail: {webhook.trouble}", webhook.last_good_at
+            "updates",
+            False,
+            "unreached",
+            f"Telegram cannot deliver updates: {webhook.trouble}",
+            webhook.last_good_at,
         )
     return PartState("updates", True, "webhook set", "", webhook.last_good_at)
 
 
 def of_server(name: str, trouble: str, good_at: float | None) -> PartState:
-    """Whether a server answers; ``trouble`` says why it does not."""
+    """Return a server's readiness. ``trouble`` is the error of its last check, if any."""
     if trouble:
         return PartState(name, False, "does not answer", trouble, good_at)
     return PartState(name, True, "answers", "", good_at)
 
 
 def of_messages(away_s: float) -> PartState:
-    """Whether Telegram takes messages; ``away_s``: for how long it has answered none, in seconds."""
+    """Return the notifier's readiness. ``away_s`` is how long Telegram has not responded to a send."""
     if away_s <= SILENT_S:
         return PartState("messages", True, "sends")
     return PartState("messages", False, "silent", f"Telegram has accepted no message for {away_s:.0f} s")
 
 
 def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
-    """Whether the database has its indexes.
+    """Return the database's readiness, taking missing indexes into account.
 
     Args:
-        server: whether it answers.
-        missing: names of those it lacks, each with whether it keeps rows unique: statements fail without such a one.
+        server: the result of `of_server`.
+        missing: maps each missing index to whether it is unique. Statements fail without a unique index.
     """
     if not server.ready or not missing:
         return server
@@ -124,27 +128,26 @@ def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
 
 
 def of_queue(server: PartState, paused: Sequence[str], failing_s: float) -> PartState:
-    """Whether the queue takes guesses and gives them out.
+    """Return the queue's readiness, taking enqueue failures and pauses into account.
 
     Args:
-        server: whether its server answers.
-        paused: names of queues of guesses from which nothing is claimed, because somebody wants it so.
-        failing_s: for how long it has taken no guess from this process, in seconds.
+        server: the result of `of_server`.
+        paused: the names of paused guess queues.
+        failing_s: how long this process's enqueues have been failing, in seconds.
     """
     if not server.ready:
         return server
     if failing_s >= 1.0:
-        reason = f"the queue has taken no guess for {failing_s:.0f} s; they are safe and go again"
+        reason = f"enqueueing has failed for {failing_s:.0f} s; the guesses are stored and will be retried"
         return PartState(server.name, False, "refuses", reason, server.good_at)
     if paused:
-        cure = f"`codemojex queue resume {paused[0]}` lets it go on"
-        reason = f"nothing is scored: somebody paused the queue; {cure}"
+        reason = f"scoring is paused; resume it with `codemojex queue resume {paused[0]}`"
         return PartState(server.name, True, "paused", reason, server.good_at)
     return server
 
 
 def of_worker(shards: Sequence[WorkerStats], now: float) -> PartState:
-    """Whether a scoring worker claims, from the shard that has waited longest."""
+    """Return a scoring worker's readiness, judged by the shard with the oldest claim."""
     stats = min(shards, key=lambda each: each.claimed_at or 0.0, default=WorkerStats())
     at = stats.claimed_at
     if at is None:
@@ -153,7 +156,7 @@ def of_worker(shards: Sequence[WorkerStats], now: float) -> PartState:
         return PartState("worker", True, "claims", "", at)
     if stats.held:
         reason = (
-            f"{stats.held} guesses have been in flight for {now - at:.0f} s; it claims when they are settled"
+            f"{stats.held} guesses have been in flight for {now - at:.0f} s; claims resume when they finish"
         )
         return PartState("worker", False, "busy", reason, at)
     return PartState(
@@ -174,5 +177,5 @@ def of_roles(parts: Parts) -> dict[Role, PartState]:
 
 
 def ready(states: Sequence[PartState]) -> bool:
-    """Whether every part does its work."""
+    """Return whether all parts are ready."""
     return all(state.ready for state in states)

@@ -81,8 +81,8 @@ async def check_owner(store: Store, bot: Bot) -> None:
     owner = await store.transact(lambda tx: deployment.owner(tx, bot.id))
     if owner != bot.id:
         raise BadSettings(
-            f"TELEGRAM_TOKEN: the database at {store.name} belongs to the bot {owner}, and this token to {bot.id} "
-            f"(@{bot.username}), whose messages would be taken for that bot's. Set its token, or DATABASE_URL to "
+            f"TELEGRAM_TOKEN: the database at {store.name} belongs to bot {owner}, but this token to bot {bot.id} "
+            f"(@{bot.username}). Use the database's own token, or set DATABASE_URL to "
             "another database."
         )
 

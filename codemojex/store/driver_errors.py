@@ -14,70 +14,70 @@ from codemojex.store.urls import shown
 
 
 class Fault(Enum):
-    """Who is to blame.
+    """The cause of a database error.
 
-    A statement is to blame only for what it is or carries; whatever else a database says, the same statement may
-    succeed later, so nothing is set aside for it.
+    A statement is at fault only for its own text or data. After any other error it may succeed later, so its update or
+    job must not be quarantined.
     """
 
     OUTAGE = auto()
-    MEETING = auto()  # another transaction, and starting over helps
-    LOCKED = auto()  # another transaction that keeps its lock; whatever does not need that lock can go on
+    MEETING = auto()  # a conflict with another transaction; retrying helps
+    LOCKED = auto()  # another transaction holds a lock; work that does not need it can continue
     OPTION = auto()
     STATEMENT = auto()
 
 
 class _Outage(NamedTuple):
-    """What is said behind "The database at URL", and what to do."""
+    """The end of the sentence "The database at URL ...", and the fix."""
 
     what: str
     cure: str
 
 
-# By SQLSTATE, or by its class, which is the first two letters.
+# By SQLSTATE, or by its class (the first two characters).
 _POSTGRES = {
     "25006": _Outage(
-        "takes no writes: it is a standby, or set to read-only",
-        "Name the primary in DATABASE_URL, or take default_transaction_read_only back",
+        "is a standby or is read-only",
+        "Point DATABASE_URL at the primary, or turn off default_transaction_read_only",
     ),
     "25P03": _Outage(
         "ended a transaction that this process left idle",
-        "Nothing is to be done if the process was paused; else give it more of a processor",
+        "If the process was suspended, no action is needed; otherwise give it more CPU",
     ),
     "28": _Outage(
-        "refuses the login", "Check user and password in DATABASE_URL, and the server's pg_hba.conf"
+        "rejected the login", "Check the user and password in DATABASE_URL, and the server's pg_hba.conf"
     ),
     "3D000": _Outage(
-        "is not there", "Create it (`createdb {database}`), or set DATABASE_URL to one that exists"
+        "does not exist", "Create it (`createdb {database}`), or set DATABASE_URL to one that exists"
     ),
     "40": _Outage("is too busy", "Try again later"),
     "42501": _Outage(
-        "does not let this user do what is needed",
-        "Grant it SELECT, INSERT, UPDATE and DELETE on all tables, or name their owner in DATABASE_URL",
+        "denied this user a required privilege",
+        "Grant SELECT, INSERT, UPDATE and DELETE on all tables, or connect as their owner",
     ),
     "42703": _Outage("lacks a column", "Run `codemojex db upgrade`"),
     "42P01": _Outage("lacks a table", "Run `codemojex db upgrade`"),
-    "42P10": _Outage("lacks an index", "Run `codemojex db upgrade`"),  # which a statement's ON CONFLICT names
-    "53100": _Outage("has no room left on its disk", "Make room there"),
-    "53200": _Outage("has no memory left", "Give its machine more, or lower work_mem and max_connections"),
+    "42P10": _Outage("lacks an index", "Run `codemojex db upgrade`"),  # one that ON CONFLICT refers to
+    "53100": _Outage("is out of disk space", "Free some space"),
+    "53200": _Outage("is out of memory", "Add memory, or lower work_mem and max_connections"),
     "53300": _Outage(
-        "has no connection left",
-        "Look in pg_stat_activity for programs that keep theirs and end them, or raise the limit",
+        "has no free connections",
+        "Find and close unused connections in pg_stat_activity, or raise max_connections",
     ),
     "55P03": _Outage(
-        "answers, but somebody keeps a lock that is needed",
-        "Find who with `SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = "
-        "'Lock'`, and have them end their transaction, or end it with pg_terminate_backend(pid)",
+        "is blocked by a lock that another session holds",
+        "Find it with `SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = "
+        "'Lock'`, and end its transaction, or terminate it with pg_terminate_backend(pid)",
     ),
-    "57": _Outage("is starting or stopping", "Wait, and look at its log if that lasts"),
+    "57": _Outage("is starting or stopping", "Wait, and check its log if this continues"),
     "57014": _Outage(
-        "broke off what it was asked", "Raise its statement_timeout, if it has one, or try again later"
+        "cancelled a statement", "Raise its statement_timeout, if it has one, or try again later"
     ),
 }
-_POSTGRES_ILL = _Outage("cannot do its work", "Look at its log")
-_POSTGRES_AWAY = _Outage("does not answer", "Start it, or set DATABASE_URL to one that runs")
+_POSTGRES_ILL = _Outage("reported a server error", "Check its log")
+_POSTGRES_AWAY = _Outage("is not responding", "Start it, or check DATABASE_URL")
 
-# The driver gives no SQLSTATE for a connection that never came about, only the server's words, which are English
+# A failed connection has no SQLSTATE, only the server's message, which is in English
 # unless its lc_messages says otherwise.
 _UNNUMBERED = (
     (re.compile(r'database "[^"]*" does not exist'), "3D000"),
@@ -87,7 +87,7 @@ _UNNUMBERED = (
     (re.compile(r"the database system is "), "57"),
 )
 
-# Said by the driver of the URL, before any server is asked.
+# The driver reports these about the URL before it contacts a server.
 _OPTION = re.compile(
     r"invalid connection option|bad value for connect|connection is bad: .*\binvalid \w+ (value|number)"
 )
@@ -97,7 +97,7 @@ RESTORE_ADVICE = "Stop codemojex and run `codemojex restore --replace FILE` with
 # By the primary part of SQLite's codes.
 _SQLITE = {
     sqlite3.SQLITE_BUSY: _Outage(
-        "is held by another program", "Find it with `fuser {database}`, and have it end its transaction"
+        "is locked by another program", "Find it with `fuser {database}`, and end its transaction"
     ),
     sqlite3.SQLITE_CANTOPEN: _Outage(
         "cannot be opened",
@@ -105,13 +105,13 @@ _SQLITE = {
     ),
     sqlite3.SQLITE_CORRUPT: _Outage("is damaged", RESTORE_ADVICE),
     sqlite3.SQLITE_ERROR: _Outage("lacks a table, a column or an index", "Run `codemojex db upgrade`"),
-    sqlite3.SQLITE_FULL: _Outage("has no room left on its disk", "Make room there"),
+    sqlite3.SQLITE_FULL: _Outage("is out of disk space", "Free some space"),
     sqlite3.SQLITE_NOTADB: _Outage(
-        "is a file of another kind, or is damaged",
+        "is not a SQLite database, or is damaged",
         "Set DATABASE_URL to another file, or run `codemojex restore --replace FILE` with a backup",
     ),
     sqlite3.SQLITE_READONLY: _Outage(
-        "can only be read", "Let this user write the file, those beside it with -wal and -shm, and the folder"
+        "is read-only", "Give this user write access to the file, its -wal and -shm files, and the folder"
     ),
 }
 _SQLITE_AWAY = _Outage("cannot be read or written", "Check its disk, or set DATABASE_URL to another file")
@@ -130,7 +130,7 @@ _MISSING = {
     "42P01",
     "42703",
     "42P10",
-}  # privilege, table, column, unique index: the deployment's trouble, not one statement's
+}  # privilege, table, column, unique index: a deployment problem, not one statement's
 
 _LACKING = ("no such table", "no such column", "ON CONFLICT clause does not match any")
 _LOCKED = {
@@ -151,7 +151,7 @@ _WRONG = {
 
 
 def fault_of(error: DBAPIError) -> Fault:
-    """Who is to blame for ``error``."""
+    """Classify ``error`` by its cause."""
     cause = error.orig
     if isinstance(cause, sqlite3.Error):
         return _of_sqlite(cause)
@@ -161,13 +161,13 @@ def fault_of(error: DBAPIError) -> Fault:
 
 
 def reason_of(error: DBAPIError) -> str:
-    """The driver's own words in one short line. They never hold the password."""
+    """Return the driver's message as one short line. It never includes the password."""
     lines = str(error.orig).strip().splitlines() or [type(error.orig).__name__]
     return lines[0][:200].rstrip(".")
 
 
 def explained(error: DBAPIError | OSError, url: URL) -> str:
-    """What is wrong with the database at ``url``, what cures it, and the driver's own words."""
+    """Describe the problem with the database at ``url``, the fix, and the driver's message."""
     reason = reason_of(error) if isinstance(error, DBAPIError) else str(error)
     if url.get_backend_name() == "sqlite":
         found = _SQLITE.get(_primary(getattr(error, "orig", None)), _SQLITE_AWAY)
@@ -190,7 +190,7 @@ def _primary(cause: object) -> int:
 def _of_sqlite(cause: sqlite3.Error) -> Fault:
     code = _primary(cause)
     if code in _LOCKED:
-        return Fault.MEETING  # its one lock is everybody's
+        return Fault.MEETING  # SQLite has a single lock for all writers
     # The driver raises some errors itself, without a code: for values it cannot bind.
     if code in _WRONG or not code:
         return Fault.OUTAGE if str(cause).startswith(_LACKING) else Fault.STATEMENT
@@ -198,7 +198,7 @@ def _of_sqlite(cause: sqlite3.Error) -> Fault:
 
 
 def _of_postgres(cause: BaseException | None) -> Fault:
-    import psycopg  # loaded already where there is such an error
+    import psycopg  # already loaded if it raised this error
 
     if not isinstance(cause, psycopg.Error):
         return Fault.STATEMENT
@@ -213,5 +213,5 @@ def _of_postgres(cause: BaseException | None) -> Fault:
         return Fault.OPTION
     if isinstance(cause, psycopg.ProgrammingError):
         return Fault.STATEMENT
-    # Without a SQLSTATE the server has not spoken: the connection failed, or failed to come about.
+    # No SQLSTATE means no reply from the server: the connection failed or was never made.
     return Fault.OUTAGE if isinstance(cause, psycopg.OperationalError) else Fault.STATEMENT

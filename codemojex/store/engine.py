@@ -254,10 +254,10 @@ class Store:
                 result = run_async(fn, tx, result)
         if self._files and tx.engine is self._engine and not self._files.are_there(tx.info):
             raise StoreDown(
-                f"The database at {self.name} is not the file that was opened: another was put in its place, "
-                "or it or its write-ahead log (-wal) was deleted. Nothing is confirmed any more. Stop all of "
-                "codemojex with SIGTERM, which writes what it holds into the file that it has open; see to it "
-                "that the right one is there, and start again."
+                f"The database at {self.name} is not the file that was opened: it was replaced, "
+                "or it or its write-ahead log (-wal) was deleted. Updates are not being acknowledged. Stop all "
+                "codemojex processes with SIGTERM, which flushes their data to the file they have open; check "
+                "that the right file is in place, and start again."
             )
         return result
 

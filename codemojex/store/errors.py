@@ -4,31 +4,30 @@ from __future__ import annotations
 
 
 class StoreError(Exception):
-    """Something about the database that a person has to know."""
+    """The base class of database errors. The message is written for operators."""
 
 
 class MalformedDatabaseUrl(StoreError):
-    """DATABASE_URL cannot work as it is written."""
+    """DATABASE_URL is invalid."""
 
 
 class StoreDown(StoreError):
-    """The database does not answer, or cannot do its work; nothing is known to be wrong with the statements.
+    """The database is unavailable, through no fault of the statements.
 
-    A transaction that ended so was not committed, or its commit's answer was lost: do the same again, every
-    use case here can be done twice.
+    The transaction was not committed, or the reply to its commit was lost. Every use case is idempotent, so retry it.
     """
 
 
 class StoreLocked(StoreDown):
-    """Somebody keeps a lock that was needed; whatever does not need that one is served."""
+    """Another transaction holds a required lock. Work that does not need that lock can continue."""
 
 
 class TryAgain(Exception):
-    """The transaction met another one; `Store.transact` starts it over."""
+    """The transaction conflicted with another one. `Store.transact` retries it."""
 
 
 class SchemaError(StoreError):
-    """The tables are not what this version of the program works on."""
+    """The schema does not match this version."""
 
 
 class SchemaMissing(SchemaError):
@@ -36,7 +35,7 @@ class SchemaMissing(SchemaError):
 
 
 class SchemaBehind(SchemaError):
-    """The database waits for a migration."""
+    """The database needs a migration."""
 
 
 class SchemaAhead(SchemaError):

@@ -23,7 +23,7 @@ from codemojex.store.errors import (
 )
 from codemojex.store.schema import metadata
 
-INDEX_ADVICE = "`codemojex db upgrade` makes them"
+INDEX_ADVICE = "run `codemojex db upgrade` to create them"
 
 OUTLIVED_INDEXES = {
     "ix_guesses_unqueued": text("DROP INDEX IF EXISTS ix_guesses_unqueued"),
@@ -31,11 +31,11 @@ OUTLIVED_INDEXES = {
     "ix_guesses_untold": text("DROP INDEX IF EXISTS ix_guesses_untold"),
     "ix_guesses_cracks": text("DROP INDEX IF EXISTS ix_guesses_cracks"),
 }
-"""What only the version before this one needs, and how it goes: that one may run on beside this one."""
+"""Indexes that only older versions need, with the statements that drop them once those have stopped."""
 
 _THERE = {
     "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),
-    # One that could not be made to its end is there, and of no use.
+    # An index whose build failed exists but is invalid.
     "postgresql": text(
         "SELECT relname FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid"
         " WHERE indisvalid AND pg_table_is_visible(indrelid)"
@@ -44,7 +44,7 @@ _THERE = {
 
 
 def missing_indexes(tx: Connection) -> dict[str, bool]:
-    """Names of indexes that the tables ought to have and have not, each with whether it keeps rows unique."""
+    """Map the name of each missing index to whether it is unique."""
     there = set(tx.execute(_THERE[tx.dialect.name]).scalars())
     return {name: _is_unique(part) for name, part in _described(tx.dialect.name) if name not in there}
 
@@ -71,21 +71,21 @@ def repair_indexes(connection: Connection) -> list[str]:
                 connection.execute(AddConstraint(part, isolate_from_table=False))
         except IntegrityError as error:
             raise SchemaError(
-                f"The index {name} cannot be made again: since it was removed, rows were written twice. Remove one of "
-                "each, and run `codemojex db upgrade` again."
+                f"Cannot recreate the index {name}, because duplicate rows were written without it. Remove the "
+                "duplicates, and run `codemojex db upgrade` again."
             ) from error
         made.append(name)
     return made
 
 
 def drop_outlived_indexes(connection: Connection) -> None:
-    """Remove what no version needs that still runs."""
+    """Drop the indexes that only older versions need."""
     for drop in OUTLIVED_INDEXES.values():
         connection.execute(drop)
 
 
 def has_outlived_indexes(connection: Connection) -> bool:
-    """Whether something is there that only an earlier version needs."""
+    """Return whether any index exists that only older versions need."""
     return not set(OUTLIVED_INDEXES).isdisjoint(connection.execute(_THERE[connection.dialect.name]).scalars())
 
 

@@ -67,7 +67,7 @@ __all__ = [
     "upgrade",
 ]
 
-# The newest migration, said here so that a start need not load them all.
+# The newest migration. It is repeated here so that startup need not load the migrations.
 _HEAD = "0026"
 # The revision of the previous release, which `downgrade` returns to.
 _PREVIOUS = "0024"
@@ -76,34 +76,34 @@ _CURE = "Run `codemojex db upgrade`"
 _CREATE_OR_RESTORE = (
     f"{_CURE} for a new installation, or `codemojex restore FILE` to recover lost data from a backup"
 )
-_AGAIN = " Run it again once the version before has ended: it removes what only that one needs."
+_AGAIN = " Run it again after all older processes have stopped, to drop the indexes that only they need."
 
 _VERSION = table("alembic_version", column("version_num"))
 
-# Any number will do that no other program takes for its advisory lock on the same database.
+# An arbitrary advisory lock key that other programs are unlikely to use.
 _MIGRATING = 0x636F_6465_6D6F_6A78
 
 
 def head() -> str:
-    """The revision this program works on."""
+    """Return the schema revision that this version requires."""
     return _HEAD
 
 
 async def current(store: Store) -> str | None:
-    """The revision of the database, None when it has no tables yet.
+    """Return the database's revision, or None if it has no tables yet.
 
     Raises:
-        StoreDown: the database does not answer.
+        StoreDown: the database is unavailable.
     """
     return await store.read(_revision)
 
 
 async def check(store: Store) -> None:
-    """Return when the tables are exactly what this program works on.
+    """Check that the database is at the required revision.
 
     Raises:
-        SchemaMissing, SchemaBehind, SchemaAhead: they are not; the sentence names the cure.
-        StoreDown: the database does not answer.
+        SchemaMissing, SchemaBehind, SchemaAhead: it is not. The message gives the fix.
+        StoreDown: the database is unavailable.
     """
     if is_missing(store.url):
         raise SchemaMissing(
@@ -117,17 +117,17 @@ async def check(store: Store) -> None:
         raise SchemaMissing(f"The database at {store.name} has no tables yet. {_CREATE_OR_RESTORE}.")
     if found in _known():
         raise SchemaBehind(
-            f"The database at {store.name} is at revision {found}, this program needs {wanted}. {_CURE}."
+            f"The database at {store.name} is at revision {found}, but this version needs {wanted}. {_CURE}."
         )
     raise _ahead(store.url, found)
 
 
 async def check_indexes(store: Store) -> None:
-    """Return when the tables have every index that this program counts on.
+    """Check that all required indexes exist.
 
     Raises:
-        SchemaError: some are missing; the sentence names them and the cure.
-        StoreDown: the database does not answer.
+        SchemaError: some are missing. The message names them and the fix.
+        StoreDown: the database is unavailable.
     """
     missing = await store.read(missing_indexes)
     if missing:
@@ -137,11 +137,11 @@ async def check_indexes(store: Store) -> None:
 
 
 async def check_tables(store: Store) -> None:
-    """Return when tables, columns and constraints are what the migrations made.
+    """Check that tables, columns and constraints match the migrations.
 
     Raises:
-        SchemaError: somebody has changed them; the sentence says where.
-        StoreDown: the database does not answer.
+        SchemaError: they differ. The message says where.
+        StoreDown: the database is unavailable.
     """
     found = await store.read(differences)
     if found:
@@ -152,7 +152,7 @@ async def check_tables(store: Store) -> None:
 
 
 def differences(connection: Connection) -> list[str]:
-    """What the database has otherwise than this program describes it; other programs' tables are theirs."""
+    """Describe how the schema differs from the expected one, ignoring other programs' tables."""
     from alembic.autogenerate import compare_metadata
     from alembic.migration import MigrationContext
 
@@ -164,11 +164,11 @@ def differences(connection: Connection) -> list[str]:
     return [_told(each[0] if isinstance(each, list) else each) for each in found]
 
 
-_DIFFERS = {"add": "is missing", "remove": "is not of this program", "modify": "is another"}
+_DIFFERS = {"add": "is missing", "remove": "is unexpected", "modify": "was modified"}
 
 
 def _told(difference: tuple[Any, ...]) -> str:
-    """One difference, as alembic has it: what would be done about it, and to what."""
+    """Describe one difference from Alembic's comparison."""
     deed, *about = difference
     verb, _, what = deed.partition("_")
     if what in ("table", "index", "constraint", "fk"):
@@ -182,7 +182,7 @@ def _told(difference: tuple[Any, ...]) -> str:
 
 
 def is_missing(url: URL) -> bool:
-    """True for a SQLite file that nobody has made; only looking at it would not make it either."""
+    """Return whether ``url`` is a SQLite file that does not exist, without creating it."""
     if url.get_backend_name() != "sqlite" or not url.database or url.database == ":memory:":
         return False
     return not Path(url.database).exists()
@@ -195,20 +195,20 @@ def is_new(url: str) -> bool:
 
 
 def upgrade(url: str, tz: str = "UTC") -> str:
-    """Bring the tables of ``url`` to this program's revision, in one transaction.
+    """Migrate the database at ``url`` to the required revision, in one transaction.
 
-    Does nothing to a database that is there already. Two that run at once wait for each other. What a SQLite file was
-    before is kept beside it. Blocks: from a coroutine, call it through `asyncio.to_thread`.
+    It is idempotent, and concurrent calls wait for each other. A SQLite file is copied first. The call blocks, so use
+    `asyncio.to_thread` from a coroutine.
 
     Args:
         tz: DAILY_TZ, for migrations that group games by day.
 
     Returns:
-        One sentence: what was done.
+        A message that says what was done.
 
     Raises:
-        MalformedDatabaseUrl: the URL cannot work.
-        StoreDown: the database does not answer.
+        MalformedDatabaseUrl: the URL is invalid.
+        StoreDown: the database is unavailable.
         SchemaAhead: a newer version of the program has migrated it.
     """
     target = database_url(url)
@@ -223,7 +223,7 @@ def downgrade(url: str, *, force: bool = False) -> str:
 
     Raises:
         SchemaError: the database is not at this version's revision, or ``force`` is required.
-        StoreDown: the database does not answer.
+        StoreDown: the database is unavailable.
     """
     target = database_url(url)
     if is_missing(target):
@@ -265,10 +265,10 @@ def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
                 known = outage(error, target)
                 if isinstance(known, TryAgain):
                     if time.monotonic() < until:
-                        time.sleep(_REST_S)  # whoever waited behind this has a turn
+                        time.sleep(_REST_S)  # let the transactions that queued behind this attempt run
                         continue
                     known = StoreDown(
-                        f"Another program holds {shown(target)} ({known}). Stop it, or try again later."
+                        f"Another program has locked {shown(target)} ({known}). Stop it, or try again later."
                     )
                 if known is None:
                     raise
@@ -293,7 +293,7 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
         drop_outlived_indexes(connection)
     again = _AGAIN if has_outlived_indexes(connection) else ""
     more = f"{kept}{again}"
-    created = f" Indexes that were missing are made: {', '.join(made)}." if made else ""
+    created = f" Created missing indexes: {', '.join(made)}." if made else ""
     if found == head():
         return f"The database at {shown(target)} is at revision {found} already.{created}{dropped}"
     return f"The database at {shown(target)} went from {found or 'no tables'} to revision {head()}.{created}{more}"
@@ -305,7 +305,7 @@ def _keep(target: URL, found: str) -> str:
         return ""
     path = f"{target.database}.{found}"
     copy(str(target.database), path)
-    return f" What it was before is kept in {path}."
+    return f" A copy from before the change is kept in {path}."
 
 
 def create_schema(connection: Connection, wanted: str) -> None:
@@ -321,11 +321,11 @@ def create_schema(connection: Connection, wanted: str) -> None:
 
 
 def _make_tables(connection: Connection) -> None:
-    """Make a new SQLite file what all migrations would have made of it.
+    """Create the current schema directly in a new SQLite file.
 
-    Somebody waits for it who wants to play, and those take ten times as long.
+    Running the migrations would take ten times as long, while a player waits.
     """
-    metadata.create_all(connection, checkfirst=False)  # a table of that name is somebody else's
+    metadata.create_all(connection, checkfirst=False)  # an existing table belongs to another program
     connection.exec_driver_sql(
         "CREATE TABLE alembic_version (version_num VARCHAR(32) NOT NULL,"
         " CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num))"
@@ -341,10 +341,10 @@ def _run_migrations(connection: Connection, tz: str = "UTC") -> None:
 
 
 def must_know(url: URL, found: str) -> None:
-    """Return when this program can bring tables of the revision ``found`` up to date.
+    """Check that this version can migrate from the revision ``found``.
 
     Raises:
-        SchemaAhead: a newer version made them.
+        SchemaAhead: the revision is from a newer version.
     """
     if found not in _known():
         raise _ahead(url, found)
@@ -362,9 +362,9 @@ def _known() -> set[str]:
 
 
 def _alone(connection: Connection) -> None:
-    """Keep other migrations out until this transaction ends; SQLite's own lock does so already.
+    """Lock out other migrations until this transaction ends. SQLite's write lock already does.
 
-    Who plays waits behind whatever this waits for, so it waits for no lock for long.
+    Players' transactions queue behind any lock that this one waits for, so the lock timeout is short.
     """
     if connection.dialect.name == "postgresql":
         connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _MIGRATING})
@@ -388,23 +388,25 @@ _REST_S = 1.0
 
 
 def _prepare(connection: Any, record: object) -> None:
-    """SQLite changes a column by copying the table, and would take the rows that point to it for orphans.
+    """Turn off foreign keys, because SQLite alters a column by copying the table, which would orphan rows.
 
-    The setting cannot be changed inside a transaction; `_check_references` looks before it is committed.
+    The setting cannot change inside a transaction. `_check_references` checks the keys before the commit.
     """
-    # Another migration may take a while on a large file, and whoever waits for it has nothing else to do.
+    # Another migration may take a long time on a large file, so wait for it patiently.
     prepare(connection, record, busy_ms=_WAIT_MS)
     connection.execute("PRAGMA foreign_keys = OFF")
     connection.execute("PRAGMA temp_store = FILE")  # a table may be larger than memory
 
 
 def _check_references(connection: Connection) -> None:
-    """Refuse a migration that left a row pointing nowhere; only SQLite has to be asked."""
+    """On SQLite, fail a migration that left a dangling foreign key."""
     if connection.dialect.name != "sqlite":
         return
     orphans = connection.exec_driver_sql("PRAGMA foreign_key_check").fetchall()
     if orphans:
-        raise RuntimeError(f"the migration left {len(orphans)} rows of {orphans[0][0]} pointing nowhere")
+        raise RuntimeError(
+            f"the migration left {len(orphans)} rows of {orphans[0][0]} with a dangling foreign key"
+        )
 
 
 def _revision(connection: Connection) -> str | None:

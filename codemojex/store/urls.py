@@ -12,38 +12,38 @@ from codemojex.support import version_problem
 
 _FORMS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/database"
 _POSTGRES_NAMES = {"postgres", "postgresql"}
-# Of the driver's function, not of a connection: a URL cannot give what they take.
+# Arguments of the driver's connect function, whose values cannot be written in a URL.
 _FOR_PROGRAMS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
 # Hosting providers add these for the connection pools of other drivers. Poolers are detected on connect.
 _FOR_OTHER_DRIVERS = ("pgbouncer", "connection_limit", "pool_timeout", "statement_cache_size", "supa")
 
 
 def database_url(text: str) -> URL:
-    """The URL the program works with: SQLite, or PostgreSQL through psycopg.
+    """Parse and normalize a database URL to SQLite or PostgreSQL with psycopg.
 
-    Plain ``sqlite:``, ``postgres:`` and ``postgresql:`` are understood, and so is another driver's name.
+    Plain ``sqlite:``, ``postgres:`` and ``postgresql:`` are accepted, as are other drivers' names.
 
     Raises:
-        MalformedDatabaseUrl: anything else; the text names the cure and not the password.
+        MalformedDatabaseUrl: the URL is invalid. The message gives the fix and omits the password.
         StoreError: the SQLite library is too old.
     """
     _, _, place = text.partition("://")
     if place.count("@") > 1 and not place.startswith("/"):
-        # The parser would take the end of a password for the host, and sentences name the host.
+        # The end of a password would be parsed as the host, and error messages show the host.
         raise MalformedDatabaseUrl(
-            "DATABASE_URL: only the @ before the host stands as it is. Percent-encode every other, as %40."
+            "DATABASE_URL must have only one @, before the host. Percent-encode any other as %40."
         )
     try:
         url = make_url(text.strip())
     except (ArgumentError, ValueError):
-        raise MalformedDatabaseUrl(f"DATABASE_URL cannot be read as a URL. Write it as {_FORMS}.") from None
+        raise MalformedDatabaseUrl(f"DATABASE_URL is not a valid URL. Write it as {_FORMS}.") from None
     backend = url.drivername.split("+")[0]
     if backend == "sqlite":
         return _with_options(_sqlite(url))
     if backend in _POSTGRES_NAMES:
         return _with_options(_postgres(url))
     raise MalformedDatabaseUrl(
-        f"DATABASE_URL names {backend!r}, which is not supported. Write it as {_FORMS}."
+        f"DATABASE_URL uses {backend!r}, which is not supported. Write it as {_FORMS}."
     )
 
 
@@ -59,7 +59,7 @@ def _with_options(url: URL) -> URL:
     try:
         url.get_dialect()().create_connect_args(url)
     except (ArgumentError, ValueError) as error:
-        raise MalformedDatabaseUrl(f"DATABASE_URL has an option that cannot work: {error}.") from None
+        raise MalformedDatabaseUrl(f"DATABASE_URL has an invalid option: {error}.") from None
     except TypeError:  # SQLAlchemy makes a tuple of a repeated option
         raise MalformedDatabaseUrl("DATABASE_URL must have each option only once.") from None
     return url
@@ -70,14 +70,14 @@ def _sqlite(url: URL) -> URL:
         raise StoreError(f"{problem}: use a Python built with a newer SQLite, or a PostgreSQL database.")
     if url.host:
         raise MalformedDatabaseUrl(
-            f"DATABASE_URL has {url.host!r} where a host would stand, and SQLite has none. Write three "
+            f"DATABASE_URL must not have a host for SQLite, but has {url.host!r}. Write three "
             "slashes before a relative path, four before an absolute one, "
             "like sqlite:////var/lib/game.sqlite3."
         )
     if not url.database or url.database == ":memory:" or "mode=memory" in str(url):
         raise MalformedDatabaseUrl(
-            "DATABASE_URL names a database in memory, which no second connection could see. "
-            "Name a file, like sqlite:///codemojex.sqlite3."
+            "DATABASE_URL must not be an in-memory database, because connections cannot share one. "
+            "Use a file, like sqlite:///codemojex.sqlite3."
         )
     return url.set(drivername="sqlite")
 
@@ -85,13 +85,13 @@ def _sqlite(url: URL) -> URL:
 def _postgres(url: URL) -> URL:
     if not url.database:
         raise MalformedDatabaseUrl(
-            "DATABASE_URL names no database. Add it behind the host, "
+            "DATABASE_URL has no database name. Add it after the host, "
             "like postgresql+psycopg://host/codemojex."
         )
     if unfit := sorted(_FOR_PROGRAMS & set(url.query)):
         raise MalformedDatabaseUrl(
-            f"DATABASE_URL has the option {unfit[0]}, which only a program can give. Leave it out; behind a "
-            "connection pooler nothing is prepared anyway."
+            f"DATABASE_URL has the option {unfit[0]}, which cannot be set in a URL. Remove it; prepared statements "
+            "are disabled automatically behind a connection pooler."
         )
     return _for_libpq(url).set(drivername="postgresql+psycopg")
 

@@ -1,5 +1,5 @@
-"""Simulated players at a set rate: how much the whole system bears, and whether every guess gets its answer.
+"""A load test: simulated players guess at a fixed rate, and every guess must get its reply.
 
-They see what a player sees: the buttons of a game tell them its symbols, and a guess is answered when the bot
-shows it in their chat. What the system has to say (admitted, scored, told, the audit) is asked of its database.
+The players see only what real ones do. They read the symbols from a game's buttons, and count a guess as answered when
+the bot shows it in their chat. The other counts and the audit come from the database.
 """

@@ -1,4 +1,4 @@
-"""`codemojex swarm`: the command line, and the table that it shows while players play."""
+"""The `swarm` command and its live table."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from rich.text import Text
 from codemojex.background import runtime
 
 if TYPE_CHECKING:
-    from codemojex.swarm.report import Snapshot  # brings the database, which other commands do not need
+    from codemojex.swarm.report import Snapshot  # imports the database layer, which slows other commands
 
 _ROWS = 15
 _HEADS = (
@@ -21,7 +21,7 @@ _HEADS = (
     "sent",
     "admitted",
     "scored",
-    "told",
+    "delivered",
     "answered",
     "waiting",
     "p50 ms",
@@ -32,7 +32,7 @@ _HEADS = (
 
 
 class LiveTable:
-    """Shows the last seconds of a swarm; on anything but a terminal it shows nothing."""
+    """Shows the last few seconds of a run, if the output is a terminal."""
 
     def __init__(self, console: Console, title: str) -> None:
         self._title = title
@@ -50,19 +50,19 @@ class LiveTable:
             self._live.stop()
 
     def say(self, words: str) -> None:
-        """What is going on, in place of the table."""
+        """Show a status message instead of the table."""
         if self._shows:
             self._live.update(Text(words), refresh=True)
 
     def show(self, now: Snapshot) -> None:
-        """One more second."""
+        """Add a row for the latest second."""
         self._rows = [*self._rows, now][-_ROWS:]
         if self._shows:
             self._live.update(Group(Text(self._title), table(self._rows)), refresh=True)
 
 
 def table(rows: list[Snapshot]) -> Table:
-    """The latest moments, newest last; what was not asked is a dash."""
+    """Build the table, newest row last. A value that was not measured is shown as a dash."""
     made = Table(box=None, pad_edge=False)
     for head in _HEADS:
         made.add_column(head, justify="right")
@@ -85,51 +85,50 @@ def _number(value: int | None) -> str:
 
 
 def swarm(
-    rate: Annotated[float, typer.Option(help="Guesses a second, in all.")] = 50.0,
-    seconds: Annotated[float, typer.Option(help="For how long they are sent.")] = 30.0,
-    players: Annotated[int, typer.Option(help="How many players; 0: as many as the rate needs.")] = 0,
+    rate: Annotated[float, typer.Option(help="Total guesses per second.")] = 50.0,
+    seconds: Annotated[float, typer.Option(help="Duration of the test, in seconds.")] = 30.0,
+    players: Annotated[int, typer.Option(help="Number of players; 0 derives it from the rate.")] = 0,
     members: Annotated[int, typer.Option(help="Players in each group.")] = 20,
     private: Annotated[float, typer.Option(help="Weight of guesses in private chats.")] = 6.0,
     groups: Annotated[float, typer.Option(help="Weight of guesses in groups.")] = 3.0,
-    daily: Annotated[float, typer.Option(help="Weight of guesses at the puzzle of the day.")] = 1.0,
+    daily: Annotated[float, typer.Option(help="Weight of guesses in the daily puzzle.")] = 1.0,
     limits: Annotated[
-        bool, typer.Option("--limits", help="Keep the players' pace and Telegram's budgets of messages.")
+        bool, typer.Option("--limits", help="Enforce the players' and Telegram's rate limits.")
     ] = False,
-    workers: Annotated[int, typer.Option(help="Scoring workers; with none the bot scores.")] = 1,
-    notifiers: Annotated[int, typer.Option(help="Notifiers; with none the bot sends its messages.")] = 0,
-    shards: Annotated[int, typer.Option(help="GUESS_SHARDS: queues of guesses, for a cluster.")] = 1,
+    workers: Annotated[int, typer.Option(help="Scoring workers; with 0, the bot scores.")] = 1,
+    notifiers: Annotated[int, typer.Option(help="Notifiers; with 0, the bot sends its messages.")] = 0,
+    shards: Annotated[int, typer.Option(help="Number of guess queues (GUESS_SHARDS), for a cluster.")] = 1,
     renew: Annotated[
-        float, typer.Option(help="Replace a process by a new one every so many seconds, as an upgrade does.")
+        float, typer.Option(help="Replace one process at this interval in seconds, like a rolling restart.")
     ] = 0.0,
     older: Annotated[
         str | None,
         typer.Option(
             "--from",
             metavar="PYTHON",
-            help="With --renew: begin with the version that this python has installed, and upgrade it meanwhile.",
+            help="With --renew: start on the version installed for this Python, and upgrade during the test.",
         ),
     ] = None,
-    patience: Annotated[float, typer.Option(help="Seconds an answer may take.")] = 30.0,
+    patience: Annotated[float, typer.Option(help="Seconds to wait for a reply.")] = 30.0,
     telegram: Annotated[
         str | None,
-        typer.Option(help="The `control` address of a local Telegram that runs already, with its bot."),
+        typer.Option(help="The `control` URL of a running local Telegram server that already has a bot."),
     ] = None,
     database: Annotated[
         str | None,
-        typer.Option(help="DATABASE_URL on this machine; without it a SQLite file, gone afterwards."),
+        typer.Option(help="A local DATABASE_URL. The default is a temporary SQLite file."),
     ] = None,
     redis: Annotated[
         str | None,
-        typer.Option(help="REDIS_URL on this machine, also of a cluster; without it an embedded server."),
+        typer.Option(help="A local REDIS_URL, which may be a cluster. The default is an embedded server."),
     ] = None,
-    seed: Annotated[int, typer.Option(help="Of what players do.")] = 1,
-    as_json: Annotated[bool, typer.Option("--json", help="One JSON object instead of lines.")] = False,
+    seed: Annotated[int, typer.Option(help="Random seed for the players.")] = 1,
+    as_json: Annotated[bool, typer.Option("--json", help="Print the report as JSON.")] = False,
 ) -> None:
-    """Have simulated players guess, at a set rate, and say what the system bears.
+    """Run a load test with simulated players and report throughput and latency.
 
-    Starts everything on this machine: a Telegram of its own, the bot, workers, a queue server and a database; or plays
-    against a local Telegram that runs already. Other machines are refused. Exit code 1 when a guess has no answer or a
-    promise is broken.
+    It starts a simulated Telegram, the bot, workers, a queue server and a database, or uses ones that are already
+    running on this machine. Exits with 1 if a guess gets no reply or the audit finds a violation.
     """
     from rich.console import Console
 
@@ -155,7 +154,7 @@ def swarm(
         redis=redis,
         seed=seed,
     )
-    with LiveTable(Console(stderr=True), f"{options.count} players, {rate:g} guesses a second") as watch:
+    with LiveTable(Console(stderr=True), f"{options.count} players, {rate:g} guesses per second") as watch:
         report = runtime.run(lambda: play_swarm(options, watch))
     if as_json:
         say_json(report.as_dict())

@@ -1,7 +1,7 @@
-"""One process of a swarm's system: ``python -m codemojex.swarm.member [bot] [worker] [notifier] [--lifted]``.
+"""One process of the system under test: ``python -m codemojex.swarm.member [bot] [worker] [notifier] [--lifted]``.
 
-It is what `codemojex bot`, `worker` and `notifier` are, and ends when its standard input does: a swarm that is killed
-leaves nobody behind. Settings come from the environment alone.
+It runs the same roles as `codemojex bot`, `worker` and `notifier`, but exits when its standard input closes, so a
+killed load test leaves no processes behind. It reads settings only from the environment.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ from codemojex.process.wiring import Overrides
 from codemojex.settings import read_settings
 
 STARTED = "it runs"
-"""What a process says when every part of it has begun."""
+"""The line that a process prints once all its parts have started."""
 
 
 def main() -> None:
-    """Run until SIGTERM, or until whoever started this is gone."""
+    """Run until SIGTERM, or until the parent exits."""
     parser = argparse.ArgumentParser(prog="python -m codemojex.swarm.member", description=__doc__)
     parser.add_argument("roles", nargs="+", choices=("bot", "worker", "notifier"))
-    parser.add_argument("--lifted", action="store_true", help="write as fast as the local Telegram takes it")
+    parser.add_argument("--lifted", action="store_true", help="send messages without rate limits")
     asked = parser.parse_args()
     threading.Thread(target=_leave_with_parent, daemon=True).start()
     settings = read_settings(_env_file=None)

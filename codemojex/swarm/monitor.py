@@ -1,4 +1,4 @@
-"""What the system itself says of a swarm's guesses: its database, its queue, its audit. It only reads."""
+"""Reads a load test's progress from the database, the queue and the audit."""
 
 from __future__ import annotations
 

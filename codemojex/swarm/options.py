@@ -1,4 +1,4 @@
-"""What a swarm is told: how many, how fast, how long, where; and that it stays on this machine."""
+"""The load test's options and their validation. All servers must be on this machine."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ MAX_NUMBER = 10**9
 MAX_PLAYERS = 1_000_000
 MAX_PROCESSES = 1_000
 
-_ROOM = 1.5  # players for each guess of a second: a player waits for the answer before the next
+_ROOM = 1.5  # players per guess per second, because each waits for a reply before guessing again
 
 
 @dataclass(frozen=True, slots=True)
 class Shares:
-    """Where guesses are sent, as weights.
+    """The relative weights of the kinds of games.
 
     Attributes:
-        private, group, daily: chats with the bot, groups, and the puzzle of the day.
+        private, group, daily: guesses in private chats, in groups and in the daily puzzle.
     """
 
     private: float = 6.0
@@ -41,24 +41,24 @@ class Shares:
 
 @dataclass(frozen=True, slots=True)
 class SwarmOptions:
-    """The command line of `codemojex swarm`.
+    """The options of `codemojex swarm`.
 
     Attributes:
-        rate: guesses a second, in all.
-        seconds: how long they are sent; games are opened before, and answers awaited after.
-        players: how many there are; 0 takes as many as the rate needs.
-        members: of each group.
-        limits: keep the limits of a deployment: each player's pace, and Telegram's budgets of messages.
-        workers: scoring workers; with none the bot scores.
-        notifiers: processes that send the bot's messages; with none the bot sends them.
+        rate: total guesses per second.
+        seconds: how long guesses are sent, excluding setup and the wait for the last replies.
+        players: the number of players; 0 derives it from the rate.
+        members: players per group.
+        limits: enforce the players' and Telegram's rate limits.
+        workers: scoring workers; with 0, the bot scores.
+        notifiers: notifier processes; with 0, the bot sends its messages.
         shards: GUESS_SHARDS.
-        renew_s: every so many seconds a process is replaced by a new one; 0: none is.
-        older: the python of another installation, whose processes play until they are replaced; None: of this one.
-        patience_s: how long an answer may take; past it a guess counts as unanswered.
-        telegram: the control address of a local Telegram that runs already, and a bot with it; None starts everything.
-        database: DATABASE_URL; None: a SQLite file, gone afterwards; with ``telegram`` nothing is asked of a database.
-        redis: REDIS_URL; None: an embedded server.
-        seed: of what players do.
+        renew_s: the interval at which a process is replaced; 0 means never.
+        older: the Python of another installation, whose processes run until they are replaced.
+        patience_s: how long to wait for a reply before a guess counts as unanswered.
+        telegram: the control URL of a running local Telegram that has a bot. None starts everything.
+        database: DATABASE_URL. None means a temporary SQLite file or, with ``telegram``, no database checks.
+        redis: REDIS_URL. None means an embedded server.
+        seed: the players' random seed.
     """
 
     rate: float = 50.0
@@ -97,7 +97,7 @@ class SwarmOptions:
         if self.renew_s and self.telegram is not None:
             raise BadSettings("--renew cannot be used with --telegram")
         if self.older is not None and not self.renew_s:
-            raise BadSettings("--from needs --renew: how many seconds lie between one process and the next")
+            raise BadSettings("--from requires --renew, the seconds between process replacements")
         for name, url in (
             ("--telegram", self.telegram),
             ("--database", self.database),
@@ -109,7 +109,7 @@ class SwarmOptions:
 
     @property
     def count(self) -> int:
-        """How many players there are."""
+        """The number of players."""
         return self.players or max(30, round(_ROOM * self.rate))
 
 
@@ -119,10 +119,10 @@ def _check_range(name: str, value: float, lowest: int, highest: int = MAX_NUMBER
 
 
 def check_loopback(name: str, url: str) -> None:
-    """Refuse an address that is not on this machine: simulated players belong into nobody's game.
+    """Check that a URL is on this machine, so that simulated players cannot reach a real deployment.
 
     Raises:
-        BadSettings: it is elsewhere, or no address.
+        BadSettings: the URL is remote or invalid.
     """
     try:
         parsed = make_url(url)
@@ -132,7 +132,7 @@ def check_loopback(name: str, url: str) -> None:
 
 
 def _queue_server(url: str) -> Endpoint:
-    """What REDIS_URL names: a server, or several of a cluster or of its sentinels."""
+    """Parse REDIS_URL, which may list several cluster nodes or sentinels."""
     try:
         return parse_url(url)
     except MalformedUrl as error:
@@ -141,13 +141,11 @@ def _queue_server(url: str) -> Endpoint:
 
 def _check_hosts(name: str, hosts: Sequence[str]) -> None:
     if not all(_is_here(host) for host in hosts):
-        raise BadSettings(
-            f"{name}: the swarm plays on this machine alone. Give an address on 127.0.0.1 or localhost."
-        )
+        raise BadSettings(f"{name} must be on this machine. Use an address on 127.0.0.1 or localhost.")
 
 
 def _several(found: str | tuple[str, ...]) -> tuple[str, ...]:
-    """PostgreSQL may be given its hosts as an option."""
+    """Split the ``host`` option of a PostgreSQL URL."""
     return tuple(found.split(",")) if isinstance(found, str) else found
 
 

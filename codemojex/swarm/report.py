@@ -1,4 +1,4 @@
-"""The figures of a swarm: of each second while it plays, and of the whole at its end, as text and as JSON."""
+"""The load test's per-second samples and its final report, as text and JSON."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from codemojex.play.upkeep.audit import AuditReport
 
 @dataclass(frozen=True, slots=True)
 class Latency:
-    """How long something took, in milliseconds: the median, the 99th of a hundred, and the longest."""
+    """The median, 99th percentile and maximum of a duration, in milliseconds."""
 
     p50: float
     p99: float
@@ -19,7 +19,7 @@ class Latency:
 
     @classmethod
     def of(cls, seconds: Sequence[float]) -> Latency | None:
-        """Of these; None where there are none."""
+        """Summarize durations given in seconds, or return None if there are none."""
         if not seconds:
             return None
         ordered = sorted(seconds)
@@ -28,15 +28,15 @@ class Latency:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """One moment of a swarm.
+    """One sample during a run.
 
     Attributes:
-        second: since the first guess.
-        sent, answered, waiting: guesses, by what the players see.
-        admitted, scored, told: guesses, by what the database says; None where it is not asked.
-        depth: jobs in the queue of guesses; None where it is not asked.
-        oldest_s: age of the oldest guess without a score; None where there is none, or it is not asked.
-        latency: of the latest answers.
+        second: the time since the first guess.
+        sent, answered, waiting: guess counts as the players see them.
+        admitted, scored, told: guess counts from the database, if it is monitored. ``told`` means delivered.
+        depth: jobs in the guess queue, if it is monitored.
+        oldest_s: the age of the oldest unscored guess, if known.
+        latency: the latency of recent replies.
     """
 
     second: float
@@ -57,7 +57,7 @@ def _at(ordered: Sequence[float], share: float) -> float:
 
 @dataclass(frozen=True, slots=True)
 class DatabaseCounts:
-    """What the database says of the guesses that were sent."""
+    """The database's counts of the guesses that were sent."""
 
     admitted: int
     refused: int
@@ -67,19 +67,18 @@ class DatabaseCounts:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The end of a swarm.
+    """The result of a run.
 
     Attributes:
-        seconds: for which guesses were sent.
-        sent, answered: guesses, and those whose answer was seen in their chat.
-        without_game: chats in which no game had begun when guesses began to be sent.
-        held_back: guesses that were due while every player waited for an answer.
-        latencies: by stage; ``answer`` is from sent to seen, and once more for each kind of game.
-        database: None where it was not asked.
-        audit: of the database; None where it was not asked.
-        processor_us: microseconds of processor time for each guess, by role; all processes of a role together.
-        renewed: processes that were replaced meanwhile.
-        upgraded_from: the revision that the tables of the version before had; None where there was none.
+        seconds: how long guesses were sent.
+        sent, answered: the guesses sent, and those whose reply appeared in their chat.
+        without_game: chats that had no game yet when guessing began.
+        held_back: guesses skipped because every player was waiting for a reply.
+        latencies: by stage. ``answer`` is from sending to the reply, overall and for each kind of game.
+        database, audit: None if the database was not monitored.
+        processor_us: CPU time per guess in microseconds, summed over each role's processes.
+        renewed: processes replaced during the run.
+        upgraded_from: the schema revision at the start, if the run included an upgrade.
     """
 
     rate: float
@@ -99,12 +98,12 @@ class Report:
 
     @property
     def rate_answered(self) -> float:
-        """Answers a second."""
+        """Replies per second."""
         return self.answered / self.seconds
 
     @property
     def broken(self) -> Sequence[str]:
-        """What is wrong, in sentences; empty when every guess has its answer and every promise holds."""
+        """The failures, as sentences. Empty if every guess was answered and the audit is clean."""
         found, refused = [], 0
         if self.database is not None:
             refused = self.database.refused
@@ -114,15 +113,18 @@ class Report:
             if self.database.scored < self.database.admitted:
                 found.append(f"{self.database.admitted - self.database.scored} guesses have no score")
             if self.database.told < self.database.admitted:
-                found.append(f"{self.database.admitted - self.database.told} guesses were not told")
+                found.append(f"{self.database.admitted - self.database.told} results were not delivered")
         if self.answered + refused < self.sent:
             found.append(f"{self.sent - self.answered - refused} guesses were not answered in their chat")
         if self.audit is not None:
-            found += [f"{bad.promise} Broken {bad.count} times." for bad in self.audit.violations]
+            found += [
+                f"Audit check {bad.name} failed for {bad.count} rows. {bad.promise}"
+                for bad in self.audit.violations
+            ]
         return found
 
     def as_dict(self) -> dict[str, Any]:
-        """Plain values for `json.dumps`."""
+        """Return the report as JSON-compatible values."""
         values = asdict(self)
         audit = None if self.audit is None else self.audit.as_dict()
         return values | {
@@ -132,28 +134,28 @@ class Report:
         }
 
     def text(self) -> str:
-        """For a person."""
+        """Return the report as text."""
         lines = [
             f"{self.players} players sent {self.sent:,} guesses in {self.seconds:.1f} s "
-            f"({self.sent / self.seconds:,.0f}/s of {self.rate:,.0f}/s asked for); {self.answered:,} were answered.",
+            f"({self.sent / self.seconds:,.0f}/s, target {self.rate:,.0f}/s); {self.answered:,} were answered.",
         ]
         if self.held_back:
-            lines.append(f"{self.held_back:,} were not sent in time: every player waited for an answer.")
+            lines.append(f"{self.held_back:,} were skipped because every player was waiting for a reply.")
         if self.renewed:
             since = "" if self.upgraded_from is None else f", upgraded from revision {self.upgraded_from}"
-            lines.append(f"{self.renewed} processes were replaced meanwhile{since}.")
+            lines.append(f"{self.renewed} processes were replaced during the test{since}.")
         if self.without_game:
-            lines.append(f"In {self.without_game} chats no game had begun by then.")
+            lines.append(f"{self.without_game} chats had no game when the test began.")
         if self.database is not None:
             row = self.database
             lines.append(
-                f"admitted {row.admitted:,}, refused {row.refused:,}, scored {row.scored:,}, told {row.told:,}"
+                f"admitted {row.admitted:,}, refused {row.refused:,}, scored {row.scored:,}, delivered {row.told:,}"
             )
-        lines += ["", f"{'ms':<24}{'p50':>10}{'p99':>10}{'longest':>10}"]
+        lines += ["", f"{'ms':<24}{'p50':>10}{'p99':>10}{'max':>10}"]
         for stage, found in self.latencies.items():
             if found is not None:
                 lines.append(f"{stage:<24}{found.p50:>10,.0f}{found.p99:>10,.0f}{found.longest:>10,.0f}")
         if self.processor_us:
             used = ", ".join(f"{name} {spent:,.0f}" for name, spent in self.processor_us.items())
-            lines += ["", f"processor time for a guess, µs: {used}"]
-        return "\n".join([*lines, "", *(self.broken or ["every guess has its answer; every promise holds"])])
+            lines += ["", f"CPU time per guess, µs: {used}"]
+        return "\n".join([*lines, "", *(self.broken or ["Every guess was answered; no violations found."])])

@@ -93,7 +93,7 @@ class _Swarm:
 
     async def play(self, meanwhile: Meanwhile | None) -> Report:
         """Sit down, send, wait for the answers."""
-        self._watch.say("players sit down …")
+        self._watch.say("Creating players …")
         await self._crowd.gather()
         await self._until(lambda: self._crowd.closed == 0, _OPENING_S, opening=True)
         self._without_game = self._crowd.closed

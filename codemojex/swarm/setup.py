@@ -1,4 +1,4 @@
-"""The local Telegram as players use it: one in this process, or one that runs already, through its control API."""
+"""The players' access to the local Telegram: in this process, or through a running one's control API."""
 
 from __future__ import annotations
 
@@ -131,12 +131,14 @@ class GivenSetup:
             async with self._session.request(method, f"{self._root}/{path}", json=body) as answer:
                 found = await answer.json(content_type=None)
                 if answer.status != 200:
-                    raise BadSettings(f"the local Telegram refuses: {found.get('error', answer.status)}")
+                    raise BadSettings(
+                        f"the local Telegram rejected a request: {found.get('error', answer.status)}"
+                    )
                 return found
         except (aiohttp.ClientError, TimeoutError, ValueError) as error:
             raise BadSettings(
-                f"--telegram: no local Telegram answers there ({type(error).__name__}). Start one, "
-                "python -m codemojex.local.telegram, and give the address that it prints as `control`"
+                f"--telegram: cannot reach a local Telegram at this URL ({type(error).__name__}). Start one with "
+                "`python -m codemojex.local.telegram`, and use the `control` URL that it prints"
             ) from error
 
 

@@ -1,9 +1,8 @@
-"""Play the game in a test: the real bot, worker, queue and database against a local Telegram.
+"""End-to-end tests of the game: the real bot, worker, queue and database against a local Telegram.
 
-The plugin ``codemojex.testing.plugin`` gives a test the fixture ``game``; see
-``codemojex.testing.game``, ``chats`` and ``participants``.
-``docs/testing.md`` shows a flow and lists the words. Importing this package loads neither the bot nor a
-database driver, so pytest runs without flows stay fast.
+The pytest plugin ``codemojex.testing.plugin`` provides the ``game`` fixture. Its API is in the ``game``, ``chats``,
+``groups`` and ``participants`` modules, and ``docs/testing.md`` has an example. Importing this package loads neither
+the bot nor a database driver, so it does not slow down other tests.
 """
 
 from codemojex.compat import earlier_modules

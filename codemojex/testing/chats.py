@@ -1,4 +1,4 @@
-"""A chat as a test sees it: what stands there now, what was ever said, and the game that is played in it."""
+"""A chat in a test: its current messages, its history and its games."""
 
 from __future__ import annotations
 
@@ -13,13 +13,12 @@ from codemojex.testing.transcript import Transcript as Transcript
 
 
 class Chat:
-    """A private chat, a group, or a topic of one.
+    """A private chat, a group or a forum topic.
 
     Attributes:
         id: Telegram's id of the chat.
-        thread: the forum topic; 0 elsewhere.
-        title: how the transcript calls it.
-        events: everything the bot did here, oldest first.
+        thread: the forum topic's id, or 0.
+        title: its name in the transcript.
     """
 
     def __init__(self, game: Host, id: int, title: str, thread: int = 0) -> None:
@@ -30,38 +29,38 @@ class Chat:
 
     @property
     def group(self) -> Group | None:
-        """The group at the local Telegram; None for a private chat."""
+        """The local Telegram's group, or None for a private chat."""
         return None
 
     @property
     def topic(self) -> Topic | None:
-        """The forum topic at the local Telegram; None for General and where there are none."""
+        """The local Telegram's forum topic, or None outside a topic and in General."""
         return None
 
-    # -- what stands there -----------------------------------------------------------------------
+    # -- messages --------------------------------------------------------------------------------
 
     @property
     def messages(self) -> list[Message]:
-        """The bot's messages as they stand now, oldest first."""
+        """The bot's messages in their current form, oldest first."""
         chat = self._game.telegram.world.chats.get(self.id)
         found = [] if chat is None else list(chat.messages.values())
         return [each for each in found if self._is_ours(each)]
 
     @property
     def pinned(self) -> list[Message]:
-        """The pinned messages as they stand now, the newest last."""
+        """The pinned messages in their current form, oldest first."""
         chat = self._game.telegram.world.chats.get(self.id)
         found = [] if chat is None else [chat.messages[number] for number in chat.pinned]
         return [each for each in found if (each.thread_id or 0) == self.thread]
 
     @property
     def texts(self) -> list[str]:
-        """The texts of the bot's messages as they stand now, oldest first."""
+        """The current texts of the bot's messages, oldest first."""
         return [message.text for message in self.messages]
 
     @property
     def last(self) -> str:
-        """The text of the bot's last message; empty before the first."""
+        """The text of the bot's last message, or an empty string."""
         return self.messages[-1].text if self.messages else ""
 
     @property
@@ -71,27 +70,27 @@ class Chat:
         return [str(button["text"]) for row in keyboard for button in row]
 
     def saw(self, words: str) -> bool:
-        """Whether a message ever held these words, also one that was edited since."""
+        """Return whether any message has contained ``words``, even if it was edited later."""
         return any(_shows(event, words) for event in self.events)
 
     async def sees(self, words: str, within_s: float = 30.0) -> Message:
-        """Wait for a message that holds these words, new or edited; at once when there is one.
+        """Return the first message that contains ``words``, waiting for a new or edited one if necessary.
 
         Raises:
-            AssertionError: none came in time.
+            AssertionError: none appeared within ``within_s`` seconds.
         """
         event = await self.until(lambda event: _shows(event, words), f"see {words!r}", within_s)
         assert event.message is not None
         return event.message
 
     async def until(self, wanted: Callable[[Event], bool], said: str, within_s: float = 30.0) -> Event:
-        """The first event that is wanted; waits for it.
+        """Return the first event that satisfies ``wanted``, waiting for it if necessary.
 
         Args:
-            said: what is awaited, after "did not".
+            said: completes the failure message "<chat> did not ...".
 
         Raises:
-            AssertionError: it did not come in time.
+            AssertionError: none occurred within ``within_s`` seconds.
         """
         seen = 0
         try:
@@ -125,22 +124,22 @@ class Chat:
 
     @property
     def secret(self) -> str:
-        """The secret of the last game: its emojis."""
+        """The last game's secret code, as a string of emojis."""
         return self.played.secret
 
     @property
     def winner(self) -> str | None:
-        """The name of who won the last game; None while it is on, and when nobody did."""
+        """The name of the last game's winner, or None if it is open or has no winner."""
         return None if self.played.winner_id is None else self._game.name_of(self.played.winner_id)
 
     async def guessed(self) -> list[StoredGuess]:
-        """The guesses of the last game, in the order of admission."""
+        """Return the last game's guesses in admission order."""
         return await self._game.guesses_of(self.played)
 
     # -- inside ----------------------------------------------------------------------------------
 
     def hear(self, event: Event) -> None:
-        """The bot did something here."""
+        """Record an event in this chat."""
         self.events.append(event)
         self._stir.set()
 

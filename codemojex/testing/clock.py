@@ -6,36 +6,36 @@ from datetime import UTC, datetime, timedelta
 
 
 class MovableClock:
-    """What time it is for the bot, the worker and the local Telegram.
+    """The clock shared by the bot, the worker and the local Telegram. It runs normally and can be moved forward.
 
     Args:
-        at: what it shows first, aware; the machine's time when absent.
+        at: the initial time, timezone-aware. The default is the system time.
     """
 
     def __init__(self, at: datetime | None = None) -> None:
         began = datetime.now(UTC)
-        # How far it has been ahead of the machine, and since when.
+        # Each offset from the system clock, and when it took effect.
         self._moves = [(began, timedelta(0) if at is None else at - began)]
 
     def __call__(self) -> datetime:
-        """Aware UTC."""
+        """Return the current time in UTC."""
         return datetime.now(UTC) + self._moves[-1][1]
 
     def unix(self) -> float:
-        """Seconds since 1970."""
+        """Return the current Unix time in seconds."""
         return self().timestamp()
 
     def forward(self, step: timedelta) -> None:
-        """Move ahead.
+        """Move the clock forward.
 
         Raises:
-            ValueError: the step goes back; what was written down would lie in the future.
+            ValueError: ``step`` is negative, which would put stored timestamps in the future.
         """
         if step < timedelta(0):
-            raise ValueError("a clock only moves ahead; a message of the past carries its own date")
+            raise ValueError("the clock can only move forward; to backdate a message, pass its date as `at`")
         self._moves.append((datetime.now(UTC), self._moves[-1][1] + step))
 
     def shown_at(self, machine: datetime) -> datetime:
-        """What it showed when the machine's own clock showed this, aware."""
+        """Return what this clock showed at the given system time."""
         ahead = next((ahead for since, ahead in reversed(self._moves) if since <= machine), self._moves[0][1])
         return machine + ahead

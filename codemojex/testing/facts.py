@@ -1,4 +1,4 @@
-"""What the database knows and no player is told: games with their secrets, guesses, winners."""
+"""Database queries for assertions: games with their secrets, guesses and results."""
 
 from __future__ import annotations
 
@@ -16,12 +16,13 @@ _FINISHED = ("player_id", "points", "rank", "guesses", "hints", "won")
 
 @dataclass(frozen=True, slots=True)
 class StoredGame:
-    """A game as it is stored.
+    """A stored game.
 
     Attributes:
-        chat_id, thread_id: its room's; no chat for a link room and a daily.
-        code, day: of a link room, of a daily.
-        secret: its emojis one after another.
+        chat_id, thread_id: the room's chat and topic. Link rooms and daily puzzles have no chat.
+        code: a link room's code.
+        day: a daily puzzle's day.
+        secret: the secret code, as a string of emojis.
         state: open or closed.
     """
 
@@ -49,13 +50,13 @@ class StoredGame:
 
     @property
     def open(self) -> bool:
-        """True while it takes guesses."""
+        """Whether the game accepts guesses."""
         return self.state == "open"
 
 
 @dataclass(frozen=True, slots=True)
 class StoredGuess:
-    """An admitted guess as it is stored; ``points`` is None before it is scored."""
+    """A stored guess. ``points`` is None until it is scored."""
 
     id: str
     game_id: int
@@ -73,7 +74,7 @@ class StoredGuess:
 
 @dataclass(frozen=True, slots=True)
 class StoredFinish:
-    """How a player ended a game that is over: ``points`` less hints, ``rank`` None without points."""
+    """A player's result in a closed game. ``points`` is net of hints; ``rank`` is None without points."""
 
     name: str
     player_id: int
@@ -92,7 +93,7 @@ Finished = StoredFinish
 
 @awaitable_in_async
 def all_games(tx: Connection) -> list[StoredGame]:
-    """Every game, in the order they were opened."""
+    """Return all games, oldest first."""
     names = ("kind", "chat_id", "thread_id", "code", "day")
     columns = [rooms.c[name] if name in names else games.c[name] for name in StoredGame.__dataclass_fields__]
     query = select(*columns).join(rooms, rooms.c.id == games.c.room_id).order_by(games.c.id)
@@ -101,7 +102,7 @@ def all_games(tx: Connection) -> list[StoredGame]:
 
 @awaitable_in_async
 def guesses_of(tx: Connection, game_id: int) -> list[StoredGuess]:
-    """The guesses of one game, in the order of admission."""
+    """Return a game's guesses in admission order."""
     query = select(*(guesses.c[name] for name in StoredGuess.__dataclass_fields__))
     query = query.where(guesses.c.game_id == game_id).order_by(guesses.c.ordinal)
     return [StoredGuess(**row._mapping) for row in tx.execute(query)]
@@ -109,7 +110,7 @@ def guesses_of(tx: Connection, game_id: int) -> list[StoredGuess]:
 
 @awaitable_in_async
 def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
-    """How the players of a closed game ended it, best first."""
+    """Return the players' results in a closed game, best first."""
     columns = [players.c.first_name.label("name"), *(finishes.c[name] for name in _FINISHED)]
     query = select(*columns).join(players, players.c.id == finishes.c.player_id)
     query = query.where(finishes.c.game_id == game_id).order_by(finishes.c.rank.nulls_last(), players.c.id)
@@ -118,7 +119,7 @@ def finishes_of(tx: Connection, game_id: int) -> list[StoredFinish]:
 
 @awaitable_in_async
 def any_unqueued(tx: Connection) -> bool:
-    """Whether a guess is not known to be in the queue."""
+    """Return whether any guess is not known to be in the queue."""
     return tx.execute(select(exists().where(is_waiting(), guesses.c.enqueued_at.is_(None)))).scalar_one()
 
 
@@ -131,7 +132,7 @@ def crackers_of(tx: Connection) -> set[tuple[int, int]]:
 
 @awaitable_in_async
 def finishers_of(tx: Connection) -> set[tuple[int, int]]:
-    """Who has cracked which game, or used every guess in a daily, as (player id, game id)."""
+    """Return (player id, game id) for each player who cracked a game or used all guesses in a daily puzzle."""
     spent = (rooms.c.day.is_not(None)) & (func.count(guesses.c.points) >= games.c.guess_limit)
     query = (
         select(guesses.c.player_id, guesses.c.game_id)
@@ -145,14 +146,14 @@ def finishers_of(tx: Connection) -> set[tuple[int, int]]:
 
 @awaitable_in_async
 def board_of(tx: Connection, game_id: int) -> int | None:
-    """The message that shows the board of a game in a group; None when none does."""
+    """Return the id of the message that shows a group game's board, if any."""
     query = select(cards.c.message_id).where(cards.c.game_id == game_id, cards.c.kind == "board")
     return tx.execute(query).scalars().first()
 
 
 @awaitable_in_async
 def mentions_of(tx: Connection, telegram_id: int) -> list[str]:
-    """Every column, as ``table.column``, that holds this id of a person or a chat, or a text with it."""
+    """Return each ``table.column`` that contains this Telegram id, as a value or inside text."""
     columns = [column for table in metadata.sorted_tables for column in table.columns]
     found = []
     for column in columns:

@@ -28,15 +28,15 @@ _AnyChat = TypeVar("_AnyChat", bound=Chat)
 
 
 class Game:
-    """What a flow is written with.
+    """A running game system, with methods to create players and groups, control time and inspect results.
 
     Attributes:
-        telegram: the local Telegram; its faults and its request log.
-        app: the wired system; its parts are running.
-        clock: the time of everybody.
-        log: what the bot and the worker logged.
-        games: every game there is, as of the last rest.
-        transcript: everything said so far.
+        telegram: the local Telegram, with its fault injection and request log.
+        app: the running application.
+        clock: the shared clock.
+        log: the bot's and the worker's log.
+        games: all games, as of the last `rest`.
+        transcript: all messages and actions so far.
     """
 
     def __init__(self, telegram: LocalTelegram, app: App, clock: MovableClock, log: Log) -> None:
@@ -56,14 +56,14 @@ class Game:
     async def person(
         self, name: str, *, language: str = "en", username: str | None = None, id: int | None = None
     ) -> Participant:
-        """Somebody in their private chat with the bot; the same one again for the same name.
+        """Return a person in their private chat with the bot. The same name returns the same person.
 
         Raises:
-            RuntimeError: the test runs in another event loop than this system, which would stand still.
+            RuntimeError: the test and the fixture run on different event loops.
         """
         if asyncio.get_running_loop() is not self._loop:
             raise RuntimeError(
-                "this test and its fixture `game` have an event loop each. Give asyncio_default_test_loop_scope and "
+                "this test and its `game` fixture use different event loops. Give asyncio_default_test_loop_scope and "
                 "asyncio_default_fixture_loop_scope the same value in your pytest configuration."
             )
         if name not in self._participants:
@@ -80,11 +80,11 @@ class Game:
         forum: bool = False,
         supergroup: bool = False,
     ) -> Group:
-        """A group with the bot and these people.
+        """Create a group with the bot and these people.
 
         Args:
-            names, admins: first names; the first admin owns the group, or somebody who says nothing.
-            language: of those met for the first time.
+            names, admins: first names. The first admin owns the group; without admins, a silent extra member does.
+            language: the language of any newly created people.
         """
         alone = [await self.person(name, language=language) for name in (*admins, *names)]
         group = self.telegram.group(
@@ -101,12 +101,12 @@ class Game:
         return made
 
     def show(self, chat: _AnyChat) -> _AnyChat:
-        """Follow a chat from now on."""
+        """Start recording a chat's events."""
         self._chats[chat.id, chat.thread] = chat
         return chat
 
     def name_of(self, id: int) -> str:
-        """The name of who has this id; the id itself where there is nobody with it."""
+        """Return the name of the person with this id, or the id itself if it is unknown."""
         known = next((each.name for each in self._participants.values() if each.id == id), None)
         user = self.telegram.world.users.get(id)
         return known or (str(id) if user is None else user.first_name)
@@ -114,17 +114,17 @@ class Game:
     # -- time ------------------------------------------------------------------------------------
 
     async def rest(self) -> None:
-        """Return when nothing is left to do: every update handled, guess told, game due settled, press answered.
+        """Wait until the system is idle: updates handled, results sent, due games closed and presses answered.
 
         Raises:
-            AssertionError: something was still going on after a minute.
+            AssertionError: it is still busy after a minute.
         """
         if not self._hurried:
             await until_none(self._busy)
 
     @contextlib.asynccontextmanager
     async def hurry(self) -> AsyncIterator[None]:
-        """Nobody waits for an answer in here; what was caused has come to rest at the end."""
+        """Let actions in this block return without waiting for replies, and wait for idle at its end."""
         self._hurried = True
         try:
             yield
@@ -133,59 +133,59 @@ class Game:
         await self.rest()
 
     async def pass_time(self, **step: float) -> None:
-        """Move the clock by ``minutes=15`` and the like, and let what is due then happen."""
-        await self.rest()  # what was done before is to have happened before
+        """Advance the clock, as in ``pass_time(minutes=15)``, and run whatever becomes due."""
+        await self.rest()  # finish earlier actions at the earlier time
         self.clock.forward(timedelta(**step))
         await self.sweep()
 
     async def sweep(self) -> None:
-        """Let the sweep look now instead of on its beat."""
+        """Run the sweep now, without waiting for its interval."""
         assert self.app.sweeper is not None
         await self.app.sweeper.once()
         await self.rest()
 
     @contextlib.asynccontextmanager
     async def paused(self) -> AsyncIterator[None]:
-        """No guess is scored in here, and nobody waits for that; at the end it has come to rest."""
+        """Pause scoring in this block, where actions do not wait for results. Waits for idle at its end."""
         async with self.hurry(), queues.paused(self.app.settings):
             yield
             await self.taken()
 
     async def taken(self) -> None:
-        """Return when every update is handled and its guesses lie in the queue, scored or not."""
+        """Wait until all updates are handled and their guesses are enqueued, whether or not they are scored."""
         await until_none(self._taking)
 
     # -- what is known ---------------------------------------------------------------------------
 
     async def played(self) -> list[facts.StoredGame]:
-        """Every game there is, as of now."""
+        """Return all games."""
         return await self.app.store.read(facts.all_games)
 
     async def guesses_of(self, played: facts.StoredGame) -> list[facts.StoredGuess]:
-        """The guesses of a game, in the order of admission."""
+        """Return a game's guesses in admission order."""
         return await self.app.store.read(lambda tx: facts.guesses_of(tx, played.id))
 
     async def finishes(self, played: facts.StoredGame) -> list[facts.StoredFinish]:
-        """How the players of a closed game ended it, best first."""
+        """Return the players' results in a closed game, best first."""
         return await self.app.store.read(lambda tx: facts.finishes_of(tx, played.id))
 
     async def mentions(self, player_id: int) -> list[str]:
-        """Every column of the database, as ``table.column``, that holds this id."""
+        """Return each ``table.column`` that contains this id."""
         return await self.app.store.read(lambda tx: facts.mentions_of(tx, player_id))
 
     def document(self, message: Message) -> bytes:
-        """The file that a message of the bot carries."""
+        """Return the content of the file attached to a bot message."""
         return self.telegram.document(message).content
 
     async def audit(self) -> AuditReport:
-        """What `codemojex audit` would say now."""
+        """Run the audit and return its report."""
         return await self.app.store.read(lambda tx: audit(tx, self.clock()))
 
     async def ends_well(self) -> None:
-        """Check what holds after every flow: nothing left to do, every promise kept, nothing gone wrong unseen.
+        """Check that the system is idle, the audit is clean, and there are no failed updates or logged errors.
 
         Raises:
-            AssertionError: one of these does not hold.
+            AssertionError: a check failed.
         """
         await self.rest()
         report = await self.audit()
@@ -196,7 +196,7 @@ class Game:
 
     @argument_aliases(seat="who")
     def waits_for(self, press: str, who: Participant) -> None:
-        """There is no rest before this button is answered; ``who`` sees the toast."""
+        """Make `rest` wait for the answer to this button press, which becomes the toast of ``who``."""
         self._pressed.append(press)
         self._presses[press] = who
 
@@ -212,7 +212,7 @@ class Game:
     # -- inside ----------------------------------------------------------------------------------
 
     def _heard(self, event: Event) -> None:
-        """Something happened in some chat."""
+        """Record an event from the local Telegram."""
         thread = 0 if event.message is None else event.message.thread_id or 0
         chat = self._chats.get((event.chat_id, thread))
         title = self._title_of(event) if chat is None else chat.title
@@ -223,18 +223,18 @@ class Game:
             chat.hear(event)
 
     def _title_of(self, event: Event) -> str:
-        """What a chat is called that nobody shows yet: a group that is being made."""
+        """Return the title of a chat that is not recorded yet, such as a group being created."""
         known = {} if event.message is None else event.message.raw["chat"]
         return str(known.get("title", f"chat {event.chat_id}"))
 
     async def _busy(self) -> str | None:
-        """What is still going on; None when nothing is."""
+        """Describe the unfinished work, or return None."""
         if self.telegram.pending():
-            return "updates wait to be handled"
+            return "updates are pending"
         if self._presses:
             self._take_answers()
             if self._presses:
-                return "a pressed button waits for its answer"
+                return "a button press is unanswered"
         if unfinished := await self.app.store.read(self._look):
             return unfinished
         # The notifier counts, logs, reacts and pins after the database shows the message as sent.
@@ -242,10 +242,10 @@ class Game:
         return "the notifier is still working" if notifier and notifier.in_flight() else None
 
     async def _taking(self) -> str | None:
-        """What is not in the queue yet."""
+        """Describe what has not reached the queue yet, or return None."""
         if self.telegram.pending():
-            return "updates wait to be handled"
-        return "guesses wait to be queued" if await self.app.store.read(facts.any_unqueued) else None
+            return "updates are pending"
+        return "guesses are not enqueued yet" if await self.app.store.read(facts.any_unqueued) else None
 
     def _take_answers(self) -> None:
         for request in self.telegram.requests:
@@ -256,7 +256,7 @@ class Game:
 
     def _look(self, tx: Connection) -> str | None:
         if backlog.unfinished(tx):
-            return "a guess or a message waits to be told"
+            return "a result or a message is pending"
         if sweep.unsettled(tx, self.clock(), self.app.settings.daily_tz):
             return "a game is due to be settled"
         self.games = facts.all_games(tx)

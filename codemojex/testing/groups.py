@@ -1,4 +1,4 @@
-"""Groups and their topics: several people in one chat, each called by their name."""
+"""Groups and forum topics in a test, with their members accessible by name."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ class GroupHost(ParticipantHost, Protocol):
 
 
 class SharedChat(Chat):
-    """A chat of several people: ``group.ada`` is who was named Ada, ``group["Ada"]`` too.
+    """A chat with several people. The one named Ada is ``group.ada`` or ``group["Ada"]``.
 
     Attributes:
-        participants: who is here, by name.
+        participants: the members, by name.
     """
 
     _game: GroupHost
@@ -39,7 +39,7 @@ class SharedChat(Chat):
 
     @property
     def group(self) -> TelegramGroup:
-        """The group at the local Telegram."""
+        """The local Telegram's group."""
         return self._group
 
     @property
@@ -53,21 +53,21 @@ class SharedChat(Chat):
                 if each.name.partition(" ")[0].lower() == name:
                     return each
         raise AttributeError(
-            f"nobody in this chat is called {name}; there are {', '.join(self.participants)}"
+            f"this chat has no participant called {name}; it has {', '.join(self.participants)}"
         )
 
     def __getitem__(self, name: str) -> Participant:
         return self.participants[name]
 
     def add(self, alone: Participant) -> Participant:
-        """Add somebody; they are in the group already."""
+        """Add a person who is already a member of the group, and return them as a participant here."""
         made = self.participants[alone.name] = Participant(self._game, alone.person, self, alone)
         return made
 
     sit = add  # its name in release 80f80da
 
     async def board(self) -> str:
-        """The board of the last game, as it stands.
+        """Return the current text of the last game's board.
 
         Raises:
             AssertionError: it is not shown.
@@ -79,17 +79,17 @@ class SharedChat(Chat):
         return found.text
 
     async def until_reacted(self, emoji: str, within_s: float = 30.0) -> None:
-        """Wait for a reaction of the bot: nothing waits for those by itself, they are sent at best.
+        """Wait for a reaction from the bot. Reactions are best-effort, so `Game.rest` does not wait for them.
 
         Raises:
-            AssertionError: it did not come in time.
+            AssertionError: none appeared within ``within_s`` seconds.
         """
         await self.until(
             lambda event: event.kind is EventKind.REACTION and emoji in event.detail, f"see {emoji}", within_s
         )
 
     def reactions(self) -> dict[str, list[str]]:
-        """What the bot reacted with: the text of a message -> emojis."""
+        """Map the text of each message that the bot reacted to, to its reaction emojis."""
         bot = self._game.telegram.world.bot.id
         found = {each.text: self.group.reactions(each).get(bot, []) for each in self.group.messages}
         return {text: emojis for text, emojis in found.items() if emojis}
@@ -99,7 +99,7 @@ class Group(SharedChat):
     """A group, or the General topic of a forum."""
 
     async def opens_topic(self, name: str) -> SharedChat:
-        """A new forum topic with everybody in it."""
+        """Create a forum topic with all of the group's participants."""
         topic = SharedChat(self._game, self.group, f"{self.title}/{name}", self.group.topic(name))
         self._game.show(topic)
         for each in self.participants.values():
@@ -108,18 +108,18 @@ class Group(SharedChat):
         return topic
 
     async def joins(self, name: str, language: str = "en") -> Participant:
-        """Somebody else comes in."""
+        """Add a new member to the group and return them."""
         alone = await self._game.person(name, language=language)
         self.group.join(alone.person)
         await self._game.rest()
         return self.add(alone)
 
     async def upgrades(self, *, new_first: bool = False, told: bool = True) -> Group:
-        """The group becomes a supergroup: another chat with the same people.
+        """Convert the group to a supergroup, which is a new chat with the same members.
 
         Args:
-            new_first: the news of the new chat comes before that of the old one.
-            told: False when no news comes at all, and the bot learns of it as it writes.
+            new_first: deliver the new chat's migration update before the old chat's.
+            told: if False, deliver neither, so that the bot finds out when it next sends a message.
         """
         self._game.transcript.did(self.title, "the owner", "makes it a supergroup")
         became = Group(self._game, self.group.upgrade(new_first=new_first), f"{self.title}*")

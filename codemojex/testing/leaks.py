@@ -24,13 +24,13 @@ _BACKSLASHES = re.compile(r"\\+")
 _UNITS = re.compile(r"(?:\\u[0-9a-fA-F]{4})+")
 _BYTES = re.compile(r"(?:\\x[0-9a-fA-F]{2})+")
 _STAMP = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)Z")
-# What may stand between two symbols, or two names, and still make a sequence of them.
+# Separators that may appear between the symbols or names of a leaked sequence.
 _GAP, _NAME_GAP = r"[^\w\n]{0,4}", r"\W{1,8}"
 
 
 @dataclass(frozen=True, slots=True)
 class Leak:
-    """Something that should not have been said: of which game, where, and what stands there."""
+    """A leaked secret: its game, where it appeared, and the surrounding text."""
 
     game_id: int
     where: str
@@ -39,7 +39,7 @@ class Leak:
 
 @dataclass(frozen=True, slots=True)
 class _Said:
-    """Something that left the system: when by the machine's clock, where to, and its text."""
+    """A piece of output, with its system time and destination."""
 
     at: datetime
     where: str
@@ -48,21 +48,20 @@ class _Said:
 
 
 class LeakScan:
-    """Searches what was said since the last look for the secret of a game that was open at that moment.
+    """Searches the output since the last scan for the secret of a game that was open at the time.
 
-    A secret is found as its symbols in order, written out or in JSON's escapes, as their names in any
-    language, and as the nonce. Two things are no leaks: who has finished the puzzle of the day sees its code,
-    and who has finished a code that a friend plays now knows it.
+    It matches the symbols in order (literal or JSON-escaped), their names in any language, and the nonce. A code is not
+    leaked to a player who has already finished it, whether in the daily puzzle or before challenging a friend.
     """
 
     def __init__(self, game: Game) -> None:
         self._game = game
         self._requests = self._lines = 0
         self.searched = 0
-        """How many texts were searched so far."""
+        """The number of texts searched so far."""
 
     async def look(self) -> list[Leak]:
-        """What was given away since the last look; the queue is read as it stands."""
+        """Return the leaks since the last scan, and any in the queue's current contents."""
         said = [*self._new_requests(), *self._new_lines()]
         async for key, text in queues.contents(self._game.app.settings):
             said.append(_Said(datetime.now(UTC), f"queue key {key}", None, text))
@@ -103,7 +102,7 @@ class LeakScan:
 
 
 def _known(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
-    """Since when somebody knows a code that others play after them, by the person's chat and the commitment."""
+    """Map (chat id, commitment) to the time since which that player has known a code that others still play."""
     over = [
         (game, game.closed_at) for game in played if game.closed_at is not None and game.kind == "private"
     ]
@@ -115,7 +114,7 @@ def _place(request: Request) -> str:
 
 
 def _forms(game: StoredGame) -> list[re.Pattern[str]]:
-    """Every way to write a secret down; of one in the order of its keyboard the nonce alone, as that order is shown."""
+    """Return patterns for a secret. If it is in keyboard order, which is public, only the nonce is matched."""
     if game.secret in game.keyboard:
         return [re.compile(game.nonce)]
     spoken = [language.language(code) for code in language.languages()]
@@ -134,7 +133,7 @@ def _found(forms: list[re.Pattern[str]], text: str) -> Iterator[str]:
 
 
 def _unescaped(text: str) -> str:
-    """JSON's and Python's escapes, however often escaped again, as the characters they stand for."""
+    """Decode JSON and Python escapes, however deeply nested."""
     once = _BACKSLASHES.sub(r"\\", text)
     read = _UNITS.sub(lambda found: _hex(found[0], "\\u").decode("utf-16-be", "replace"), once)
     return _BYTES.sub(lambda found: _hex(found[0], "\\x").decode("utf-8", "replace"), read)
@@ -145,7 +144,7 @@ def _hex(escapes: str, mark: str) -> bytes:
 
 
 def _texts(value: Any) -> Iterator[str]:
-    """Every text in the parameters of a request, also inside JSON and files."""
+    """Yield every text in a request's parameters, including inside JSON and files."""
     if isinstance(value, str):
         yield value
         if value[:1] in ("{", "["):

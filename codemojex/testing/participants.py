@@ -1,4 +1,4 @@
-"""A person in one chat, as a test plays them. Each verb returns when everything it caused has come to rest."""
+"""A simulated person in one chat. Each action returns once the system has finished reacting to it."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ class Participant:
 
     Attributes:
         person: their account at the local Telegram.
-        chat: where they sit; what they see is what stands there.
+        chat: the chat that they act in and see.
         alone: the same person in their private chat with the bot.
-        toast: what the bot answered to their last press here.
-        link: what that answer opens; empty where it opens nothing.
+        toast: the bot's answer to their last button press here.
+        link: the URL that this answer opens, or empty.
     """
 
     def __init__(
@@ -65,11 +65,11 @@ class Participant:
     async def says(
         self, *texts: str, at: datetime | None = None, send_as: Group | Channel | None = None
     ) -> None:
-        """Write messages, one after the other; each is answered before the next.
+        """Send messages in order, waiting for the bot to respond to each.
 
         Args:
-            at: the date the messages carry; the clock's when absent.
-            send_as: the group itself, as anonymous admins do, or one of their channels.
+            at: the messages' date. The default is the current time.
+            send_as: send as the group itself, like an anonymous admin, or as one of their channels.
         """
         for text in texts:
             self._last = await self.person.say(self._room, text, topic=self._topic, send_as=send_as, at=at)
@@ -80,7 +80,7 @@ class Participant:
         await self.says(*("".join(guess) for guess in guesses), at=at)
 
     async def replies(self, text: str) -> None:
-        """Answer the bot's last message."""
+        """Reply to the bot's last message."""
         above = self.chat.messages[-1]
         self._last = await self.person.say(self._room, text, topic=self._topic, reply_to=above)
         await self._game.rest()
@@ -90,38 +90,38 @@ class Participant:
         await self.says(f"/start {payload}".rstrip())
 
     async def forwards(self, message: Message, *, hidden: bool = False) -> None:
-        """Forward a message of any chat to this one; ``hidden`` when its author hides their account."""
+        """Forward a message from any chat to this one. With ``hidden``, its author's account is hidden."""
         await self.person.forward(message, self._room, hidden=hidden, topic=self._topic)
         await self._game.rest()
 
     async def edits(self, text: str) -> None:
-        """Change their last message."""
+        """Edit their last message."""
         await self.person.edit(self.said, text)
         await self._game.rest()
 
     async def deletes(self, message: Message | None = None) -> None:
-        """Delete a message for everybody, their last one where none is named."""
+        """Delete a message for everyone. The default is their last message."""
         await self.person.delete(message or self.said)
         await self._game.rest()
 
     async def throws(self, emoji: str = "🎲") -> None:
-        """Send a dice."""
+        """Send a dice emoji."""
         await self.person.dice(emoji, where=self._room)
         await self._game.rest()
 
     async def presses(
         self, button: str, on: Message | None = None, *, inaccessible: bool = False, expired: bool = False
     ) -> str:
-        """Press a button; the bot's answer, empty when it said nothing.
+        """Press a button and return the bot's answer, which may be empty.
 
         Args:
             button: its label, or its callback data.
-            on: the message as it was seen; by default the last one that has the button.
-            inaccessible: the message is too old for the bot to see.
-            expired: the bot's answer will come too late.
+            on: the message, as the person saw it. The default is the last one with this button.
+            inaccessible: simulate a message that is too old for the bot to access.
+            expired: simulate a press that expires before the bot answers.
 
         Raises:
-            CannotDo: there is none.
+            CannotDo: no message has this button.
         """
         self._game.transcript.did(self.chat.title, self.name, f"presses [{button}]")
         press = await self.person.press(
@@ -130,27 +130,27 @@ class Participant:
         return await self._answer(press)
 
     async def forges(self, data: str) -> str:
-        """Press a button that the bot never made, on its last message; the bot's answer."""
+        """Send arbitrary callback data on the bot's last message, and return the bot's answer."""
         self._game.transcript.did(self.chat.title, self.name, f"forges a button with {data!r}")
         keyboard = {"inline_keyboard": [[{"text": "forged", "callback_data": data}]]}
         forged = Message(self.chat.messages[-1].raw | {"reply_markup": keyboard})
         return await self._answer(await self.person.press(forged, "forged", where=self._room))
 
     async def composes(self, symbols: Iterable[str], submit: str = "✅") -> str:
-        """Put a guess together with buttons and submit it; the answer to that."""
+        """Enter a guess with the buttons, submit it, and return the bot's answer."""
         for button in symbols:
             await self.presses(button)
         return await self.presses(submit)
 
     async def asks_inline(self, text: str = "") -> Sequence[InlineResult]:
-        """Type the bot's name and ``text`` here; what it offers."""
+        """Make an inline query with ``text`` and return the bot's results."""
         self._offer = await self.person.ask(text, self._room)
         await self._game.rest()
         return self._offer.results
 
     async def sends_inline(self, result: InlineResult) -> Message:
-        """Send one of the offers that `asks_inline` gave last."""
-        assert self._offer is not None, f"{self} has asked for no offers"
+        """Send one of the results of the last `asks_inline`."""
+        assert self._offer is not None, f"{self} has made no inline query"
         self._last = await self.person.choose(self._offer.query_id, result.id, self._room)
         await self._game.rest()
         return self._last
@@ -162,7 +162,7 @@ class Participant:
         await self._game.rest()
 
     async def unblocks(self) -> None:
-        """Let the bot write again."""
+        """Unblock the bot."""
         self._game.transcript.did(self.chat.title, self.name, "unblocks the bot")
         await self.person.unblock()
         await self._game.rest()
@@ -174,7 +174,7 @@ class Participant:
         """Their last message here.
 
         Raises:
-            AssertionError: they have said nothing.
+            AssertionError: they have sent no message.
         """
         assert self._last is not None, f"{self} has said nothing"
         return self._last
@@ -185,18 +185,18 @@ class Participant:
         return self.chat.last
 
     def saw(self, words: str) -> bool:
-        """Whether the bot ever said these words here."""
+        """Return whether any bot message here has contained ``words``."""
         return self.chat.saw(words)
 
     async def sees(self, words: str, within_s: float = 30.0) -> Message:
-        """Wait for words of the bot; at once when they stand there."""
+        """Return the first bot message that contains ``words``, waiting for it if necessary."""
         return await self.chat.sees(words, within_s)
 
     # -- inside ----------------------------------------------------------------------------------
 
     @property
     def _room(self) -> Group | None:
-        """Where the local Telegram puts what they say; None is the private chat."""
+        """The group that they write to, or None for the private chat."""
         return self.chat.group
 
     @property

@@ -1,4 +1,4 @@
-"""The pytest plugin: the fixture ``game``, its marker, and the transcript under a flow that failed.
+"""The pytest plugin: the ``game`` fixture, its marker, and transcripts for failed tests.
 
 pytest loads it in every project that has codemojex installed, so importing it must be cheap and need only pytest.
 """
@@ -40,16 +40,16 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--codemojex-database",
         default="sqlite",
         metavar="SERVER",
-        help="where flows keep their tables: sqlite (default), or the URL of a PostgreSQL server whose user "
+        help="database for game tests: sqlite (default), or the URL of a PostgreSQL server whose user "
         "may create databases, like postgresql://postgres@127.0.0.1:5432/postgres",
     )
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Make the marker known."""
+    """Register the ``game`` marker."""
     config.addinivalue_line(
         "markers",
-        "game(secret, usual, dice, at, privacy, strict, **settings): how the system of a flow is set up; "
+        "game(secret, usual, dice, at, privacy, strict, **settings): configure the game fixture; "
         "see codemojex.testing.setup.Setup",
     )
 
@@ -67,7 +67,7 @@ def codemojex_queue() -> Iterator[str]:
 def codemojex_databases(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Databases]:
-    """Makes an empty database for each flow."""
+    """Provides an empty database for each test."""
     from codemojex.testing.servers import Databases
 
     server = str(request.config.getoption("--codemojex-database"))
@@ -78,7 +78,7 @@ def codemojex_databases(
 
 @pytest.fixture
 def game_setup(request: pytest.FixtureRequest) -> Setup:
-    """How the system is set up, from ``@pytest.mark.game``; the nearest mark decides, keyword by keyword."""
+    """The options from ``@pytest.mark.game``. For each keyword, the closest mark wins."""
     from codemojex.testing.setup import Setup
 
     chosen: dict[str, Any] = {}
@@ -95,7 +95,7 @@ async def game(
     codemojex_databases: Databases,
     tmp_path: Path,
 ) -> AsyncIterator[Game]:
-    """A whole system with nobody in it; when the test is over, nothing may be left undone and every promise hold."""
+    """A running system with no players. After the test, it must be idle and pass the audit."""
     from codemojex.testing.setup import Servers, running_game
 
     with codemojex_databases.fresh() as database_url:
@@ -113,7 +113,7 @@ async def game(
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Put the chats and the last lines of the log under a flow that failed."""
+    """Add the transcript and the end of the log to the report of a failed test."""
     report = yield
     if report.failed:
         item.stash[_FAILED] = True

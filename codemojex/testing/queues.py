@@ -15,7 +15,7 @@ from codemojex.settings import Settings
 
 @contextlib.asynccontextmanager
 async def paused(settings: Settings) -> AsyncIterator[None]:
-    """The worker is handed no guess in here; those in its hands go on."""
+    """Pause the guess queues in this block. Guesses in flight are still scored."""
     conn = await emq.connect(settings.redis_url or "")
     try:
         queues = (await GuessLanes.of(conn, settings)).queues
@@ -29,10 +29,10 @@ async def paused(settings: Settings) -> AsyncIterator[None]:
 
 
 async def contents(settings: Settings) -> AsyncIterator[tuple[str, str]]:
-    """Every key of the test's queues with everything it holds, as text."""
+    """Yield each key of the test's queues with its contents as text."""
     client = redis.Redis.from_url(settings.redis_url or "")
     try:
-        # The names of the others begin like the first one's.
+        # The other queues' names start with the guess queue's.
         async for key in client.scan_iter(match=f"emq:{{{settings.guess_queue}*", count=1_000):
             yield key.decode(), _shown(await _read(client, key))
     finally:

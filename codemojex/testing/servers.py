@@ -32,7 +32,7 @@ SQLITE = "sqlite"
 
 
 class Databases:
-    """Databases with the tables of this version and nothing in them.
+    """A source of empty databases with the current schema.
 
     Args:
         server: ``sqlite``, or the URL of a PostgreSQL server whose user may create databases.
@@ -47,7 +47,7 @@ class Databases:
 
     @contextlib.contextmanager
     def fresh(self) -> Iterator[str]:
-        """DATABASE_URL of an empty database, for one test."""
+        """Yield the DATABASE_URL of an empty database for one test."""
         if self._server is None:
             path = self._folder / f"{uuid.uuid4().hex}.sqlite3"
             shutil.copy(self._template(), path)
@@ -57,7 +57,7 @@ class Databases:
                 for left in self._folder.glob(f"{path.name}*"):
                     left.unlink()
         else:
-            # Making a database takes half a second and emptying one next to nothing.
+            # Creating a database takes half a second; emptying one is almost free.
             self._made = self._made or self._create(self._server)
             try:
                 yield self._made
@@ -65,7 +65,7 @@ class Databases:
                 empty(self._made)
 
     def close(self) -> None:
-        """Drop what was made on a server."""
+        """Drop the databases created on a PostgreSQL server."""
         self._stack.close()
 
     def _template(self) -> str:
@@ -82,11 +82,11 @@ class Databases:
 
 @contextlib.contextmanager
 def postgres_database(server: URL, template: str = "template0") -> Iterator[str]:
-    """A database of a name that nobody else has, dropped afterwards with whoever is still connected.
+    """Create a uniquely named database, and drop it afterwards even if clients are still connected.
 
     Args:
-        server: where; its user may create databases.
-        template: the name of the database that it is a copy of; nobody may be connected to that one.
+        server: the server's URL. Its user must be allowed to create databases.
+        template: the database to copy, which must have no connections.
 
     Yields:
         its DATABASE_URL.
@@ -106,7 +106,7 @@ def postgres_database(server: URL, template: str = "template0") -> Iterator[str]
 
 
 def empty(database: str) -> None:
-    """Delete every row of a PostgreSQL database, after whoever the test has left behind was disconnected."""
+    """Disconnect any remaining clients of a PostgreSQL database and delete all its rows."""
     with psycopg.connect(conninfo(make_url(database)), autocommit=True) as connection:
         connection.execute(
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
@@ -124,5 +124,5 @@ def queue_server() -> contextlib.AbstractContextManager[str]:
 
 
 def conninfo(server: URL) -> str:
-    """How psycopg itself wants to be told of a server or a database."""
+    """Return the psycopg connection string for a server or a database."""
     return server.set(drivername="postgresql").render_as_string(hide_password=False)

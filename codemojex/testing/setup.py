@@ -1,4 +1,4 @@
-"""How a test's system is set up, from its first connection to its last."""
+"""Configures, starts and stops the system for one test."""
 
 from __future__ import annotations
 
@@ -32,18 +32,17 @@ SECRET = "🍎🍌🍇🍓🍒🍍"
 
 @dataclass(frozen=True, slots=True)
 class Setup:
-    """What a test may choose.
+    """The options of ``@pytest.mark.game``.
 
     Attributes:
-        secret: of every game that can have it; None draws one.
-        usual: the game that `/new` opens where its words leave something open, in such words, like ``hard classic``.
-            Without a level it is the easiest that can have the secret; without a secret the one where a player stands.
-        dice: what draws secrets, codes and hints begins here; None rolls real ones.
-        at: what the clock shows first; now when absent.
-        privacy: keep what is said in groups and not meant for the bot from it, as Telegram does unless told
-            otherwise.
-        strict: keep Telegram's budgets, and have the local Telegram answer 429 beyond them.
-        settings: variables as in ``.env.example``, in lower case.
+        secret: the secret code of every game that it fits. None draws a random one.
+        usual: default arguments for `/new`, like ``hard classic``. Without a level, the game uses the easiest one that
+            fits ``secret``, or the player's own level if there is no secret.
+        dice: the random seed for secrets, room codes and hints. None uses real randomness.
+        at: the clock's initial time. The default is now.
+        privacy: enable Telegram's privacy mode, which hides group messages not addressed to the bot.
+        strict: enforce Telegram's rate limits; the local Telegram responds with 429 beyond them.
+        settings: variables from ``.env.example``, in lower case.
     """
 
     secret: str | None = SECRET
@@ -56,22 +55,22 @@ class Setup:
 
     @classmethod
     def of(cls, chosen: Mapping[str, Any]) -> Setup:
-        """From the keywords of ``@pytest.mark.game``; what is no field here is a setting.
+        """Build the options from the keywords of ``@pytest.mark.game``. Other keywords are settings.
 
         Raises:
-            ValueError: there is no such field and no such setting.
+            ValueError: a keyword is neither an option nor a setting.
         """
         own = {name: value for name, value in chosen.items() if name in cls.__dataclass_fields__}
         rest = {name: value for name, value in chosen.items() if name not in own}
         unknown = sorted(set(rest) - set(Settings.model_fields))
         if unknown:
-            raise ValueError(f"@pytest.mark.game knows no {', '.join(unknown)}")
+            raise ValueError(f"@pytest.mark.game got unknown keywords: {', '.join(unknown)}")
         return cls(**{**own, "settings": {**own.get("settings", {}), **rest}})
 
 
 @dataclass(frozen=True, slots=True)
 class Servers:
-    """Where a test's queues and tables are."""
+    """The queue server and database that a test uses."""
 
     redis_url: str
     queue: str
@@ -81,7 +80,7 @@ class Servers:
 
 @contextlib.asynccontextmanager
 async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
-    """The whole system, running, with nobody in it yet."""
+    """Run the whole system, with no players yet, for the duration of the block."""
     clock = MovableClock(setup.at)
     options = Options(clock=clock.unix, privacy=setup.privacy, budgets=setup.strict)
     async with LocalTelegram(options=options) as telegram, contextlib.AsyncExitStack() as stack:
@@ -108,7 +107,7 @@ def _overrides(setup: Setup, clock: MovableClock) -> Overrides:
 
 
 def _settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settings:
-    """What a deployment reads from its environment; the machine's own environment says nothing here."""
+    """Build the test's settings, ignoring the machine's environment."""
     defaults = {name: each.get_default() for name, each in Settings.model_fields.items()}
     here = {
         "telegram_token": SecretStr(telegram.token),
@@ -118,7 +117,7 @@ def _settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settin
         "guess_queue": servers.queue,
         "notify_queue": f"{servers.queue}.notify",
         "codemojex_home": servers.home,
-        "guesses_per_second": 0.0,  # a flow types faster than people do
+        "guesses_per_second": 0.0,  # tests type faster than people
         "acts_per_second": 0.0,
         "log_level": "DEBUG",
     }

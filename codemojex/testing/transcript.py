@@ -20,16 +20,16 @@ _INDENT = "\n" + " " * 6
 
 @dataclass
 class Transcript:
-    """One line for each thing said or done; a message of several lines is indented."""
+    """A log of every message and action in a test, shown when it fails."""
 
     lines: list[str] = field(default_factory=list)
 
     def did(self, chat: str, who: str, what: str) -> None:
-        """A person did something that no event tells of."""
+        """Record a person's action that produces no event."""
         self.lines.append(f"{chat} | {who} {what}")
 
     def heard(self, chat: str, who: str, event: Event) -> None:
-        """Something happened in a chat."""
+        """Record an event in a chat."""
         number = "" if event.message_id is None else f" #{event.message_id}"
         text = (event.detail or event.text or _service(event)).replace("\n", _INDENT)
         self.lines.append(f"{chat} | {who}{_DID[event.kind]}{number}: {text}{_buttons(event)}")
@@ -39,13 +39,13 @@ class Transcript:
 
 
 def _service(event: Event) -> str:
-    """What Telegram itself tells: who came, who left, what was pinned."""
+    """Describe a service message: a join, a departure or a pin."""
     raw = {} if event.message is None else event.message.raw
     if "pinned_message" in raw:
         return f"(pinned #{raw['pinned_message']['message_id']})"
     came = ", ".join(each["first_name"] for each in raw.get("new_chat_members", ()))
     left = raw.get("left_chat_member")
-    return f"({came} came)" if came else f"({left['first_name']} left)" if left else ""
+    return f"({came} joined)" if came else f"({left['first_name']} left)" if left else ""
 
 
 def _buttons(event: Event) -> str:

@@ -6,15 +6,15 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 _REST_S = 60.0
-# Asked again and again, ever less often: Telegram, the queue and the database have no signal in common.
+# Poll with backoff, because Telegram, the queue and the database share no signal.
 _FIRST_LOOK_S, _LATER_LOOKS_S = 0.002, 0.015
 
 
 async def until_none(busy: Callable[[], Awaitable[str | None]]) -> None:
-    """Return once ``busy`` has nothing to say.
+    """Wait until ``busy`` returns None.
 
     Raises:
-        AssertionError: it still had after a minute; the sentence says what.
+        AssertionError: it still returns a description after a minute.
     """
     said, pause_s = await busy(), _FIRST_LOOK_S
     try:
@@ -23,4 +23,4 @@ async def until_none(busy: Callable[[], Awaitable[str | None]]) -> None:
                 await asyncio.sleep(pause_s)
                 said, pause_s = await busy(), min(pause_s * 1.5, _LATER_LOOKS_S)
     except TimeoutError:
-        raise AssertionError(f"after {_REST_S:g} s still: {said}") from None
+        raise AssertionError(f"still busy after {_REST_S:g} s: {said}") from None

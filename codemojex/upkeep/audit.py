@@ -36,12 +36,12 @@ LAPSED = "lease_not_returned"
 OVERDUE = "due_job_not_moved"
 
 PROMISES = {
-    LOST: "Every guess that waits for its score has a job in the queue.",
-    ASTRAY: "A job waits where somebody can claim it.",
-    SET_ASIDE: "The queue sets no guess aside before it has its score.",
-    NO_GUESS: "A job names a guess of this database.",
-    LAPSED: "A job whose lease has lapsed waits again.",
-    OVERDUE: "A job that is due waits to be claimed.",
+    LOST: "Every unscored guess has a job in the queue.",
+    ASTRAY: "Every job is in a set from which a worker can claim it.",
+    SET_ASIDE: "No unscored guess is a dead letter.",
+    NO_GUESS: "Every job refers to a guess in this database.",
+    LAPSED: "A job whose lease expired returns to the queue within ten minutes.",
+    OVERDUE: "A scheduled job becomes claimable within ten minutes of its due time.",
 }
 
 

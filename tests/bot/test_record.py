@@ -115,7 +115,7 @@ async def test_a_webhook_that_telegram_cannot_reach_is_not_ready_and_says_how_mu
         # then
         assert (
             of_updates(webhook, time.monotonic()).reason
-            == "posts fail: Connection refused; updates waiting: 1"
+            == "Telegram cannot deliver updates: Connection refused; updates waiting: 1"
         )
         assert record.pending == 1
 

@@ -94,3 +94,8 @@ async def test_commands_that_change_data_report_the_result_as_json(cli, store):
         f"player forget {ADA.id} --yes": {"player": ADA.id, "requested": True},
     }.items():
         assert json.loads((await cli(*line.split(), "--json")).stdout).items() >= expected.items()
+
+
+@pytest.mark.parametrize("command", [(), ("player", "ban"), ("queue",), ("queue", "stats")])
+async def test_h_is_short_for_help(cli, command):
+    assert (await cli(*command, "-h")).stdout == (await cli(*command, "--help")).stdout != ""

@@ -33,7 +33,7 @@ def test_the_lines_of_a_unit_win_over_the_file_of_settings(unit, monkeypatch, tm
     assert given == {"OPS_LISTEN": settings.ops_listen, "CODEMOJEX_HOME": str(settings.codemojex_home)}
     assert "\nWorkingDirectory=/etc/codemojex\n" in said
     assert "\nEnvironmentFile=" not in said, "systemd lets it win over Environment="
-    assert re.findall(r"^ExecStart=\S+/codemojex (\w+)$", said, re.MULTILINE)[0] in main._ORDER
+    assert re.findall(r"^ExecStart=\S+/codemojex (\w+)$", said, re.MULTILINE)[0] in main._SECTION_OF
 
 
 @pytest.mark.usefixtures("starts_processes")

@@ -159,7 +159,7 @@ def test_a_keyword_the_marker_does_not_know_is_refused(tmp_path):
     done = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
 
     # then
-    assert "@pytest.mark.game knows no secrets" in done.stdout
+    assert "@pytest.mark.game got unknown keywords: secrets" in done.stdout
 
 
 async def test_the_words_of_the_page_are_those_there_are(game):
@@ -181,5 +181,5 @@ async def test_a_transcript_names_people_and_groups_from_its_first_line_on(game)
 
     # then
     lines = str(game.transcript).splitlines()
-    assert lines[0] == "Fruit | Bo #1: (codemojex came)"
-    assert lines[-1] == "Fruit | Cy #3: (Cy came)"
+    assert lines[0] == "Fruit | Bo #1: (codemojex joined)"
+    assert lines[-1] == "Fruit | Cy #3: (Cy joined)"

@@ -50,7 +50,7 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
         assert "ValueError" in health.body
         assert f'href="/games?id={number}"' in games.body
         assert all(guess.id in page.body for guess in (scored, waiting) for page in (guesses, one_game))
-        steps = [trace.body.find(f">{step}<") for step in ("Admitted", "Queued", "Scored", "Told")]
+        steps = [trace.body.find(f">{step}<") for step in ("Admitted", "Queued", "Scored", "Delivered")]
         assert 0 < steps[0] < steps[1] < steps[2] < steps[3]
         shown = "".join(page.body for page in (health, games, guesses, one_game, trace))
         assert not {*SECRET, *NEAR} & {*shown}

@@ -37,7 +37,7 @@ async def client(listener):
 
 async def test_whoever_asks_faster_than_is_answered_is_turned_away(listener, client):
     # given: a server hangs, and many ask
-    slow = listener._lookout = Slow(PartState("database", True, "answers"))
+    slow = listener._prober = Slow(PartState("database", True, "answers"))
     asking = [asyncio.create_task(client.get("/ready")) for _ in range(100)]
     await asyncio.wait(asking, return_when=asyncio.FIRST_COMPLETED)
 
@@ -53,7 +53,7 @@ async def test_whoever_asks_faster_than_is_answered_is_turned_away(listener, cli
 
 async def test_a_secret_that_an_error_quotes_is_blotted_out(listener, client):
     # given
-    listener._lookout = slow = Slow(PartState("database", False, "does not answer", "no login with aSecret"))
+    listener._prober = slow = Slow(PartState("database", False, "does not answer", "no login with aSecret"))
     slow.free.set()
 
     # when
@@ -65,7 +65,7 @@ async def test_a_secret_that_an_error_quotes_is_blotted_out(listener, client):
 
 async def test_a_process_that_is_leaving_is_not_ready(client, listener):
     # given
-    listener._lookout = slow = Slow(PartState("database", True, "answers"))
+    listener._prober = slow = Slow(PartState("database", True, "answers"))
     slow.free.set()
 
     # when

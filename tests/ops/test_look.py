@@ -81,7 +81,7 @@ async def test_a_server_that_hangs_is_asked_once_however_many_want_to_know():
     assert time.monotonic() - began < 10
     assert server.asked == 2
     assert look.found is None
-    assert re.fullmatch(r"no answer for \d+ s", look.trouble)
+    assert re.fullmatch(r"no response for \d+ s", look.trouble)
     assert look.good_at is not None
 
     # and when it answers after all

@@ -135,7 +135,7 @@ async def test_every_finding_of_the_doctor_is_provoked(
         away = {"telegram_token": "8:notOfThisDatabase", "telegram_api_url": "http://127.0.0.1:9"}
         bare = await _look(codemojex_home=tmp_path, **away)
     assert bare["queue"][0].seen == "no server is installed"
-    assert bare["telegram"][0].seen.startswith("no answer")
+    assert bare["telegram"][0].seen.startswith("no response")
 
     # everything that can be wrong with a database and a queue that answer
     store = open_store(sqlite_url)

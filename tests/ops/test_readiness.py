@@ -47,7 +47,7 @@ class Case:
         Case(poller(None), False, "starting", "has not answered yet"),
         Case(poller(None, "TimedOut"), False, "starting", "TimedOut"),
         Case(poller(NOW - 61, "NetworkError"), False, "silent", "for 61 s (NetworkError)"),
-        Case(poller(NOW - 1, standby=True), False, "standing by", "takes over when it leaves"),
+        Case(poller(NOW - 1, standby=True), False, "standing by", "takes over"),
         Case(poller(None, standby=True), False, "standing by", "another process"),
     ],
     ids=lambda case: f"{case.state} {case.words}",
@@ -118,7 +118,7 @@ def test_a_database_without_an_index_is_ready_only_where_statements_still_work()
     assert (slow.ready, slow.state) == (True, "lacks indexes")
     broken = of_indexes(ANSWERS, {"ix_a": False, "uq_b": True})
     assert not broken.ready
-    assert "ix_a, uq_b; `codemojex db upgrade`" in broken.reason
+    assert "ix_a, uq_b; run `codemojex db upgrade`" in broken.reason
     assert of_indexes(ANSWERS, {}) == ANSWERS
 
 

@@ -27,7 +27,7 @@ async def test_a_database_belongs_to_the_first_bot_and_another_is_refused_in_a_s
 
     # then: it may come again, and another one may not
     await check_owner(store, bot(7))
-    with pytest.raises(BadSettings, match=r"belongs to the bot 7, .* to 8 \(@the_8_bot\).*DATABASE_URL"):
+    with pytest.raises(BadSettings, match=r"belongs to bot 7, .* to bot 8 \(@the_8_bot\).*DATABASE_URL"):
         await check_owner(store, bot(8))
     assert [(row.bot_id, row.written_at) for row in await rows(store, schema.deployment)] == [(7, T0)]
 
@@ -86,6 +86,6 @@ async def test_an_index_that_cannot_be_made_again_says_why(own_database_url):
         await store.transact(lambda tx, statement=statement: tx.execute(statement))
 
     # then
-    with pytest.raises(SchemaError, match="uq_members_present cannot be made again"):
+    with pytest.raises(SchemaError, match="uq_members_present, because duplicate rows"):
         await asyncio.to_thread(revision.upgrade, own_database_url)
     await store.aclose()

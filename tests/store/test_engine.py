@@ -253,7 +253,7 @@ async def test_a_sqlite_file_that_another_process_keeps_locked_is_an_outage_afte
 @pytest.mark.parametrize(
     ("url", "said"),
     [
-        ("postgresql://u:s3cret@127.0.0.1:9/game", "does not answer. Start it, or set DATABASE_URL"),
+        ("postgresql://u:s3cret@127.0.0.1:9/game", "not responding. Start it, or check DATABASE_URL"),
         ("postgresql://u:s3cret@no-such-host.invalid/game", "resolve"),
         ("sqlite:////no/such/folder/game.sqlite3", "cannot be opened. Check that its folder exists"),
     ],
@@ -280,7 +280,7 @@ async def test_a_file_that_is_no_database_is_an_outage_with_a_cure(tmp_path: Pat
 @pytest.mark.parametrize("option", ["colour=blue", "connect_timeout=soon", "sslmode=maybe", "keepalives=x"])
 async def test_an_option_that_the_driver_does_not_take_is_a_malformed_url(postgres_url, option):
     store = open_store(f"{postgres_url}&{option}")
-    with pytest.raises(MalformedDatabaseUrl, match="DATABASE_URL has an option that cannot work"):
+    with pytest.raises(MalformedDatabaseUrl, match="DATABASE_URL has an invalid option"):
         await store.read(lambda tx: tx.execute(text("SELECT 1")))
     await store.aclose()
 

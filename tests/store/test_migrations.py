@@ -202,7 +202,7 @@ async def test_a_migration_that_orphans_rows_is_undone(tmp_path, monkeypatch):
     monkeypatch.setattr(command, "upgrade", orphan)
 
     # when
-    with pytest.raises(RuntimeError, match="pointing nowhere"):
+    with pytest.raises(RuntimeError, match="dangling foreign key"):
         await asyncio.to_thread(revision.upgrade, url)
 
     # then

@@ -82,9 +82,9 @@ async def test_a_lock_that_is_never_had_is_said_to_be_one_and_how_its_holder_is_
     with pytest.raises(StoreLocked) as locked:
         await store.transact(lambda tx: tx.execute(_rename(1)), attempts=2)
     await store.aclose()
-    assert "somebody keeps a lock" in str(locked.value)
+    assert "blocked by a lock" in str(locked.value)
     assert "pg_blocking_pids" in str(locked.value)
-    assert "does not answer" not in str(locked.value)
+    assert "not responding" not in str(locked.value)
     assert is_locked(locked.value)
 
 
@@ -102,20 +102,20 @@ def stranger(own_postgres_url: str) -> Iterator[str]:
 
 async def test_a_user_without_rights_is_told_which_to_grant(stranger):
     said = await _trouble(stranger, "SELECT * FROM players")
-    assert "Grant it SELECT" in said
+    assert "Grant SELECT" in said
     assert "permission denied" in said
 
 
 async def test_a_user_for_whom_no_connection_is_left_is_told_so(stranger, own_postgres_url):
     with psycopg.connect(_plain(own_postgres_url), autocommit=True) as owner:
         owner.execute(f"ALTER ROLE {make_url(stranger).username} CONNECTION LIMIT 0")
-    assert "has no connection left. Look in pg_stat_activity" in await _trouble(stranger)
+    assert "has no free connections. Find" in await _trouble(stranger)
 
 
 @pytest.mark.parametrize(
     ("part", "said"),
     [
-        ({"username": "nobody_of_that_name"}, "refuses the login. Check user and password"),
+        ({"username": "nobody_of_that_name"}, "rejected the login. Check"),
         ({"database": "no_such_game"}, "is not there. Create it (`createdb no_such_game`)"),
     ],
 )
@@ -127,18 +127,18 @@ async def test_a_connection_that_is_refused_names_what_is_wrong_in_the_url(postg
 async def test_a_database_that_takes_no_writes_is_called_a_standby(postgres_url):
     url = make_url(postgres_url).update_query_dict({"options": "-c default_transaction_read_only=on"})
     said = await _trouble(url.render_as_string(hide_password=False), "DELETE FROM players")
-    assert "Name the primary" in said
+    assert "at the primary" in said
 
 
 @pytest.mark.parametrize(
     ("state", "said"),
     [
-        ("53100", "no room left on its disk. Make room"),
-        ("53200", "no memory left"),
+        ("53100", "out of disk space. Free"),
+        ("53200", "out of memory"),
         ("57P03", "is starting or stopping. Wait"),
         ("57014", "statement_timeout"),
         ("40001", "is too busy. Try again later"),
-        ("XX000", "cannot do its work. Look at its log"),
+        ("XX000", "server error. Check its log"),
     ],
 )
 async def test_what_the_server_says_of_itself_decides_the_cure(postgres_url, state, said):
@@ -156,7 +156,7 @@ async def test_a_full_disk_under_a_sqlite_file_is_named(sqlite_url):
         for n in range(100):
             tx.execute(text("CREATE TABLE t" + str(n) + " (a)"))
 
-    with pytest.raises(StoreDown, match=r"no room left on its disk\. Make room"):
+    with pytest.raises(StoreDown, match=r"out of disk space\. Free"):
         await store.transact(fill)
     await store.aclose()
 
@@ -168,7 +168,7 @@ async def test_a_sqlite_file_that_can_only_be_read_is_named(sqlite_url):
         tx.execute(text("PRAGMA query_only = on"))
         _players(tx)
 
-    with pytest.raises(StoreDown, match=r"can only be read\. Let this user write the file"):
+    with pytest.raises(StoreDown, match=r"read-only\. Give this user write access"):
         await store.transact(write)
     await store.aclose()
 

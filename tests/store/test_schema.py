@@ -69,7 +69,7 @@ async def test_what_was_changed_by_hand_is_named(own_database_url):
         await store.transact(lambda tx: tx.execute(gone))
 
     # then
-    with pytest.raises(SchemaError, match="column colour of pins is not of this program") as refused:
+    with pytest.raises(SchemaError, match="column colour of pins is unexpected") as refused:
         await revision.check_tables(store)
     assert ("foreign key fk_pins_game_id" in str(refused.value)) == ("postgres" in own_database_url)
     await store.aclose()
@@ -275,7 +275,7 @@ async def test_a_database_behind_names_both_revisions_and_the_cure(own_database_
 
     # when
     with pytest.raises(
-        SchemaBehind, match=rf"revision {present}, this program needs 0099.*codemojex db upgrade"
+        SchemaBehind, match=rf"revision {present}, but this version needs 0099.*codemojex db upgrade"
     ):
         await revision.check(store)
     await store.aclose()
@@ -304,7 +304,7 @@ def test_the_three_are_one_kind_of_error():
 @pytest.mark.parametrize(
     ("url", "said"),
     [
-        ("postgresql://u:s3cret@127.0.0.1:9/game", "does not answer"),
+        ("postgresql://u:s3cret@127.0.0.1:9/game", "not responding"),
         ("sqlite:////no/such/folder/game.db", "cannot be opened"),
     ],
 )

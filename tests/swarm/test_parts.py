@@ -40,7 +40,7 @@ def test_what_is_on_this_machine_may_be_played_with(url):
 def test_a_queue_server_may_be_a_cluster_of_this_machine():
     for url in ("unix:///tmp/queue", "redis://localhost:1", "redis+cluster://127.0.0.1:1,127.0.0.1:2"):
         assert SwarmOptions(redis=url).redis == url
-    with pytest.raises(BadSettings, match="this machine alone"):
+    with pytest.raises(BadSettings, match="must be on this machine"):
         SwarmOptions(redis="redis+cluster://127.0.0.1:1,10.0.0.2:2")
 
 
@@ -176,7 +176,7 @@ GOOD = Report(
 
 def test_a_report_is_sound_when_each_guess_is_answered_or_refused_and_every_promise_holds():
     assert GOOD.broken == []
-    assert "every promise holds" in GOOD.text()
+    assert "no violations" in GOOD.text()
     assert GOOD.as_dict()["rate_answered"] == 9.5
 
 
@@ -186,14 +186,14 @@ def test_a_report_is_sound_when_each_guess_is_answered_or_refused_and_every_prom
         ({"answered": 18}, "1 guesses were not answered"),
         ({"database": DatabaseCounts(18, 1, 18, 18)}, "1 guesses were neither admitted nor refused"),
         ({"database": DatabaseCounts(19, 1, 17, 17)}, "2 guesses have no score"),
-        ({"database": DatabaseCounts(19, 1, 19, 16)}, "3 guesses were not told"),
+        ({"database": DatabaseCounts(19, 1, 19, 16)}, "3 results were not delivered"),
         (
             {
                 "audit": AuditReport(
                     datetime(2026, 11, 30, tzinfo=UTC), {}, [Violation("x", "One winner.", 4, [])]
                 )
             },
-            "One winner. Broken 4 times.",
+            "check x failed for 4 rows. One winner.",
         ),
     ],
 )
@@ -211,5 +211,5 @@ def test_the_live_table_shows_a_dash_for_what_nobody_was_asked():
 
     # then
     head, row = shown.getvalue().splitlines()
-    assert head.split()[:5] == ["s", "sent", "admitted", "scored", "told"]
+    assert head.split()[:5] == ["s", "sent", "admitted", "scored", "delivered"]
     assert row.split() == ["1", "1,000", "-", "-", "-", "900", "100", "10", "500", "-", "-"]

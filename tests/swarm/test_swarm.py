@@ -172,7 +172,7 @@ async def test_a_system_that_runs_already_is_played_with_as_it_is(deployment):
     ("words", "said"),
     [
         (("--telegram", "https://api.telegram.org"), "--telegram"),
-        (("--telegram", "http://127.0.0.1:9", "--players", "2"), "no local Telegram answers"),
+        (("--telegram", "http://127.0.0.1:9", "--players", "2"), "cannot reach a local Telegram"),
         (("--rate", "0"), "--rate"),
     ],
 )

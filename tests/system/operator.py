@@ -12,7 +12,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from tests.system.deployment import Deployment, Program, until
 
-_ADDRESS = re.compile(r"answering operators\s.*\baddress=(\S+)")
+_ADDRESS = re.compile(r"\baddress=(\S+) .*\bevent_key=ops\.listening")
 
 
 @dataclass(frozen=True)

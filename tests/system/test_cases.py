@@ -352,7 +352,7 @@ async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
 
     # then: it stays so, for a reason that is told, and is talked about once
     assert (await loser.ready()).of("updates") == (False, "standing by")
-    assert "another process polls with this token" in answer.reason("updates")
+    assert "another process is polling" in answer.reason("updates")
     assert (await office.ready()).status == 200
     assert second.said.count("standing by") == 1
     assert "standing by" not in first.said

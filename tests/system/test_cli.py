@@ -199,7 +199,7 @@ def test_help_lists_what_is_needed_most_first_and_leaves_nothing_out(short_folde
     # then
     listed = re.findall(r"^│ (\w+) ", run.stdout, re.MULTILINE)
     assert run.returncode == 0
-    assert tuple(listed) == main._ORDER
+    assert tuple(listed) == tuple(main._SECTION_OF)
     assert codemojex("--version", home=short_folder).stdout.strip() == version("codemojex")
 
 

@@ -38,12 +38,12 @@ def told(url: str = "", pending: int = 0, **more: Any) -> WebhookInfo:
 @pytest.mark.parametrize(
     ("url", "info", "level", "seen"),
     [
-        (None, told(pending=3), Level.OK, "polled; 3 waiting"),
+        (None, told(pending=3), Level.OK, "long polling; 3 waiting"),
         (None, told(HERE), Level.NOTE, "a webhook is set"),
-        (HERE, told(HERE, 2), Level.OK, "posted to WEBHOOK_URL; 2 waiting"),
+        (HERE, told(HERE, 2), Level.OK, "webhook at WEBHOOK_URL; 2 waiting"),
         (HERE, told(), Level.NOTE, "does not post to WEBHOOK_URL yet"),
         (HERE, told("https://example.org/other"), Level.NOTE, "does not post to WEBHOOK_URL yet"),
-        ("http://example.org/hook", told(), Level.FAILED, "https only"),
+        ("http://example.org/hook", told(), Level.FAILED, "requires HTTPS"),
         ("https://example.org:8080/hook", told(), Level.FAILED, "port 8080"),
         ("https://example.org:8443/hook", told(), Level.NOTE, "does not post to WEBHOOK_URL yet"),
     ],
@@ -92,7 +92,7 @@ async def test_the_doctor_looks_at_telegram_and_at_the_calendar(tmp_path):
         findings = {finding.what: finding for finding in await examine(asked)}
 
     # then
-    assert findings["updates"].seen == "polled; 0 waiting"
+    assert findings["updates"].seen == "long polling; 0 waiting"
     assert "privacy mode" in findings
     assert "Pacific/Kiritimati" in findings["daily"].seen
 

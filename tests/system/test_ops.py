@@ -109,7 +109,7 @@ async def test_a_database_that_is_away_is_told_until_it_is_back(watched, own_pos
         away = await process.waits_for(503, "database", "does not answer")
 
         # then
-        assert "does not answer" in away.reason("database")
+        assert "not responding" in away.reason("database")
         assert away.of("queue") == (True, "answers")
         figures = await process.figures()
         assert figures["codemojex_ready{database}"] == 0
@@ -177,7 +177,7 @@ async def test_an_address_that_is_taken_is_one_sentence_before_anything_is_opene
 
     # then
     assert code == 1
-    assert f"codemojex: OPS_LISTEN: nothing can listen on {taken}" in second.said
+    assert f"codemojex: OPS_LISTEN: cannot listen on {taken}" in second.said
     assert len(second.said.splitlines()) == 1
 
 
@@ -193,4 +193,4 @@ async def test_nobody_is_answered_where_no_address_is_set(watched):
 
     # then
     await until(runs, "the worker runs")
-    assert "answering operators" not in worker.said
+    assert "ops.listening" not in worker.said

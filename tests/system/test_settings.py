@@ -183,7 +183,7 @@ def test_a_home_that_cannot_be_made_is_one_sentence(monkeypatch, tmp_path):
     monkeypatch.setenv("CODEMOJEX_HOME", str(tmp_path / "file" / "home"))
 
     # then
-    with pytest.raises(BadSettings, match=r"CODEMOJEX_HOME: the folder .* cannot be made"):
+    with pytest.raises(BadSettings, match=r"CODEMOJEX_HOME: cannot create"):
         read_settings(_env_file=None).make_home()
 
 

@@ -94,6 +94,11 @@ class Step:
     at: datetime | None
     about: str = ""
 
+    @property
+    def label(self) -> str:
+        """The step's name for display. ``what`` stays as it is, because `trace --json` prints it."""
+        return "delivered" if self.what == "told" else self.what
+
 
 def totals(tx: Connection, now: datetime) -> dict[str, int]:
     """How much there is and how fast it grows; folded games and guesses are counted with the others."""

@@ -32,32 +32,32 @@ _MARKED = ago(timedelta(hours=24))
 def admission() -> Iterator[Check]:
     yield Check(
         "message_admitted_twice",
-        "One message is one guess.",
+        "A message produces at most one guess.",
         guesses_where(another(guesses.c.chat_id, guesses.c.message_id)),
     )
     yield Check(
         "number_given_twice",
-        "A player's guesses in a game are numbered, each number once.",
+        "A player's guesses in a game have distinct numbers.",
         guesses_where(another(guesses.c.game_id, guesses.c.player_id, guesses.c.number)),
     )
     yield Check(
         "order_unclear",
-        "The guesses of a game are admitted one after another.",
+        "A game's guesses have distinct positions in the admission order.",
         guesses_where(another(guesses.c.game_id, guesses.c.ordinal)),
     )
     yield Check(
         "over_the_limit",
-        "Nobody has more guesses in a game than its limit.",
+        "No player has more guesses than the game allows.",
         guesses_of_games_where(guesses.c.number > games.c.guess_limit),
     )
     yield Check(
         "admitted_after_the_end",
-        "A closed game takes no guesses.",
+        "No guess is admitted after its game has closed.",
         guesses_of_games_where(guesses.c.admitted_at > games.c.closed_at),
     )
     yield Check(
         "guess_without_its_update",
-        "A guess and the mark of the update that brought it are written together.",
+        "Every guess has a record of the update that delivered it.",
         guesses_where(
             guesses.c.update_id.is_not(None),
             guesses.c.admitted_at > _MARKED,
@@ -66,14 +66,14 @@ def admission() -> Iterator[Check]:
     )
     yield Check(
         "poison_not_recorded",
-        "An update that could not be handled is kept for somebody to look at.",
+        "Every failed update is stored for inspection.",
         select(updates.c.update_id).where(
             updates.c.outcome == "poison", ~exists().where(poison.c.update_id == updates.c.update_id)
         ),
     )
     yield Check(
         NOT_QUEUED,
-        "An admitted guess reaches the queue.",
+        "Every admitted guess is enqueued within ten minutes.",
         guesses_where(
             is_waiting(),
             guesses.c.enqueued_at.is_(None),

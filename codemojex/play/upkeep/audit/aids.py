@@ -23,7 +23,7 @@ _pin, _hint = pins.alias("pin"), hints.alias("hint")
 def aids() -> Iterator[Check]:
     yield Check(
         "pin_impossible",
-        "A pin is a symbol of its game's keyboard at a position of the code, and each is pinned once.",
+        "A pin has a valid symbol and position, and no symbol is pinned twice.",
         _games_of_pins(
             or_(
                 ~games.c.keyboard.contains(pins.c.symbol),
@@ -40,12 +40,12 @@ def aids() -> Iterator[Check]:
     )
     yield Check(
         "too_many_hints",
-        "A player has at most two hints in a game, numbered one and two.",
+        "A player has at most two hints in a game, numbered 1 and 2.",
         _games_of_hints(~hints.c.number.between(1, EACH)),
     )
     yield Check(
         "hint_untrue",
-        "A hint is a symbol of the secret that the player was not given before.",
+        "A hint is a symbol of the secret that the player has not already been given.",
         _games_of_hints(
             or_(
                 ~games.c.secret.contains(hints.c.symbol),

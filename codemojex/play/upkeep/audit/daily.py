@@ -50,7 +50,7 @@ def finishing() -> Iterator[Check]:
     same = (days.c.player_id == _finished.c.player_id) & (days.c.day == _finished.c.day)
     yield Check(
         "finished_day_missing",
-        "Whoever has finished the puzzle of a day has that day in their streak.",
+        "Every finished daily puzzle counts toward the player's streak.",
         select(_finished.c.player_id)
         .join(players, players.c.id == _finished.c.player_id)
         .where(players.c.id > 0, players.c.created_at <= _finished.c.began_at)
@@ -59,14 +59,14 @@ def finishing() -> Iterator[Check]:
     leaving = exists().where(requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET)
     yield Check(
         "day_not_finished",
-        "A day counts for a streak when its puzzle was finished.",
+        "A day counts toward a streak only if its puzzle was finished.",
         select(days.c.player_id).where(
             days.c.day >= SINCE_DAY, ~exists().where(same), ~leaving, is_kept_day(days.c.day)
         ),
     )
     yield Check(
         "tally_wrong",
-        "How many have finished a day, and in how many guesses, is what their guesses say.",
+        "A daily puzzle's statistics match its guesses.",
         select(rooms.c.id).where(
             rooms.c.day >= SINCE_DAY,
             is_kept_day(rooms.c.day),

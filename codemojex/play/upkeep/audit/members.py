@@ -30,12 +30,12 @@ _other = members.alias("other")
 def company() -> Iterator[Check]:
     yield Check(
         "room_misshapen",
-        "A link room has a code, a daily its day, and every other room a chat; none has more than that.",
+        "A link room has only a code, a daily room only a day, and any other room only a chat.",
         select(rooms.c.id).where(~or_(*_shapes())),
     )
     yield Check(
         "in_two_rooms",
-        "A person is in one link room at a time.",
+        "A player is in at most one link room.",
         select(members.c.player_id)
         .where(members.c.left_at.is_(None))
         .where(
@@ -56,7 +56,7 @@ def company() -> Iterator[Check]:
     )
     yield Check(
         "left_behind",
-        "A group that has become a supergroup has no room under its old id.",
+        "A group that became a supergroup has no room under its old ID.",
         select(rooms.c.id).join(chats, chats.c.id == rooms.c.chat_id).where(chats.c.moved_to.is_not(None)),
     )
     marked = exists().where(
@@ -64,12 +64,12 @@ def company() -> Iterator[Check]:
     )
     yield Check(
         "forgotten_anew",
-        "Who is forgotten in the middle of a game of several has spent their guesses there all the same.",
+        "Deleting a player's data does not reset their guesses in an open multiplayer game.",
         guesses_of_games_where(games.c.state == IS_OPEN, guesses.c.player_id < LOWEST_CHAT, ~marked),
     )
     yield Check(
         "marked_too_long",
-        "What is known again of somebody who was forgotten goes with the end of the game.",
+        "The marker that recognizes a deleted player is removed when the game ends.",
         select(pseudonyms.c.game_id)
         .join(games, games.c.id == pseudonyms.c.game_id)
         .where(games.c.state != IS_OPEN),
@@ -77,7 +77,7 @@ def company() -> Iterator[Check]:
     over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("long_over"))
     yield Check(
         "day_not_closed_in_time",
-        "The puzzle of a day is closed when the day is over.",
+        "A daily puzzle is closed after its day ends.",
         games_where(games.c.state == IS_OPEN, over),
     )
     crack = guesses.alias("crack")
@@ -89,7 +89,7 @@ def company() -> Iterator[Check]:
     )
     yield Check(
         "guessed_on_after_solving",
-        "Who has cracked the puzzle of a day guesses no more in it.",
+        "A player makes no more guesses after cracking a daily puzzle.",
         guesses_of_games_where(solved, of_a_day()),
     )
 

@@ -33,7 +33,7 @@ def telling() -> Iterator[Check]:
     tells = notices.c.guess_id == guesses.c.id
     yield Check(
         "scored_without_a_notice",
-        "Every scored guess is shown to its player.",
+        "Every scored guess has a notice within ten minutes.",
         guesses_where(
             is_waiting(),
             old(guesses.c.scored_at),
@@ -42,7 +42,7 @@ def telling() -> Iterator[Check]:
     )
     yield Check(
         "told_without_a_message",
-        "A guess counts as told when its notice was sent.",
+        "A guess is marked as delivered only if its notice was sent.",
         guesses_where(
             guesses.c.told_at.is_not(None),
             ~exists().where(tells, notices.c.sent_at.is_not(None)),
@@ -51,12 +51,12 @@ def telling() -> Iterator[Check]:
     )
     yield Check(
         "sent_but_not_told",
-        "A guess whose notice was sent counts as told.",
+        "A guess whose notice was sent is marked as delivered.",
         guesses_where(guesses.c.told_at.is_(None), exists().where(tells, notices.c.sent_at.is_not(None))),
     )
     yield Check(
         "dropped_without_a_reason",
-        "A guess that is not told any more has a notice that says why.",
+        "A guess whose result was dropped has a notice with the reason.",
         guesses_where(
             guesses.c.dropped_at.is_not(None),
             guesses.c.told_at.is_(None),
@@ -66,7 +66,7 @@ def telling() -> Iterator[Check]:
     )
     yield Check(
         "told_by_two_notices",
-        "A guess is told by one notice.",
+        "A guess has at most one result notice.",
         notices_where(
             notices.c.guess_id.is_not(None),
             exists().where(_twin.c.guess_id == notices.c.guess_id, _twin.c.id != notices.c.id),
@@ -74,12 +74,12 @@ def telling() -> Iterator[Check]:
     )
     yield Check(
         "sent_too_often",
-        "A message is repeated only when Telegram's answer was lost, and then once.",
+        "A message is resent only if Telegram's reply was lost, and at most once.",
         notices_where(notices.c.sends > MOST_SENDS),
     )
     yield Check(
         "not_told_in_time",
-        "What waits for a player is sent.",
+        "Every pending message is sent within an hour.",
         notices_where(
             WAITS,
             notices.c.created_at < _OVERDUE_SINCE,
@@ -87,15 +87,15 @@ def telling() -> Iterator[Check]:
     )
     yield Check(
         "sending_since_the_future",
-        "A send began before now, so that somebody can tell when it is given up.",
+        "No send has a start time in the future, which would keep it from timing out.",
         notices_where(WAITS, notices.c.sending_at > _FUTURE),
     )
     yield Check(
         "waits_for_nobody",
-        "Nothing waits for somebody who was forgotten.",
+        "No message is pending for a player whose data was deleted.",
         notices_where(WAITS, notices.c.chat_id < LOWEST_CHAT),
     )
-    yield Check("told_too_early", "Nothing tells an open game's secret.", _early())
+    yield Check("told_too_early", "No notice reveals an open game's secret.", _early())
 
 
 def _early() -> AnySelect:

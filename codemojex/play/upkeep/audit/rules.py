@@ -27,10 +27,10 @@ from codemojex.store.statements import chunks, listed
 _BATCH = 2_000
 
 RULES = {
-    "secret_does_not_match": "A game's commitment is made of its secret and nonce.",
-    "malformed_guess": "A guess is distinct symbols of its game's keyboard, as many as the level says.",
-    "scored_wrongly": "Every score is what the rules say.",
-    "streak_wrong": "A streak is what the days before it say.",
+    "secret_does_not_match": "A game's commitment matches its secret and nonce.",
+    "malformed_guess": "A guess has the right number of distinct symbols from its game's keyboard.",
+    "scored_wrongly": "Every score matches the rules.",
+    "streak_wrong": "A streak matches the days before it.",
 }
 
 Finding = tuple[str, str, list[str]]

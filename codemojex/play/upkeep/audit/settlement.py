@@ -38,12 +38,12 @@ _served = guesses.alias("served")
 def scoring() -> Iterator[Check]:
     yield Check(
         "half_scored",
-        "A score and the time of scoring are written together.",
+        "A guess has both a score and a scoring time, or neither.",
         guesses_where(guesses.c.scored_at.is_(None) != guesses.c.points.is_(None)),
     )
     yield Check(
         NOT_SCORED,
-        "Every admitted guess gets a score.",
+        "Every admitted guess is scored within ten minutes.",
         guesses_where(
             is_waiting(),
             guesses.c.scored_at.is_(None),
@@ -53,7 +53,7 @@ def scoring() -> Iterator[Check]:
     )
     yield Check(
         "passed_over",
-        "Nobody waits long for a score while others who came later are served.",
+        "No guess waits three minutes while other players' later guesses are scored.",
         guesses_where(
             is_waiting(),
             guesses.c.scored_at.is_(None),
@@ -67,7 +67,7 @@ def scoring() -> Iterator[Check]:
     )
     yield Check(
         "unscored_in_a_closed_game",
-        "A game closes only when all its guesses have their score.",
+        "Every guess in a closed game is scored.",
         guesses_of_games_where(games.c.state == IS_CLOSED, guesses.c.scored_at.is_(None)),
     )
 
@@ -78,19 +78,19 @@ def settlement() -> Iterator[Check]:
     closed = games.c.state == IS_CLOSED
     yield Check(
         "two_games_in_a_room",
-        "One game at a time is open in a room.",
+        "A room has at most one open game.",
         games_where(games.c.state == IS_OPEN, another_open_game()),
     )
     yield Check(
         "crack_without_a_winner",
-        "A game that somebody cracked has a winner once it is closed.",
+        "A closed game with a correct guess has a winner.",
         games_where(
             closed, cracked, or_(games.c.winner_id.is_(None), games.c.closed_reason != EndReason.CRACKED)
         ),
     )
     yield Check(
         "winner_without_a_crack",
-        "Only a crack wins.",
+        "Only a correct guess wins.",
         games_where(
             or_(games.c.winner_id.is_not(None), games.c.winning_guess_id.is_not(None)),
             ~exists().where(
@@ -104,18 +104,18 @@ def settlement() -> Iterator[Check]:
     earlier = crack.c.game_id == won.c.game_id, is_crack(crack), crack.c.ordinal < won.c.ordinal
     yield Check(
         "won_by_a_later_crack",
-        "The earliest admitted crack wins.",
+        "The earliest admitted correct guess wins.",
         select(games.c.id).join(won, won.c.id == games.c.winning_guess_id).where(exists().where(*earlier)),
     )
     after_the_winner = exists().where(won.c.id == games.c.winning_guess_id, won.c.ordinal < guesses.c.ordinal)
     yield Check(
         "late_flag_wrong",
-        "Exactly the guesses admitted after the winning one are late; in the puzzle of a day none is.",
+        "Exactly the guesses admitted after the winning one are marked late, and none in a daily puzzle.",
         guesses_of_games_where(closed, guesses.c.late != and_(~of_a_day(), after_the_winner)),
     )
     yield Check(
         "half_closed",
-        "A closed game has its time and its reason, an open one has neither nor a winner.",
+        "A closed game has a closing time and reason; an open game has neither, and no winner.",
         games_where(
             or_(
                 closed & or_(games.c.closed_at.is_(None), games.c.closed_reason.is_(None)),
@@ -125,7 +125,7 @@ def settlement() -> Iterator[Check]:
     )
     yield Check(
         "not_settled_in_time",
-        "A game that was cracked, or whose time is up, is closed.",
+        "A game is closed once it is cracked or its time is up.",
         games_where(
             games.c.state == IS_OPEN,
             or_(

@@ -44,27 +44,27 @@ def gathering() -> Iterator[Check]:
     """A finish is written with the game's end, and added to the boards with it: nothing here takes time."""
     yield Check(
         "finish_missing",
-        "Everybody who has guessed in a game that is closed has finished it.",
+        "Every player who guessed in a closed game has a result.",
         _without_a_finish(),
     )
     yield Check(
         "finish_wrong",
-        "A finish says what the guesses, the hints and the winner of its closed game say.",
+        "A result matches its game's guesses, hints and winner.",
         select(finishes.c.game_id).join(games, games.c.id == finishes.c.game_id).where(_differs()).distinct(),
     )
     yield Check(
         "season_not_the_sum",
-        "The rating, games and wins of all time are what the games that are over come to, folded ones among them.",
+        "All-time ratings, games and wins match the finished games, including deleted ones.",
         _seasons(or_(*(seasons.c[name] != _gathered(name) + _folded(name) for name in _SUMMED))),
     )
     yield Check(
         "season_missing",
-        "Every game that counts for a rating counts among everybody, and every one in a group there.",
+        "Every rated game counts on the global leaderboard, and a group's game also on the group's.",
         _without_a_season(),
     )
     yield Check(
         "season_not_its_parts",
-        "The months of a board add up to all time.",
+        "A leaderboard's months add up to its all-time values.",
         _apart(),
     )
 
