@@ -26,7 +26,7 @@ import emq
 from codemojex.redaction import redacted
 from codemojex.settings import BadSettings
 
-_ABOUT = ("update", "guess", "job", "notice", "part", "kind", "error")
+_ABOUT = ("event_key", "update", "guess", "job", "notice", "part", "kind", "error")
 _OURS = ("codemojex", "emq")
 _ITS_OWN = ("sentry_sdk", "urllib3")
 _LAST_S = 2.0
@@ -79,6 +79,8 @@ class SentryHandler(logging.Handler):
 def _event(record: logging.LogRecord) -> dict[str, Any]:
     """What Sentry is told of a line: of another library's only the pattern, not what was filled in."""
     said = record.msg if isinstance(record.msg, dict) else {"event": record.msg, **get_contextvars()}
+    if event_key := getattr(record, "event_key", None):
+        said = {**said, "event_key": event_key}
     event: dict[str, Any] = {
         "level": record.levelname.lower(),
         "logger": record.name,

@@ -67,7 +67,7 @@ class Admins:
             task.cancel()
         await asyncio.gather(*late, return_exceptions=True)
         if late:
-            log.warning("admin lookup timed out", chats=len(late))
+            log.warning("admin lookup timed out", event_key="admins.lookup_timed_out", chats=len(late))
         for chat, ids in (task.result() for task in done):
             if ids is not None and len(self._known) < _MAX_GROUPS:
                 self._known[chat] = now, ids
@@ -76,7 +76,7 @@ class Admins:
         try:
             members = await self._bot.get_chat_administrators(chat, read_timeout=_LIMIT_S)
         except TelegramError as error:
-            log.warning("admin lookup failed", error=trouble(error))
+            log.warning("admin lookup failed", event_key="admins.lookup_failed", error=trouble(error))
             return chat, None
         return chat, frozenset(member.user.id for member in members)
 

@@ -279,6 +279,7 @@ class Batch:
                 return
             log.info(
                 "submitting guesses failed; retrying in halves",
+                event_key="admission.batch_split",
                 guesses=len(plain),
                 error=type(error).__name__,
             )
@@ -405,6 +406,11 @@ def unanswered(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:
 
 def quarantine(tx: Connection, raw: RawUpdate, error: Exception, now: datetime) -> None:
     """Store a poison update. The error's message may quote the player, so it goes to the table and not the log."""
-    log.error("update quarantined", error=type(error).__name__, **named(update=[raw["update_id"]]))
+    log.error(
+        "update quarantined",
+        event_key="update.quarantined",
+        error=type(error).__name__,
+        **named(update=[raw["update_id"]]),
+    )
     sender = part(part(raw, kind_of(raw)), "from").get("id")
     updates.poisoned(tx, raw["update_id"], repr(error), as_json(raw), now, sender if is_id(sender) else None)

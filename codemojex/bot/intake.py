@@ -101,7 +101,11 @@ class Intake:
         """
         usable = [raw for raw in batch if is_id(raw.get("update_id"))]
         if len(usable) < len(batch):
-            log.error("skipped updates without a valid id", updates=len(batch) - len(usable))
+            log.error(
+                "skipped updates without a valid id",
+                event_key="update.invalid",
+                updates=len(batch) - len(usable),
+            )
         if not usable:
             return None
         arrived_at = time.monotonic()
@@ -121,9 +125,9 @@ class Intake:
         """Reload the bans and the maintenance mode, and process held updates unless maintenance is on."""
         closed, self._gate = self._gate.closed_at, await self._runner.load_gate()
         if self._gate.closed_at and not closed:
-            log.warning("maintenance mode is on; holding incoming updates")
+            log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
         elif closed and not self._gate.closed_at:
-            log.info("maintenance mode is off; processing held updates")
+            log.info("maintenance mode is off; processing held updates", event_key="maintenance.off")
         if self._gate.closed_at is None and (closed is not None or self._held != frozenset()):
             await self._process_held()
 
@@ -171,6 +175,7 @@ class Intake:
             if middle:
                 log.warning(
                     "committing updates failed; retrying in halves",
+                    event_key="update.batch_split",
                     updates=len(batch),
                     error=type(error).__name__,
                     **_named(batch),
@@ -202,7 +207,9 @@ class Intake:
             raise StoreLocked(str(locked))
         if found:
             log.warning(
-                "player rows are locked by another transaction; holding their updates", players=len(found)
+                "player rows are locked by another transaction; holding their updates",
+                event_key="update.player_locked",
+                players=len(found),
             )
             self._held = (self._held or frozenset()) | found
 
@@ -286,7 +293,7 @@ def _trace(batch: Sequence[RawUpdate], work: Batch) -> None:
     for place, (outcome, effects) in sorted(work.results.items()):
         guesses, notices = [job.id for job in effects.guesses], [ref.id for ref in effects.notices]
         about = _named([batch[place]]) | named(guess=guesses, notice=notices)
-        log.debug("update committed", outcome=str(outcome), **about)
+        log.debug("update committed", event_key="update.committed", outcome=str(outcome), **about)
 
 
 def _people(raws: Sequence[RawUpdate]) -> set[int]:

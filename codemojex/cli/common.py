@@ -26,12 +26,24 @@ def load_settings(**overrides: object) -> Settings:
     start_logs(settings)
     for unread in unread_names():
         if unread.meant is not None:
-            log.warning("unknown setting in the settings file", name=unread.name, meant=unread.meant)
+            log.warning(
+                "unknown setting in the settings file",
+                event_key="settings.unknown_in_file",
+                name=unread.name,
+                meant=unread.meant,
+            )
     for misspelt in misspelt_names():
-        log.warning("unknown setting in the environment", name=misspelt.name, meant=misspelt.meant)
+        log.warning(
+            "unknown setting in the environment",
+            event_key="settings.unknown_in_environment",
+            name=misspelt.name,
+            meant=misspelt.meant,
+        )
     if folder := settings.overlooked_home:
         log.warning(
-            "found a database outside XDG_DATA_HOME; set CODEMOJEX_HOME to use it", folder=str(folder)
+            "found a database outside XDG_DATA_HOME; set CODEMOJEX_HOME to use it",
+            event_key="settings.database_overlooked",
+            folder=str(folder),
         )
     _warn_about_ineffective_lines(settings)
     return settings
@@ -74,7 +86,14 @@ def _warn_about_ineffective_lines(settings: Settings) -> None:
     for name, source in find_sources(NAMES, file).items():
         if source.line and file.entries[name].blank_reference:
             log.warning(
-                "setting refers to an unset variable; using its default", name=name, at=file.locate(name)
+                "setting refers to an unset variable; using its default",
+                event_key="settings.unset_reference",
+                name=name,
+                at=file.locate(name),
             )
     if "PORT" in file.entries and settings.webhook_url and "webhook_listen" not in settings.model_fields_set:
-        log.warning("PORT is read only from the environment; set WEBHOOK_LISTEN", at=file.locate("PORT"))
+        log.warning(
+            "PORT is read only from the environment; set WEBHOOK_LISTEN",
+            event_key="settings.port_ignored",
+            at=file.locate("PORT"),
+        )

@@ -92,7 +92,9 @@ def recall(path: Path | None) -> Address:
         with path.open(encoding="utf-8") as file:
             if os.fstat(file.fileno()).st_mode & 0o077:
                 log.warning(
-                    "the page gets another address: others could read the one of before", file=str(path)
+                    "generated a new page address, because other users could read the old one",
+                    event_key="page.key_replaced",
+                    file=str(path),
                 )
                 return Address.fresh()
             kept = json.load(file)
@@ -115,4 +117,9 @@ def keep(path: Path | None, address: Address) -> None:
             json.dump(asdict(address), file)
         fresh.replace(path)
     except OSError as error:
-        log.warning("the page's address is not kept", file=str(path), error=error.strerror)
+        log.warning(
+            "cannot save the page address",
+            event_key="page.key_not_saved",
+            file=str(path),
+            error=error.strerror,
+        )

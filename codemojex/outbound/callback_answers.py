@@ -52,7 +52,9 @@ class CallbackAnswers:
             self._waiting.popleft()
         if given_up > 0:
             self.dropped += given_up
-            log.warning("taps stay unanswered: Telegram is slow", answers=given_up)
+            log.warning(
+                "dropped answers to button taps: Telegram is slow", event_key="tap.dropped", answers=given_up
+            )
         self._stir.set()
 
     async def run(self) -> None:
@@ -94,7 +96,7 @@ class CallbackAnswers:
         except (TelegramError, TimeoutError) as error:
             # Too old, or Telegram is away: the player taps again.
             self.failed += 1
-            log.debug("a tap stays unanswered", error=trouble(error))
+            log.debug("cannot answer a button tap", event_key="tap.answer_failed", error=trouble(error))
         else:
             self.sent += 1
 

@@ -294,5 +294,11 @@ def _rendered(notice: Notice, texts: Texts) -> tuple[Html, Markup] | None:
         # One row of a kind this version does not know must not silence its chat for good. The data is not
         # logged: it may name a secret.
         about = named(notice=[notice.id], guess=guesses_of([notice]))
-        log.error("a notice cannot be told", kind=notice.kind, error=type(error).__name__, **about)
+        log.error(
+            "cannot render a notice",
+            event_key="notice.render_failed",
+            kind=notice.kind,
+            error=type(error).__name__,
+            **about,
+        )
         return None

@@ -231,7 +231,12 @@ class ChatSelection:
             message = render_cards.show(self.tx, card, waiting, view, self.texts, self.now, self.chat)
         except render_cards.UNSHOWABLE as error:
             # A card that cannot be shown must not keep back the results on it.
-            log.error("a card cannot be shown", card=card.id, error=type(error).__name__)
+            log.error(
+                "cannot render a game card",
+                event_key="card.render_failed",
+                card=card.id,
+                error=type(error).__name__,
+            )
             outbox.failed(self.tx, ids, UNREADABLE, self.now)
             results, sends = [notice.id for notice in wanted.results], waiting[0].sends
             outbox.release(self.tx, results, sends + 1, sends)

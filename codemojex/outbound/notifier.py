@@ -87,29 +87,53 @@ class NoticeCounts:
                 self.notices += len(message.ids)
                 self.edits += message.edits is not None
                 if traced():
-                    log.debug("a message is told", chat=chat_id)
+                    log.debug("message delivered", event_key="send.delivered", chat=chat_id)
             case Unsent(wait_s=wait_s):
                 self.unsent += 1
                 self.flood_waits += wait_s is not None
             case Expired():
                 self.overslept += 1
                 if self.overslept.bit_count() == 1:  # the 1st, 2nd, 4th, 8th …: it comes in storms
-                    log.warning("messages are taken too slowly to be sent", so_far=self.overslept)
+                    log.warning(
+                        "a message's claim expired before it was sent; retrying",
+                        event_key="send.claim_expired",
+                        so_far=self.overslept,
+                    )
             case Unknown(reason=reason):
                 self.unknown += 1
-                log.warning("an answer of Telegram was lost", chat=chat_id, reason=reason)
+                log.warning(
+                    "send outcome unknown: Telegram's reply was lost",
+                    event_key="send.reply_lost",
+                    chat=chat_id,
+                    reason=reason,
+                )
             case Rejected(reason=reason):
                 self.rejected += 1
-                log.error("Telegram takes no such message", chat=chat_id, reason=reason)
+                log.error(
+                    "send failed: Telegram rejected the message",
+                    event_key="send.rejected",
+                    chat=chat_id,
+                    reason=reason,
+                )
             case Blocked(reason=reason):
                 self.blocked += 1
-                log.info("a chat takes nothing from this bot", chat=chat_id, reason=reason)
+                log.info(
+                    "send failed: the chat has blocked or removed the bot",
+                    event_key="send.blocked",
+                    chat=chat_id,
+                    reason=reason,
+                )
             case Moved():
                 self.moved += 1
-                log.info("a group has another id", chat=chat_id)
+                log.info("the group moved to a new chat ID", event_key="send.chat_migrated", chat=chat_id)
             case Vanished(reason=reason):
                 self.vanished += 1
-                log.info("a message to be edited is gone, or its topic", chat=chat_id, reason=reason)
+                log.info(
+                    "send failed: the message to edit or its topic no longer exists",
+                    event_key="send.target_missing",
+                    chat=chat_id,
+                    reason=reason,
+                )
 
 
 # After a lost answer the repeat is the last chance, so it should prove something: idle connections are kept for
@@ -139,7 +163,7 @@ class Notifier:
         self._clock = clock = clock or Clock()
         self._schedule = ChatSchedule(options.budgets, options.held, dice=options.dice)
         self._telegram = Outage("Telegram", options.dice)
-        self._database = Outage("the database", options.dice)
+        self._database = Outage("database", options.dice)
         self._outbox = Outbox(store, texts_for, clock, options)
         self._sender = Sender(
             bot, self._outbox, self._telegram, self._database, clock, options.send_limit_s, shared
@@ -271,7 +295,12 @@ class Notifier:
                 )  # a turn is a task of its own, and its context ends with it
             self._learn(chat_id, told)
         except StoreLocked as error:
-            log.warning("a chat waits for a lock that somebody keeps", chat=chat_id, error=str(error))
+            log.warning(
+                "a chat's messages are delayed by a database lock",
+                event_key="send.chat_locked",
+                chat=chat_id,
+                error=str(error),
+            )
             self._schedule.back_off(chat_id, self._clock.monotonic())
         except StoreDown as error:
             self._database.failed(self._clock.monotonic(), str(error))
@@ -279,7 +308,12 @@ class Notifier:
             self._fatal = error
         except Exception as error:
             # A fault here must not end the telling of everybody else. Its text may quote a player.
-            log.error("a chat's turn failed", chat=chat_id, error=type(error).__name__)
+            log.error(
+                "unexpected error while sending a chat's messages",
+                event_key="send.chat_failed",
+                chat=chat_id,
+                error=type(error).__name__,
+            )
             self._schedule.back_off(chat_id, self._clock.monotonic())
         finally:
             now = self._clock.monotonic()

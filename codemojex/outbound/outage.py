@@ -56,13 +56,18 @@ class Outage:
             return
         if not self._retry.failures:
             self.since = now
-            log.warning(f"{self._server} does not answer; what is to be told waits", reason=reason)
+            log.warning(
+                "messages delayed: a server is unavailable",
+                event_key="send.server_unavailable",
+                server=self._server,
+                reason=reason,
+            )
         self.over_at = now + self._retry.next_s()
 
     def answered(self) -> None:
         """It answered."""
         if self._retry.failures:
-            log.info(f"{self._server} answers again")
+            log.info("sending resumed", event_key="send.server_recovered", server=self._server)
         self._doubted = False
         self._retry.succeeded()
         self.since, self.over_at = None, float("-inf")

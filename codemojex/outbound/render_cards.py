@@ -36,7 +36,12 @@ def read(tx: Connection, cards: Collection[Card]) -> dict[int, CardView]:
         if len(cards) > 1:
             alone = [read(tx, [card]) for card in cards]
             return {id: view for each in alone for id, view in each.items()}
-        log.error("a card cannot be read", cards=[card.id for card in cards], error=type(error).__name__)
+        log.error(
+            "cannot read a game card",
+            event_key="card.read_failed",
+            cards=[card.id for card in cards],
+            error=type(error).__name__,
+        )
         return {}
 
 

@@ -106,11 +106,15 @@ class SharedBudgets:
                 found = await call
         except (emq.EmqError, TimeoutError) as error:
             if not self._retry.failures:
-                log.warning("Telegram's limits are kept by each process alone", error=type(error).__name__)
+                log.warning(
+                    "shared rate limiting unavailable; limiting per process",
+                    event_key="rate_limit.local",
+                    error=type(error).__name__,
+                )
             self._away_until = time.monotonic() + self._retry.next_s()
             return None
         if self._retry.failures:
-            log.info("Telegram's limits are kept together again")
+            log.info("shared rate limiting restored", event_key="rate_limit.shared")
         self._retry.succeeded()
         return found
 

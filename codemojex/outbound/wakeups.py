@@ -51,7 +51,12 @@ async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
         return False
     refused = [verdict for verdict in verdicts if isinstance(verdict, emq.Refused)]
     if refused:
-        log.warning("the queue refuses wake-ups", jobs=len(refused), verdict=str(refused[0]))
+        log.warning(
+            "the queue refused notifier wake-up jobs",
+            event_key="notifier.wakeup_refused",
+            jobs=len(refused),
+            verdict=str(refused[0]),
+        )
     return True
 
 

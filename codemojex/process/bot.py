@@ -200,10 +200,13 @@ async def _introduced(bot: Bot) -> None:
             seconds = pause_s(error, retry)
             if should_log(retry.failures):
                 log.warning(
-                    "Telegram cannot be reached yet; trying on", error=trouble(error), tries=retry.failures
+                    "cannot reach Telegram; retrying",
+                    event_key="startup.telegram_unreachable",
+                    error=trouble(error),
+                    tries=retry.failures,
                 )
             await asyncio.sleep(seconds)
         else:
             if retry.failures:
-                log.info("Telegram answers", tries=retry.failures)
+                log.info("connected to Telegram", event_key="startup.telegram_reached", tries=retry.failures)
             return

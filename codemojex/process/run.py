@@ -85,7 +85,8 @@ async def run(
             listener = await stack.enter_async_context(listening(settings, settings.ops_on, stopping))
         if upgrade:
             log.info(
-                "looked at the schema",
+                "schema checked",
+                event_key="startup.schema_checked",
                 found=await asyncio.to_thread(revision.upgrade, settings.store_url, settings.daily_tz),
             )
         opening = asyncio.create_task(open_parts(stack, settings, roles, overrides or Overrides()))
@@ -101,11 +102,11 @@ async def run(
             await stack.enter_async_context(listener.watch(app.watched))
         if started is not None:
             started(app, supervisor)
-        log.info("running", **asdict(roles), queue=settings.guess_queue)
+        log.info("running", event_key="process.running", **asdict(roles), queue=settings.guess_queue)
         with reduced_gc():
             async with watchdog_fed():
                 await supervisor.run()
-        log.info("stopped")
+        log.info("stopped", event_key="process.stopped")
 
 
 async def open_parts(
@@ -160,7 +161,10 @@ def _leave_in_time() -> None:
     """
 
     def leave() -> None:
-        log.warning("a connection would not close in time; leaving without it, nothing is lost")
+        log.warning(
+            "a connection did not close in time; exiting anyway, no data is lost",
+            event_key="process.close_timed_out",
+        )
         os._exit(0)
 
     timer = threading.Timer(_LAST_MOMENT_S, leave)

@@ -38,7 +38,12 @@ class ServerGuard:
             except NoServer as error:
                 wait_s = retry.next_s()
                 if should_log(retry.failures):
-                    log.warning("no queue server could be started", error=str(error), times=retry.failures)
+                    log.warning(
+                        "cannot start the embedded queue server",
+                        event_key="queue.start_failed",
+                        error=str(error),
+                        times=retry.failures,
+                    )
             else:
                 retry.succeeded()
                 wait_s = self._every_s

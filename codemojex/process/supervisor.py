@@ -86,7 +86,11 @@ class Supervisor:
             left = max(0.1, deadline - asyncio.get_running_loop().time())
             done, _ = await asyncio.wait([tasks[part.name]], timeout=left)
             if not done:
-                log.warning("a part did not stop in time and is cut off; nothing is lost", part=part.name)
+                log.warning(
+                    "a component did not stop in time and was cancelled; no data is lost",
+                    event_key="process.part_stop_timed_out",
+                    part=part.name,
+                )
 
     async def _keep(self, part: Part) -> None:
         """Run a part again whenever it fails, ever later."""
@@ -104,7 +108,12 @@ class Supervisor:
                     retry.succeeded()
                 seconds = retry.next_s()
                 if should_log(retry.failures):
-                    log.exception("a part failed and is started again", part=part.name, times=retry.failures)
+                    log.exception(
+                        "a component crashed; restarting it",
+                        event_key="process.part_crashed",
+                        part=part.name,
+                        times=retry.failures,
+                    )
             if self._stopping.is_set():
                 return
             await rest(self._stopping, seconds)

@@ -194,7 +194,11 @@ class Bursts:
                 rows = await self._store.read(partial(sweep.unqueued, limit=asked))
             except StoreDown as error:
                 buffer.overflowed = True
-                log.warning("guesses wait in the database until it can be read", error=str(error))
+                log.warning(
+                    "cannot load guesses to enqueue: database unavailable",
+                    event_key="burst.database_unavailable",
+                    error=str(error),
+                )
                 await self._pause(limits.longest_wait_s)
                 self._arrived.set()  # nobody else comes to ask for them
                 return
@@ -220,7 +224,11 @@ class Bursts:
                 verdicts = await self._jobs.enqueue_many(burst)
             except (emq.NotSent, emq.Uncertain) as error:
                 if not said:
-                    log.warning("the queue does not answer; guesses are safe and go again", error=str(error))
+                    log.warning(
+                        "queue unavailable; the guesses are stored and will be resent",
+                        event_key="burst.queue_unavailable",
+                        error=str(error),
+                    )
                     said = True
             else:
                 burst = self._settle(burst, verdicts)
@@ -233,7 +241,7 @@ class Bursts:
             self.counts.resent += len(burst)
             await self._pause(retry.next_s())
         if said and not self._stop.is_set():
-            log.info("the queue answers again")
+            log.info("queue available again", event_key="burst.queue_recovered")
         self._failing_since.pop(shard, None)
         self.counts.flushes += 1
 
@@ -255,9 +263,16 @@ class Bursts:
                 # and `codemojex audit` shows it.
                 self.counts.refused += 1
                 refused.append(item.id)
-                log.error("the queue refuses a guess", guess=item.id, verdict=str(verdict))
+                log.error(
+                    "the queue refused a guess",
+                    event_key="burst.refused",
+                    guess=item.id,
+                    verdict=str(verdict),
+                )
         if traced():
-            log.debug("guesses are in the queue", **named(guess=in_queue(burst, verdicts)))
+            log.debug(
+                "guesses enqueued", event_key="burst.enqueued", **named(guess=in_queue(burst, verdicts))
+            )
         if refused:
             self._refused_at = time.monotonic()
         self._let_go(refused)

@@ -92,7 +92,7 @@ class CoachWorker:
             try:
                 return await asyncio.to_thread(answered, asked, job.id)
             except Exception as error:
-                log.exception("a question to the coach has no answer", error=type(error).__name__)
+                log.exception("coach request failed", event_key="coach.failed", error=type(error).__name__)
         question = asked.question
         return Draft(
             question.player_id, "coach_fails", {}, question.thread_id, question.player_id, question.game_id

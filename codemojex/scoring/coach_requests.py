@@ -56,7 +56,12 @@ class CoachRequests:
             except (StoreDown, emq.EmqError) as error:
                 failures += 1
                 if should_log(failures):
-                    log.warning("questions to the coach wait for a server", error=str(error), times=failures)
+                    log.warning(
+                        "coach requests delayed: a server is unavailable",
+                        event_key="coach.server_unavailable",
+                        error=str(error),
+                        times=failures,
+                    )
             await rest(self._woken, _EVERY_S)
 
     async def _send(self) -> None:

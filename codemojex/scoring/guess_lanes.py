@@ -161,7 +161,12 @@ class GuessLanes:
             except emq.EmqError as error:
                 failures += 1
                 if should_log(failures):
-                    log.warning("which shards there are is not known", error=str(error), times=failures)
+                    log.warning(
+                        "cannot read the list of shards; using the last known one",
+                        event_key="queue.shards_unknown",
+                        error=str(error),
+                        times=failures,
+                    )
             await rest(self._stop, _LOOK_S)
 
     def stop(self) -> None:

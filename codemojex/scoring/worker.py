@@ -149,7 +149,12 @@ class ScoreWorker:
             return await self._score_all(jobs)
         except Exception as error:
             if len(jobs) > 1:
-                log.warning("guesses are scored one by one", guesses=len(jobs), error=type(error).__name__)
+                log.warning(
+                    "scoring batch failed; scoring its guesses one at a time",
+                    event_key="scoring.batch_split",
+                    guesses=len(jobs),
+                    error=type(error).__name__,
+                )
                 return {id: outcome for job in jobs for id, outcome in (await self._score([job])).items()}
             if isinstance(error, StoreLocked):
                 return {jobs[0].id: emq.Later(_LOCKED_MS)}
@@ -190,7 +195,11 @@ class ScoreWorker:
                 # Failing the jobs would spend their attempts on somebody else's outage.
                 seconds = retry.next_s()
                 if should_log(retry.failures):
-                    log.warning("scores wait until the database takes them", error=str(error))
+                    log.warning(
+                        "scoring delayed: database unavailable",
+                        event_key="scoring.database_unavailable",
+                        error=str(error),
+                    )
                 await asyncio.sleep(seconds)
 
     def _write(self, tx: Connection, held: Sequence[emq.HeldJob]) -> scores.ScoredBatch:
@@ -210,9 +219,15 @@ class ScoreWorker:
     def _count(self, batch: scores.ScoredBatch) -> None:
         if traced():
             notices = [notice.id for notice in batch.notices]
-            log.debug("guesses are scored", **named(guess=batch.scored, notice=notices))
+            log.debug(
+                "guesses scored", event_key="scoring.scored", **named(guess=batch.scored, notice=notices)
+            )
         self.counts.scored += len(batch.scored)
         self.counts.already += len(batch.already)
         self.counts.missing += len(batch.missing)
         if batch.missing:
-            log.error("jobs without a guess were set aside", jobs=batch.missing)
+            log.error(
+                "dead-lettered jobs whose guesses are not in the database",
+                event_key="scoring.guess_missing",
+                jobs=batch.missing,
+            )

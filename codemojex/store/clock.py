@@ -96,7 +96,9 @@ class SharedClock:
         off_s = (machine_time() - self()).total_seconds()
         wrong = abs(off_s) > _OFF_S
         if wrong and not self._warned:
-            log.warning("this machine's clock is off; the database's counts", seconds=round(off_s, 1))
+            log.warning(
+                "clock skew detected; using database time", event_key="clock.skew", seconds=round(off_s, 1)
+            )
         self._warned = wrong
 
 

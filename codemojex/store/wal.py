@@ -121,7 +121,11 @@ class WriteAheadLog:
                 retry_while_busy(partial(holder.execute, "BEGIN IMMEDIATE"), BUSY_MS)
                 self._copy_frames(copier)
         except sqlite3.Error as error:
-            log.warning("SQLite checkpoint failed and will be retried", error=str(error))
+            log.warning(
+                "SQLite checkpoint failed and will be retried",
+                event_key="database.checkpoint_failed",
+                error=str(error),
+            )
 
     def _connect(self) -> closing[sqlite3.Connection]:
         return closing(sqlite3.connect(f"{self._database.as_uri()}?mode=rw", timeout=0, uri=True))

@@ -51,7 +51,11 @@ class OutageNotifier:
                 try:
                     await self.once()
                 except StoreDown as error:
-                    log.warning("players are not told that their guesses are safe", error=str(error))
+                    log.warning(
+                        "cannot notify players of the scoring delay",
+                        event_key="delay_notice.failed",
+                        error=str(error),
+                    )
             await rest(self._stop, _EVERY_S)
 
     def stop(self) -> None:
@@ -66,6 +70,8 @@ class OutageNotifier:
             lambda tx: outage_notices.notify_outage(tx, mint, now, late, _CHATS)
         )
         if refs:
-            log.warning("players are told that their guesses wait safely", chats=len(refs))
+            log.warning(
+                "notified players that scoring is delayed", event_key="delay_notice.sent", chats=len(refs)
+            )
             self.told += len(refs)
             self._wake([ref.chat_id for ref in refs])

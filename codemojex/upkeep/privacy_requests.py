@@ -85,7 +85,11 @@ class PrivacyWorker:
             try:
                 left = await self.once()
             except StoreDown as error:
-                log.warning("what people have asked for waits for the database", error=str(error))
+                log.warning(
+                    "privacy requests delayed: database unavailable",
+                    event_key="privacy.database_unavailable",
+                    error=str(error),
+                )
                 left = False
             await rest(self._woken, _SOON_S if left else _EVERY_S)
 
@@ -114,7 +118,12 @@ class PrivacyWorker:
             raise
         except Exception as error:
             self._failed[request.player_id, request.kind] = time.monotonic()
-            log.error("a request cannot be done", kind=request.kind, error=type(error).__name__)
+            log.error(
+                "privacy request failed",
+                event_key="privacy.request_failed",
+                kind=request.kind,
+                error=type(error).__name__,
+            )
 
     async def _export(self, request: Request) -> None:
         """Put the next file together and send it."""

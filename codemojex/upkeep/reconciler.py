@@ -57,13 +57,21 @@ class Reconciler:
             StoreDown: what was done until then stays done.
         """
         told = await self._store.transact(lambda tx: sweep.count_told(tx, _BATCH))
-        _say("guesses whose message was sent count as told", told)
+        _warn_if_any("marked sent results as delivered", event_key="sweep.marked_delivered", count=told)
         dropped = await self._store.transact(lambda tx: sweep.drop_forgotten(tx, _BATCH, now))
-        _say("messages to people who were forgotten are dropped", dropped)
+        _warn_if_any("dropped messages to deleted players", event_key="sweep.messages_dropped", count=dropped)
         released = await self._store.transact(lambda tx: sweep.release(tx, now))
-        _say("messages that are being sent since the future are sent again", released)
+        _warn_if_any(
+            "resending messages whose send time was in the future",
+            event_key="sweep.messages_released",
+            count=released,
+        )
         given_up = await self._store.transact(lambda tx: sweep.give_up(tx, _BATCH, now))
-        _say("messages that were sent twice without an answer count as told", given_up)
+        _warn_if_any(
+            "gave up on messages sent twice without a reply; assuming delivery",
+            event_key="sweep.messages_given_up",
+            count=given_up,
+        )
         self._announce(await self._overdue(now))
 
     async def repair_jobs(self, now: datetime) -> None:
@@ -111,8 +119,12 @@ class Reconciler:
                     await queue.dead_letters.requeue_many(unscored)
                 await _remove(queue, strangers)
                 revived, removed = revived + len(unscored), removed + len(strangers)
-        _say("guesses that were set aside without a score wait again", revived)
-        _say("dead jobs that name no guess of this database are removed", removed)
+        _warn_if_any("requeued dead-lettered guesses", event_key="sweep.dead_requeued", count=revived)
+        _warn_if_any(
+            "removed dead letters whose guesses are not in the database",
+            event_key="sweep.dead_removed",
+            count=removed,
+        )
 
     async def _replace_astray(self, now: datetime) -> None:
         """Send guesses again whose job nobody would claim, however many others wait before them."""
@@ -123,7 +135,11 @@ class Reconciler:
             if astray := await self.clear_astray(late):
                 await self._lanes.enqueue_many(astray)
             after, replaced = late[-1].id, replaced + len(astray)
-        _say("guesses whose job nobody could claim are sent again", replaced)
+        _warn_if_any(
+            "enqueued guesses again whose jobs were orphaned",
+            event_key="sweep.orphans_enqueued",
+            count=replaced,
+        )
 
 
 async def _remove(queue: emq.Queue, ids: Sequence[str]) -> None:
@@ -132,6 +148,6 @@ async def _remove(queue: emq.Queue, ids: Sequence[str]) -> None:
             await queue.admin.remove(id)
 
 
-def _say(what: str, count: int) -> None:
+def _warn_if_any(message: str, *, event_key: str, count: int) -> None:
     if count:
-        log.warning(what, count=count)
+        log.warning(message, event_key=event_key, count=count)

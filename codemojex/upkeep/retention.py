@@ -108,4 +108,9 @@ class _Scan(Generic[Key]):
 
 def _log_deleted(before: datetime, **rows_by_table: int) -> None:
     if deleted := {table: rows for table, rows in rows_by_table.items() if rows}:
-        log.info("retention deleted expired rows", older_than=before.isoformat(timespec="seconds"), **deleted)
+        log.info(
+            "retention deleted expired rows",
+            event_key="retention.deleted",
+            older_than=before.isoformat(timespec="seconds"),
+            **deleted,
+        )

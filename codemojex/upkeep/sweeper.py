@@ -132,7 +132,12 @@ class Sweeper:
             except _PASSING as error:
                 failures += 1
                 if should_log(failures):
-                    log.warning("the sweep waits for a server", error=str(error), times=failures)
+                    log.warning(
+                        "sweep delayed: a server is unavailable",
+                        event_key="sweep.server_unavailable",
+                        error=str(error),
+                        times=failures,
+                    )
             await rest(self._stop, self._pace.every_s)
 
     def stop(self) -> None:
@@ -247,7 +252,11 @@ class Sweeper:
         landed = in_queue(lost, verdicts)
         found = sum(verdict == emq.ENQUEUED for verdict in verdicts)
         if found:
-            log.warning("guesses the queue had lost were sent again", guesses=found)
+            log.warning(
+                "enqueued guesses again that the queue had lost",
+                event_key="sweep.lost_guesses_enqueued",
+                guesses=found,
+            )
         self.counts.requeued += found
         # The stamp keeps a long backlog from being sent again on every beat.
         await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, landed, now))

@@ -107,7 +107,12 @@ class NodeLease:
             except Closed:
                 return
             except EmqError as error:
-                log.warning("cannot renew the lease of node id %d: %s", self.number, error)
+                log.warning(
+                    "cannot renew the lease of node id %d: %s",
+                    self.number,
+                    error,
+                    extra={"event_key": "emq.node.renewal_failed"},
+                )
 
     async def _lease(self, numbers: Sequence[int], ttl_s: float) -> int | None:
         arguments: list[str | int] = [self._owner, math.ceil(ttl_s * 1000), *numbers]

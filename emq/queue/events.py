@@ -100,7 +100,13 @@ class Events:
         try:
             await self._conn.pipeline([("PUBLISH", self._channel, packed(event)) for event in events])
         except (EmqError, OSError) as error:
-            log.debug("%d events of %s were not told: %s", len(events), self._channel, error)
+            log.debug(
+                "cannot publish %d events on %s: %s",
+                len(events),
+                self._channel,
+                error,
+                extra={"event_key": "emq.events.publish_failed"},
+            )
 
     async def heard(self) -> bool:
         """Whether somebody listens at the server that has this queue; also true when that cannot be known."""
@@ -140,7 +146,12 @@ class Events:
                 raise
             except (EmqError, OSError) as error:
                 if failures == 0:
-                    log.warning("events of %s cannot be heard, trying again: %s", self._channel, error)
+                    log.warning(
+                        "cannot subscribe to %s; retrying: %s",
+                        self._channel,
+                        error,
+                        extra={"event_key": "emq.events.subscribe_failed"},
+                    )
             finally:
                 if ready is not None:
                     ready.clear()

@@ -58,5 +58,9 @@ async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:
     try:
         return await Lanes(conn, keys.queue).recount(apply=apply)
     except WrongState:
-        log.warning("too many active jobs to check the lanes; run `emq recount %s` later", keys.queue)
+        log.warning(
+            "too many active jobs to check the lanes; run `emq recount %s` later",
+            keys.queue,
+            extra={"event_key": "emq.repair.lanes_skipped"},
+        )
         return 0

@@ -82,5 +82,9 @@ class Policies:
                 return policy or _DEFAULT
             raise TypeError(f"job_policy must return a JobPolicy or None, not {policy!r:.40}")
         except Exception:
-            log.exception("job_policy failed for %s; using the worker's options", claim.id)
+            log.exception(
+                "job_policy failed for %s; using the worker's options",
+                claim.id,
+                extra={"event_key": "emq.worker.policy_failed"},
+            )
             return _DEFAULT

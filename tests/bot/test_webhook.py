@@ -297,7 +297,7 @@ async def test_an_address_that_is_taken_is_said_in_one_sentence(telegram):
         door = WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
 
         # then
-        with pytest.raises(BadSettings, match=rf"WEBHOOK_LISTEN: cannot listen on 127.0.0.1:{port}"):
+        with pytest.raises(BadSettings, match=rf"WEBHOOK_LISTEN: nothing can listen on 127.0.0.1:{port}"):
             await Webhook(None, Book().handle, door).run()  # type: ignore[arg-type]
 
 

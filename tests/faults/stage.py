@@ -106,7 +106,7 @@ class Stage:
 
         async def running() -> bool:
             assert child.code is None, f"{actor.name} ended with {child.code}:\n{child.said[-3000:]}"
-            return "running" in child.said
+            return "process.running" in child.said
 
         await until(running, f"{actor.name} runs", 45)
 

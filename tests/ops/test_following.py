@@ -22,14 +22,14 @@ async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> 
     await ada.guesses(NEAR)
 
     async def queued():
-        return any("guesses are in the queue" in line for line in game.log.lines)
+        return any("burst.enqueued" in line for line in game.log.lines)
 
     await until(queued, "the bot reads the verdict")  # a worker may score the guess before that
 
     # then: its id finds its way
     [guess] = await game.guesses_of(ada.chat.played)
     lines = [line for line in game.log.lines if f"guess={guess.id}" in line]
-    way = ("update committed", "guesses are in the queue", "guesses are scored", "a message is told")
+    way = ("update.committed", "burst.enqueued", "scoring.scored", "send.delivered")
     committed, _, scored, told_line = (next(line for line in lines if said in line) for said in way)
     assert len(lines) == len(way)
     assert re.search(r"\bupdate=\d+", committed)

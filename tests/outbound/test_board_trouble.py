@@ -18,6 +18,7 @@ from codemojex.play.outbox import cards
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from codemojex.texts import Texts
+from tests.log_events import events
 from tests.outbound.desk import OPTIONS, Desk, at_work, until
 from tests.outbound.matches import EDIT, SEND, shown_match
 from tests.play.makers import NEAR, WRONG
@@ -243,4 +244,4 @@ async def test_results_on_a_board_that_cannot_be_shown_are_told_by_themselves(
     assert (await desk.row(ref)).failure == UNREADABLE
     assert any(NEAR in text for text in match.requests(SEND))
     assert await match.told() == [True]
-    assert [line["error"] for line in logs if line["event"] == "a card cannot be shown"] == ["KeyError"]
+    assert [line["error"] for line in events(logs, "card.render_failed")] == ["KeyError"]

@@ -13,6 +13,7 @@ from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.local.telegram.model import EventKind
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.play.outbox.buttons import CallbackAnswer
+from tests.log_events import events
 from tests.outbound.desk import make_bot, until
 
 GO = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}
@@ -117,7 +118,7 @@ async def test_while_telegram_hangs_the_oldest_answers_give_way(telegram: LocalT
             telegram.release()
             await until(lambda: answers.sent == 2)
     assert [event.text for event in ada.inbox if event.kind is EventKind.ANSWER] == ["tap 4", "tap 5"]
-    assert [line["answers"] for line in logs if "unanswered" in line["event"] and "answers" in line] == [3]
+    assert [line["answers"] for line in events(logs, "tap.dropped")] == [3]
 
 
 async def test_stopping_lets_an_answer_on_its_way_arrive(telegram: LocalTelegram) -> None:

@@ -20,6 +20,7 @@ from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players
 from codemojex.play.upkeep import sweep
 from codemojex.store import postgres, schema
+from tests.log_events import events
 from tests.outbound.desk import OPTIONS, Desk, make_bot, until
 from tests.ports import held
 
@@ -491,7 +492,7 @@ async def test_a_database_that_does_not_answer_is_waited_out_before_anything_is_
             # then
             await desk.settled(ref)
     assert desk.sent_to(ada.id) == ["hello"]
-    assert any("the database answers again" in line["event"] for line in logs)
+    assert "database" in [line["server"] for line in events(logs, "send.server_recovered")]
 
 
 async def test_an_outcome_the_database_cannot_take_yet_is_kept_and_never_sent_again(desk: Desk) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.reference import alerts, audit, commands, metrics, settings
+from tests.reference import alerts, audit, commands, log_events, metrics, settings
 from tests.reference.markdown import ROOT
 
 FOLDER = ROOT / "docs/reference"
@@ -11,6 +11,7 @@ PAGES = {
     "alerts.md": alerts.render,
     "audit.md": audit.render,
     "commands.md": commands.render,
+    "log-events.md": log_events.render,
     "metrics.md": metrics.render,
     "settings.md": settings.render,
 }

@@ -129,3 +129,17 @@ def test_a_secret_is_blotted_out_wherever_it_stands(form, level):
     text = said.getvalue()
     assert text.count("[secret]") >= 6
     assert [secret for secret in (TOKEN, HOOK, "hu%2Fsh", "hu/sh") if secret in text] == []
+
+
+def test_json_lines_carry_the_event_key_of_structlog_and_stdlib_events():
+    output = io.StringIO()
+    start_logs(_settings(log_format="json"), output)
+
+    structlog.get_logger("game").warning("first", event_key="game.first")
+    logging.getLogger("emq.worker").warning("second", extra={"event_key": "emq.second"})
+
+    lines = [json.loads(line) for line in output.getvalue().splitlines()]
+    assert [(line["event"], line["event_key"]) for line in lines] == [
+        ("first", "game.first"),
+        ("second", "emq.second"),
+    ]

@@ -68,7 +68,13 @@ def test_an_error_is_told_with_its_place_and_without_what_anybody_wrote() -> Non
         try:
             _fail(WRITTEN)
         except RuntimeError:
-            log.exception("a part failed", part=f"asked {TOKEN}", chat=5_000_000_001, name=WRITTEN)
+            log.exception(
+                "a part failed",
+                event_key="part.failed",
+                part=f"asked {TOKEN}",
+                chat=5_000_000_001,
+                name=WRITTEN,
+            )
         log.error(f"asked redis://:hush-2@10.0.0.1 with {DSN}")
         logging.getLogger("another").error("%s was seen with %s", WRITTEN, TOKEN, exc_info=sys.exc_info())
 
@@ -76,6 +82,7 @@ def test_an_error_is_told_with_its_place_and_without_what_anybody_wrote() -> Non
     assert len(told.bodies) == 3
     first = json.loads(told.bodies[0].splitlines()[-1])
     assert (first["message"], first["tags"]["guess"]) == ("a part failed", "JOB0KHTOWnGLuA")
+    assert first["tags"]["event_key"] == "part.failed"
     assert [each["type"] for each in first["exception"]["values"]] == ["ValueError", "RuntimeError"]
     assert first["exception"]["values"][-1]["stacktrace"]["frames"][-1]["function"] == "_fail"
     everything = "".join(told.bodies)

@@ -38,9 +38,7 @@ async def test_a_machine_whose_clock_is_wrong_goes_by_the_server(postgres: Store
 
     assert believed - datetime.now(UTC) > timedelta(hours=1)
     assert abs(shared() - datetime.now(UTC)) < A_MOMENT
-    assert [(line["event"], line["seconds"] > 7_000) for line in logs] == [
-        ("this machine's clock is off; the database's counts", True)
-    ]
+    assert [(line["event_key"], line["seconds"] > 7_000) for line in logs] == [("clock.skew", True)]
 
 
 async def test_a_file_goes_by_its_machine(sqlite_url: str) -> None:

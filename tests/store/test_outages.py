@@ -180,4 +180,4 @@ async def test_a_sqlite_file_that_another_program_holds_names_how_to_find_it(sql
     other.execute("BEGIN IMMEDIATE")
     said = await _trouble(sqlite_url, attempts=2)
     other.close()
-    assert f"is held by another program. Find it with `fuser {path}`" in said
+    assert f"is locked by another program. Find it with `fuser {path}`" in said

@@ -15,6 +15,7 @@ from codemojex import telegram_http
 from codemojex.local.telegram import Fault, FaultKind, LocalTelegram
 from codemojex.process import bot
 from codemojex.telegram_http import NO_CONNECTION, Calls, NotTelegram
+from tests.log_events import events
 
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"
 
@@ -145,9 +146,9 @@ async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely
         await bot._introduced(Away())
 
     # then
-    assert [line["tries"] for line in lines if "cannot be reached" in line["event"]] == [1, 2, 4, 8, 16]
+    assert [line["tries"] for line in events(lines, "startup.telegram_unreachable")] == [1, 2, 4, 8, 16]
     assert lines[0]["error"] == "NetworkError: Connection refused at 127.0.0.1:1"
-    assert lines[-1]["event"] == "Telegram answers"
+    assert lines[-1]["event_key"] == "startup.telegram_reached"
 
 
 def test_the_proxy_of_the_environment_is_used_but_not_for_this_machine(monkeypatch):

@@ -42,7 +42,7 @@ async def test_a_worker_two_hours_ahead_ends_no_game_before_its_time(deployment:
     await ada.hears("/600")
 
     async def complained() -> bool:
-        return "this machine's clock is off" in worker.said
+        return "clock.skew" in worker.said
 
     await until(complained, "the worker says that its clock is off")
     await ada.send("🍎🍌🍇🍓🍒🍍")

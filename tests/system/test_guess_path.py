@@ -92,7 +92,7 @@ async def test_a_process_told_to_stop_leaves_with_exit_code_zero(deployment, ver
 
     async def runs() -> bool:
         assert process.code is None, process.said
-        return "running" in process.said
+        return "process.running" in process.said
 
     await until(runs, f"{verb} says that it runs")
 

@@ -59,7 +59,7 @@ def locked(url: str, statement: str) -> Iterator[None]:
 async def runs(process: Program) -> None:
     async def running() -> bool:
         assert process.code is None, process.said
-        return "running" in process.said
+        return "process.running" in process.said
 
     await until(running, f"{process.name} runs")
 
@@ -200,7 +200,7 @@ async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(small):
     bot = small.start("bot")
 
     async def waits() -> bool:
-        return "cannot be reached" in bot.said
+        return "startup.telegram_unreachable" in bot.said
 
     await until(waits, "the bot waits for Telegram")
 

@@ -52,11 +52,11 @@ async def test_the_bot_logs_maintenance_mode_once_per_change(deployment, store):
 
     await store.transact(lambda tx: set_maintenance(tx, datetime.now(UTC)))
     bot = deployment.start("bot")
-    await until(partial(logged, "maintenance mode is on"), "the start is logged")
+    await until(partial(logged, "maintenance.on"), "the start is logged")
     await store.transact(lambda tx: set_maintenance(tx, None))
-    await until(partial(logged, "maintenance mode is off"), "the end is logged")
+    await until(partial(logged, "maintenance.off"), "the end is logged")
 
-    assert bot.said.count("maintenance mode is") == 2
+    assert bot.said.count("event_key=maintenance.") == 2
 
 
 def test_local_play_leaves_no_heartbeat(starts_processes, short_folder):

@@ -189,7 +189,7 @@ async def test_nobody_is_answered_where_no_address_is_set(watched):
     worker = watched.start("worker")
 
     async def runs() -> bool:
-        return "running" in worker.said
+        return "process.running" in worker.said
 
     # then
     await until(runs, "the worker runs")

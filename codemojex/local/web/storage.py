@@ -109,7 +109,12 @@ class Storage:
             for raw in kept["groups"]:
                 self._group(raw)
         except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
-            log.warning("what was said before is not shown", file=str(self._path), error=type(error).__name__)
+            log.warning(
+                "cannot read the chat history",
+                event_key="page.history_unreadable",
+                file=str(self._path),
+                error=type(error).__name__,
+            )
 
     def save(self) -> None:
         """Write what there is now; when that is not possible, the next time tries again."""
@@ -123,7 +128,12 @@ class Storage:
             fresh.replace(self._path)
             self._changed = False
         except OSError as error:
-            log.warning("what is said is not kept", file=str(self._path), error=error.strerror)
+            log.warning(
+                "cannot save the chat history",
+                event_key="page.history_not_saved",
+                file=str(self._path),
+                error=error.strerror,
+            )
 
     async def keep(self) -> None:
         """Save soon after something happened, and once more when cancelled."""

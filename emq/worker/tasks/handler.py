@@ -47,7 +47,7 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
     def log_once(problem: str, consequence: str) -> None:
         if problem not in logged and len(logged) < _MOST_LOGGED:
             logged.add(problem)
-            log.error("%s. %s", problem, consequence)
+            log.error("task error: %s. %s", problem, consequence, extra={"event_key": "emq.tasks.error"})
 
     def retry_elsewhere(reason: str) -> Again:
         log_once(reason, "Such jobs are retried, because another worker may be able to run them")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import random
 from datetime import timedelta
+from unittest.mock import ANY
 
 import pytest
 from sqlalchemy import select, update
@@ -251,7 +252,7 @@ async def test_deletions_are_logged_once_and_spare_held_updates(store):
         await sweep.let_go(LATER)
 
     # then
-    event = {"event": "retention deleted expired rows", "log_level": "info"}
+    event = {"event": ANY, "event_key": "retention.deleted", "log_level": "info"}
     assert logged == [
         event | {"older_than": "2027-01-25T12:00:00+00:00", "poison": 1},
         event | {"older_than": "2027-01-20T12:00:00+00:00", "notices": notices},

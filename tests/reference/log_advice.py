@@ -1,0 +1,48 @@
+"""The "What to do" column of the log event reference, for events whose message does not already say."""
+
+_DATABASE = "Restore the database; `error` has the cause and the fix. Nothing is lost."
+_QUEUE = "Restore the queue server. Nothing is lost."
+_QUEUE_OR_ACL = "Restore the queue server, or give its user access to `codemojex:*`."
+_SHARED_TOKEN = "If it repeats, another deployment uses this token. Give each its own."
+_BOT_API = "Check what is answering at `TELEGRAM_API_URL`."
+_SECRET = "Give all bots the same `WEBHOOK_SECRET`. Requests from strangers need no action."
+_BUG = "Report it as a bug."
+
+ADVICE = {
+    "admins.lookup_failed": "The sender is treated as an ordinary member this time, and can try again.",
+    "burst.database_unavailable": _DATABASE,
+    "burst.queue_unavailable": _QUEUE,
+    "burst.refused": "A queue key has the wrong type, or the user lacks a permission. The guess is retried.",
+    "clock.skew": "Run NTP.",
+    "delay_notice.failed": _DATABASE,
+    "delay_notice.sent": f"Enqueueing has failed for three seconds. {_QUEUE}",
+    "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",
+    "polling.database_unavailable": _DATABASE,
+    "polling.failed": "Check the network if it continues. Telegram keeps updates for a day.",
+    "polling.standby": "Nothing, if the other process is yours. This one takes over when it stops.",
+    "polling.updates_repeated": _BOT_API,
+    "polling.webhook_conflict": _SHARED_TOKEN,
+    "process.part_crashed": _BUG,
+    "queue.shards_unknown": _QUEUE_OR_ACL,
+    "rate_limit.local": f"{_QUEUE_OR_ACL} It does not matter with a single sending process.",
+    "retention.deleted": "The event has a count per table. Raise the `*_KEPT_DAYS` settings to keep more.",
+    "scoring.batch_split": "If it continues, look for the error with `codemojex queue dead cm`.",
+    "scoring.database_unavailable": _DATABASE,
+    "scoring.guess_missing": "Two deployments may share a queue. Give each its own `GUESS_QUEUE` and `NOTIFY_QUEUE`.",
+    "send.chat_locked": "End the transaction that holds the lock, often an idle `psql`. Other chats are unaffected.",
+    "send.claim_expired": "The process or the database is overloaded. Give it more CPU.",
+    "settings.unknown_in_environment": "Check the spelling; `meant` has the closest setting.",
+    "settings.unknown_in_file": "Check the spelling; `meant` has the closest setting.",
+    "startup.telegram_unreachable": "Check the network, or `TELEGRAM_API_URL`.",
+    "sweep.lost_guesses_enqueued": "Check the queue server's persistence and `maxmemory-policy`.",
+    "update.invalid": _BOT_API,
+    "update.quarantined": f"`codemojex updates list` has the error. {_BUG}",
+    "webhook.bad_request": "Check that your proxy forwards request bodies unchanged.",
+    "webhook.database_unavailable": _DATABASE,
+    "webhook.lost": _SHARED_TOKEN,
+    "webhook.secret_missing": _SECRET,
+    "webhook.secret_wrong": _SECRET,
+    "webhook.set_failed": "`WEBHOOK_URL` needs HTTPS, a public host name, and port 443, 80, 88 or 8443.",
+    "emq.console.request_failed": _BUG,
+    "emq.server.unavailable": "Restore the queue server. It is logged once per outage, and retries continue.",
+}
