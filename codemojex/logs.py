@@ -1,4 +1,8 @@
-"""Structured logs for every part, with secrets removed from each line before it is written."""
+"""Structured logging, with secrets redacted from every line.
+
+Each call passes a plain message and a stable key, as in ``log.info("webhook set", event_key="webhook.set")``.
+Run ``make docs`` after adding one.
+"""
 
 from __future__ import annotations
 
@@ -18,29 +22,29 @@ _TALKATIVE = ("alembic", "httpx", "httpcore", "telegram", "aiohttp.access", "asy
 
 
 def named(**ids: Iterable[str | int]) -> dict[str, str]:
-    """What a line says of whom it concerns, so that the id of a guess finds every line on its way.
+    """Return the log fields that identify what an event concerns, so that a guess can be traced by its ID.
 
     Args:
-        ids: of ``update``, ``guess``, ``job`` and ``notice``; a line that concerns several has them in one text.
+        ids: the IDs for ``update``, ``guess``, ``job`` or ``notice``. Several are joined with spaces.
     """
     found = {name: " ".join(map(str, each)) for name, each in ids.items()}
     return {name: each for name, each in found.items() if each}
 
 
 def traced() -> bool:
-    """Whether each guess leaves its lines; asked first, since making one costs time though nobody wants it."""
+    """Return whether per-guess debug events are enabled. Check first, because building one takes time."""
     return logging.getLogger().isEnabledFor(logging.DEBUG)
 
 
-def _unobeyed(_: Any, __: str, said: Any) -> Any:
-    """A line, or what it is made of, with nothing in it that a terminal would obey."""
+def _escape_controls(_: Any, __: str, said: Any) -> Any:
+    """Escape terminal control characters in a rendered line or in an event's values."""
     if isinstance(said, str):
         return printable(said)
     return {name: printable(value) if isinstance(value, str) else value for name, value in said.items()}
 
 
 def _sentry(settings: Settings, secrets: Iterable[str]) -> list[logging.Handler]:
-    """What tells Sentry of errors, where SENTRY_DSN is set."""
+    """Return the Sentry handler, if SENTRY_DSN is set."""
     if settings.sentry_dsn is None:
         return []
     try:
@@ -57,7 +61,7 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
     """Send every log line of this process to ``stream`` (stderr by default) in the configured form.
 
     Raises:
-        BadSettings: errors cannot be told to Sentry as well, as is wanted.
+        BadSettings: SENTRY_DSN is set, but is invalid or sentry-sdk is missing.
     """
     stream = stream or sys.stderr
     shared: list[Any] = [
@@ -68,11 +72,11 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
         structlog.processors.TimeStamper(fmt="iso", utc=True),
     ]
     final: list[Any] = (
-        [structlog.processors.JSONRenderer(ensure_ascii=False), _unobeyed]
+        [structlog.processors.JSONRenderer(ensure_ascii=False), _escape_controls]
         if settings.log_format is LogFormat.JSON
         # Plain tracebacks: the pretty ones print local variables, and those hold secrets.
         else [
-            _unobeyed,
+            _escape_controls,
             structlog.dev.ConsoleRenderer(
                 colors=stream.isatty(), exception_formatter=structlog.dev.plain_traceback
             ),

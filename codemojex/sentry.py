@@ -1,8 +1,7 @@
-"""Errors of the log, told to Sentry as well, where an operator wants that. Needs ``sentry-sdk``.
+"""Reports logged errors to Sentry. Needs ``sentry-sdk``.
 
-What leaves the machine is what went wrong and where: the words of the line, the ids of updates and jobs, the kind of
-the error and its way through the code. The text of an error may quote a player, and values in the code are theirs or
-secret: those stay here.
+A report has the log message and its key, the IDs of updates and jobs, the exception type and the stack trace.
+Exception messages and variable values may contain player data or secrets, so they are never sent.
 """
 
 from __future__ import annotations
@@ -33,22 +32,22 @@ _LAST_S = 2.0
 
 
 class SentryHandler(logging.Handler):
-    """Tells Sentry of every line that is an error; never waits for it, and never fails.
+    """Sends every error-level record to Sentry, without blocking or raising.
 
     Args:
         dsn: SENTRY_DSN.
-        secrets: what must not be in anything that is told.
-        transport: carries it there; None: over HTTPS.
+        secrets: values to redact from every report.
+        transport: delivers the reports. The default is HTTPS.
 
     Raises:
-        BadSettings: the address is none.
+        BadSettings: the DSN is invalid.
     """
 
     def __init__(self, dsn: str, secrets: Iterable[str], transport: Transport | None = None) -> None:
         super().__init__(logging.ERROR)
         self._secrets = tuple(secrets)
         try:
-            # Whatever it finds out by itself, about the machine or its libraries, it is not to look for.
+            # Turn off everything that would collect data about the machine or its libraries.
             self._client = Client(
                 dsn,
                 release=f"codemojex@{emq.__version__}",
@@ -63,21 +62,21 @@ class SentryHandler(logging.Handler):
             )
         except BadDsn:
             raise BadSettings(
-                "SENTRY_DSN is no address of a project. Copy it from Sentry: Settings, Projects, Client Keys."
+                "SENTRY_DSN is not a valid DSN. Copy it from Sentry: Settings, Projects, Client Keys."
             ) from None
         atexit.register(self._client.close, timeout=_LAST_S)
 
     def emit(self, record: logging.LogRecord) -> None:
-        """Tell of one line."""
+        """Report one record."""
         if record.name.startswith(_ITS_OWN):
             return
-        with contextlib.suppress(Exception):  # the line itself is in the log, whatever becomes of this
+        with contextlib.suppress(Exception):  # the record is in the log even if reporting fails
             told = json.dumps(_event(record), ensure_ascii=False)
             self._client.capture_event(json.loads(redacted(told, self._secrets)))
 
 
 def _event(record: logging.LogRecord) -> dict[str, Any]:
-    """What Sentry is told of a line: of another library's only the pattern, not what was filled in."""
+    """Build a Sentry event. For a standard-library record, only the format string is sent, not its arguments."""
     said = record.msg if isinstance(record.msg, dict) else {"event": record.msg, **get_contextvars()}
     if event_key := getattr(record, "event_key", None):
         said = {**said, "event_key": event_key}
@@ -94,7 +93,7 @@ def _event(record: logging.LogRecord) -> dict[str, Any]:
 
 
 def _chain(error: BaseException) -> Iterator[BaseException]:
-    """An error, and each that led to the one before."""
+    """Yield an error and its chain of causes."""
     seen: set[int] = set()
     at: BaseException | None = error
     while at is not None and id(at) not in seen:

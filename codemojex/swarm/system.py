@@ -99,7 +99,7 @@ class System:
         """
         for member in self.members:
             if member.process.poll() is not None:
-                raise BadSettings(f"the {member.role} ended: {member.said()}")
+                raise BadSettings(f"the {member.role} exited: {member.said()}")
 
     async def renew(self, every_s: float) -> None:
         """Replace one process after the other while everything goes on.
@@ -186,7 +186,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
         if options.older:
             system.outdated, system.upgraded_from = len(system.members), await revision.current(store)
         # The first poll of a bot signals nothing here.
-        await system.until(lambda: telegram.polling, "the bot did not begin to listen in time")
+        await system.until(lambda: telegram.polling, "the bot did not start polling in time")
         # Telegram and the players are in this process: its pauses would count as the bot's.
         stack.enter_context(reduced_gc())
         yield system
@@ -237,10 +237,12 @@ def _make_tables(python: str, settings: Settings) -> None:
     try:
         made = subprocess.run(command, **_surroundings(python, settings), capture_output=True, text=True)
     except OSError as error:
-        raise BadSettings(f"--from: {python} cannot be run ({error.strerror})") from None
+        raise BadSettings(f"--from: cannot run {python} ({error.strerror})") from None
     if made.returncode:
         last = made.stderr.strip().rpartition("\n")[2]
-        raise BadSettings(f"--from: {python} has no codemojex that makes its tables ({last})")
+        raise BadSettings(
+            f"--from: the codemojex of {python} is missing or cannot create its schema ({last})"
+        )
 
 
 def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *more: str) -> Member:

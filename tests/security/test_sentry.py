@@ -103,7 +103,7 @@ def test_it_is_told_where_an_address_is_set_and_nowhere_else(monkeypatch: pytest
     for given, handlers in (({}, []), ({"sentry_dsn": DSN}, [SentryHandler])):
         start_logs(_settings(**given), io.StringIO())
         assert [type(each) for each in logging.getLogger().handlers[1:]] == handlers
-    with pytest.raises(BadSettings, match="SENTRY_DSN is no address"):
+    with pytest.raises(BadSettings, match="SENTRY_DSN is not a valid"):
         start_logs(_settings(sentry_dsn="nonsense"))
     monkeypatch.setitem(sys.modules, "codemojex.sentry", None)
     with pytest.raises(BadSettings, match="pip install 'sentry-sdk"):
