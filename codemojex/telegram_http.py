@@ -145,7 +145,7 @@ class Calls(BaseRequest):
         except (ValueError, RecursionError):
             found.said = {}
         if not _is_of_telegram(status, found.said):
-            raise NotTelegram(f"HTTP {status} in words that are not Telegram's at {_host(url)}")
+            raise NotTelegram(f"HTTP {status} from {_host(url)} is not a Bot API response")
         return status, found
 
     @staticmethod

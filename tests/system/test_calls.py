@@ -181,5 +181,5 @@ async def test_whoever_answers_in_telegrams_place_says_nothing_of_chats_and_toke
         telegram.intercept(body, status=status)
 
         # when, then
-        with pytest.raises(NotTelegram, match=f"HTTP {status} .* at 127.0.0.1"):
+        with pytest.raises(NotTelegram, match=f"HTTP {status} from 127.0.0.1"):
             await bot.send_message(1, "hello")
