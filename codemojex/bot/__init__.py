@@ -1,1 +1,1 @@
-"""The Telegram edge: updates in, use cases called, notices written. Nothing here keeps state."""
+"""The Telegram front end: receives updates, calls actions, and writes their replies to the outbox."""

@@ -1,4 +1,4 @@
-"""Deep links: addresses that open the bot with a word for `/start`."""
+"""Deep links: URLs that open the bot and pass a payload to ``/start``."""
 
 from __future__ import annotations
 
@@ -17,32 +17,32 @@ _CODE = re.compile(r"r_([A-Za-z0-9]{1,12})")
 
 
 def daily_link(bot: Bot) -> str:
-    """Opens the puzzle of the day."""
+    """Return a link that starts the daily."""
     return _link(bot, DAILY)
 
 
 def room_link(bot: Bot, code: str) -> str:
-    """Opens the bot and joins the room with ``code``."""
+    """Return a link that joins the room with ``code``."""
     return _link(bot, f"{_ROOM}{code}")
 
 
 def challenge_payload(code: str) -> str:
-    """What `/start` is given to open the same code as a friend."""
+    """Return the ``/start`` payload that accepts a challenge."""
     return f"{_CHALLENGE}{code}"
 
 
 def challenge_link(bot: Bot, code: str) -> str:
-    """Opens the same code as a friend."""
+    """Return a link that accepts a challenge."""
     return _link(bot, challenge_payload(code))
 
 
 def bot_link(bot: Bot) -> str:
-    """Opens the bot."""
+    """Return a link that opens the bot."""
     return f"https://t.me/{bot.username}"
 
 
 def challenge_in(payload: str) -> str | None:
-    """The code of a challenge in what `/start` was given; None for anything else."""
+    """Return the challenge code in a ``/start`` payload, if any."""
     return payload.removeprefix(_CHALLENGE) if _SENT.fullmatch(payload) else None
 
 
@@ -52,12 +52,12 @@ def has_code(payload: str) -> bool:
 
 
 def group_link(bot: Bot) -> str:
-    """Asks whoever opens it to which of their groups the bot is to be added."""
+    """Return a link that adds the bot to a group of the user's choice."""
     return f"https://t.me/{bot.username}?startgroup=hello"
 
 
 def code_in(payload: str) -> str | None:
-    """The code of a room in what `/start` was given; None for anything else."""
+    """Return the room code in a ``/start`` payload, if any."""
     found = _CODE.fullmatch(payload)
     return None if found is None else found[1]
 
@@ -65,7 +65,7 @@ def code_in(payload: str) -> str | None:
 _PASTED = re.compile(
     r"(?:\b(?:t|telegram)\.me/\w+\?|\btg://resolve\?domain=\w+&)start=([\w-]{1,64})", re.ASCII
 )
-# What is letters of a keyboard alone, or digits alone, is a guess.
+# Text of only keyboard letters, or only digits, is a guess rather than a code.
 _TYPED = re.compile(
     rf"\s*(?=\w*[S-Z]|\w*[0-9][A-R]|\w*[A-R][0-9])([{ALPHABET}]{{{CODE_LENGTH}}})\s*",
     re.IGNORECASE | re.ASCII,
@@ -73,13 +73,13 @@ _TYPED = re.compile(
 
 
 def pasted_payload(text: str) -> str | None:
-    """The word for `/start` in a link to the bot that somebody pasted, among other words or alone."""
+    """Return the ``/start`` payload of a link to the bot anywhere in ``text``."""
     found = _PASTED.search(text)
     return None if found is None else found[1]
 
 
 def pasted_code(text: str) -> str | None:
-    """The code of a room in words without a command: in an invitation's link, or standing alone."""
+    """Return the room code in a pasted invitation link, or ``text`` itself if it looks like a code."""
     payload, typed = pasted_payload(text), _TYPED.fullmatch(text)
     return code_in(payload) if payload is not None else None if typed is None else typed[1]
 

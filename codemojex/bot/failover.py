@@ -8,17 +8,17 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 _LEFT_MS = 30_000
-_SILENT_MS = 4_000  # after the last beat
+_SILENT_MS = 4_000  # after the last heartbeat
 
 
 class Handover:
-    """How the bot that polls tells the one that stands by that it leaves, or is gone; keys on the queue server.
+    """Signals from the polling bot to one on standby, through keys on the queue server.
 
-    Without that server whoever stands by goes by time.
+    If that server is unavailable, the standby bot falls back on its timer.
 
     Args:
         command: `emq.Connector.command`.
-        bot_id: names the keys; the token is in none.
+        bot_id: names the keys, so that the token appears in none.
     """
 
     def __init__(self, command: Callable[..., Awaitable[Any]], bot_id: int) -> None:
@@ -27,19 +27,19 @@ class Handover:
         self._heard = False
 
     async def beat(self) -> None:
-        """Say that this bot polls; said no more, it is gone."""
+        """Renew this bot's heartbeat."""
         await self._ask("SET", self._polls, "", "PX", _SILENT_MS)
 
     async def leave(self) -> None:
-        """Say that this bot polls no more."""
+        """Signal that this bot has stopped polling."""
         await self._ask("SET", self._left, "left", "PX", _LEFT_MS)
 
     async def has_left(self) -> bool:
-        """Whether a bot has said so since this was last asked, by anybody."""
+        """Return whether a bot has signalled that it stopped, and consume the signal."""
         return bool(await self._ask("SET", self._left, "", "PX", 1, "GET"))
 
     async def has_gone_silent(self) -> bool:
-        """Whether a bot that polled when this was last asked does not say so any more."""
+        """Return whether a heartbeat that was present at the previous call has expired."""
         before, self._heard = self._heard, await self._ask("EXISTS", self._polls) == 1
         return before and not self._heard
 

@@ -1,10 +1,9 @@
-"""Polling that confirms updates only after they are committed.
+"""Long polling that acknowledges updates only after they are committed.
 
-A batch is handled in one transaction; only then does the next `getUpdates` carry an offset past it. A process that
-dies in between gets the same batch again, and the `updates` table knows what was done.
+A batch is handled in one transaction, and only then does the next `getUpdates` carry an offset past it. If the
+process dies in between, the batch arrives again and the `updates` table identifies the duplicates.
 
-Updates stay raw here: `Bot.get_updates` parses a whole batch at once, so one that it cannot read would hide the
-others.
+Updates stay raw here: `Bot.get_updates` parses a whole batch at once, so one invalid update would hide the rest.
 """
 
 from __future__ import annotations
@@ -31,12 +30,12 @@ from codemojex.telegram_http import Calls, pause_s, trouble
 
 log = structlog.get_logger(__name__)
 
-# What the game listens to; Telegram keeps everything else to itself.
+# Telegram sends no other kinds of update.
 ALLOWED_UPDATES = ("message", "edited_message", "callback_query", "inline_query", "my_chat_member")
 
 
 class UpdateSource:
-    """`getUpdates` of one bot, confirming only what the caller says is committed."""
+    """The `getUpdates` client of one bot."""
 
     def __init__(self, api_url: str, token: str, *, poll_s: int = 25) -> None:
         self._url = f"{api_url}/bot{token}"
@@ -44,7 +43,7 @@ class UpdateSource:
         self._request = Calls()
 
     async def open(self) -> None:
-        """Make the HTTP client ready; nothing is sent."""
+        """Initialize the HTTP client, without sending anything."""
         await self._request.initialize()
 
     async def close(self) -> None:
@@ -54,15 +53,15 @@ class UpdateSource:
     async def fetch(
         self, offset: int | None, *, limit: int = 100, held_s: int | None = None
     ) -> Sequence[RawUpdate]:
-        """The next updates from ``offset`` on; asking for an offset confirms everything before it.
+        """Return the updates from ``offset`` on, which acknowledges all earlier ones.
 
         Args:
-            offset: the first update id wanted, or None before any was seen.
-            limit: at most this many, 1 to 100.
-            held_s: for how many seconds Telegram holds the answer while there are none; None: as long as is usual.
+            offset: the first update id wanted, or None on the first poll.
+            limit: the maximum number of updates, 1 to 100.
+            held_s: the long-poll timeout in seconds; None for the default.
 
         Raises:
-            telegram.error.TelegramError: as any call of python-telegram-bot.
+            telegram.error.TelegramError: the call failed.
         """
         poll_s = self._poll_s if held_s is None else min(held_s, self._poll_s)
         query: dict[str, object] = {
@@ -75,14 +74,14 @@ class UpdateSource:
         url = f"{self._url}/getUpdates?{urlencode(query)}"
         result: object = await self._request.post(url, read_timeout=poll_s + 10.0)
         if not isinstance(result, list) or not all(isinstance(raw, dict) for raw in result):
-            raise TelegramError("getUpdates answered with something that is no list of updates")
+            raise TelegramError("getUpdates did not return a list of updates")
         return result
 
     async def remove_webhook(self) -> None:
-        """Have Telegram post no updates any more, so that they can be fetched; what waits is kept.
+        """Delete the webhook so that polling works. Pending updates are kept.
 
         Raises:
-            telegram.error.TelegramError: as any call of python-telegram-bot.
+            telegram.error.TelegramError: the call failed.
         """
         await self._request.post(f"{self._url}/deleteWebhook")
 
@@ -90,25 +89,25 @@ class UpdateSource:
 _FIRST_WAIT_S = 0.5
 _LONGEST_WAIT_S = 15.0
 
-# Telegram ends the earlier of two polls. Who has polled alone for a while answers that by polling again at
-# once, which ends the newcomer's; so the one in office stays, and the newcomer asks again much later.
-_IN_OFFICE_S = 10.0
+# Telegram aborts the earlier of two polls. A process that has polled alone for a while is the leader, and polls
+# again at once. That aborts the newcomer's poll, and the newcomer goes on standby.
+_LEADER_AFTER_S = 10.0
 _INSIST_S = 0.3
 _INSISTS = 5
 _FORGET_S = 5.0
 _STANDBY_S = (12.0, 20.0)
-_LOOK_S = 0.5  # whether the other has left
+_LOOK_S = 0.5  # between checks on the leader
 _BEAT_S = 1.0
 
 
 class Poller:
-    """Brings updates from Telegram to the intake, in order, none confirmed before it is committed.
+    """Passes updates from Telegram to the intake in order, and acknowledges each only after its commit.
 
     Attributes:
-        last_good_at: when `getUpdates` last answered, monotonic seconds; None before the first time.
-        trouble: why it did not answer since; empty when it did.
-        standby: another process polls with this token, and this one waits for it to leave.
-        commits: whether the updates that arrive can be committed.
+        last_good_at: when `getUpdates` last succeeded, in monotonic seconds; None before the first success.
+        trouble: why it has failed since then; empty if it has not.
+        standby: another process is polling with this token, and this one waits to take over.
+        commits: tracks whether incoming updates can be committed.
     """
 
     def __init__(self, source: UpdateSource, intake: Intake, handover: Handover | None = None) -> None:
@@ -116,7 +115,7 @@ class Poller:
         self.standby = False
         self.trouble = ""
         self.commits = CommitWatch()
-        self._since: float | None = None  # in office since then
+        self._since: float | None = None  # polling without interruption since then
         self._conflicts, self._met_at = 0, float("-inf")
         self._source = source
         self._intake = intake
@@ -130,9 +129,9 @@ class Poller:
         """Poll until `stop`.
 
         Raises:
-            InvalidToken: Telegram does not know this token; polling on would never work.
+            InvalidToken: Telegram rejects the token, so retrying is pointless.
         """
-        beating = asyncio.create_task(self._beat(), name="polling: say so")
+        beating = asyncio.create_task(self._beat(), name="polling heartbeat")
         try:
             while not self._stop.is_set():
                 batch = await self._fetch()
@@ -140,8 +139,8 @@ class Poller:
                     await self._commit(batch)
         finally:
             beating.cancel()
-        # Best effort: what is committed need not come again. If this is lost the updates come
-        # again and are recognised.
+        # Acknowledge the last batch. If this call fails, the updates arrive
+        # again and are recognized as duplicates.
         if self._offset is not None:
             with contextlib.suppress(TelegramError, asyncio.TimeoutError):
                 async with asyncio.timeout(2):
@@ -150,7 +149,7 @@ class Poller:
             await self._handover.leave()
 
     def stop(self) -> None:
-        """Fetch no more; `run` returns once the batch in hand is committed."""
+        """Stop fetching. `run` returns once the batch in flight is committed."""
         self._stop.set()
 
     async def _beat(self) -> None:
@@ -174,11 +173,11 @@ class Poller:
             if "webhook" in error.message.lower():
                 await self._remove_webhook(error)
             else:
-                await self._meet_another()
+                await self._resolve_conflict()
         except TelegramError as error:
             await self._back_off(error)
         else:
-            self._well()
+            self._record_success()
             return batch
         finally:
             for task in (fetching, stopping):
@@ -187,14 +186,14 @@ class Poller:
         return []
 
     def _held_s(self) -> int | None:
-        """For how many seconds Telegram is to hold the next poll."""
+        """Return the long-poll timeout for the next poll."""
         if self.standby:
-            return math.ceil(_IN_OFFICE_S)  # once it is answered, nobody has ended it for long enough
-        # The first is answered at once, so that a bot to which nobody writes is known to work.
+            return math.ceil(_LEADER_AFTER_S)  # a poll that survives this long proves that the leader is gone
+        # The first poll returns at once, so that an idle bot becomes ready.
         return 0 if self.last_good_at is None else None
 
     async def _commit(self, batch: list[RawUpdate]) -> None:
-        """Have the batch committed; wait out a database that does not answer, confirming nothing."""
+        """Commit the batch, retrying for as long as the database is unavailable."""
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while True:
             try:
@@ -203,7 +202,7 @@ class Poller:
             except StoreDown as error:
                 seconds = retry.next_s()
                 if should_log(retry.failures):
-                    log.warning("updates wait at Telegram until the database takes them", error=str(error))
+                    log.warning("cannot commit updates; leaving them at Telegram", error=str(error))
                 if self._stop.is_set():
                     return
                 await rest(self._stop, seconds)
@@ -212,76 +211,74 @@ class Poller:
                 return
 
     async def _move_to(self, offset: int | None) -> None:
-        """Confirm what is below ``offset`` with the next poll; pause where that moves nothing on."""
+        """Set the offset of the next poll, and back off if it has not advanced."""
         if offset is not None and offset != self._offset:
             self._offset = offset
             self._unmoved.succeeded()
             return
         seconds = self._unmoved.next_s()
-        self.trouble = "what was confirmed comes again"
+        self.trouble = "acknowledged updates keep arriving"
         if should_log(self._unmoved.failures):
-            log.warning("updates that were confirmed, or cannot be, come again", times=self._unmoved.failures)
+            log.warning("update offset is not advancing", times=self._unmoved.failures)
         await rest(self._stop, seconds)
 
     async def _remove_webhook(self, error: Conflict) -> None:
-        """Nobody may poll while a webhook is set: take it away, and pause in case that somebody sets it again."""
+        """Delete a webhook that blocks polling, after a backoff in case another deployment keeps setting it."""
         self.standby = False
-        await self._back_off(error, "a webhook is set, so nobody can poll; taking it away")
+        await self._back_off(error, "a webhook blocks polling; deleting it")
         try:
             await self._source.remove_webhook()
         except InvalidToken:
             raise
         except TelegramError as failure:
-            self.trouble = f"a webhook is set, and stays: {trouble(failure)}"
+            self.trouble = f"cannot delete the webhook: {trouble(failure)}"
 
-    async def _meet_another(self) -> None:
-        """Somebody else polled: insist when this process is the one in office, else stand by."""
+    async def _resolve_conflict(self) -> None:
+        """After another process has polled, poll again if this one is the leader, or else go on standby."""
         now = time.monotonic()
         self._conflicts = self._conflicts + 1 if now - self._met_at < _FORGET_S else 1
         self._met_at = now
-        if self._in_office() and self._conflicts <= _INSISTS:
+        if self._is_leader() and self._conflicts <= _INSISTS:
             await rest(self._stop, _INSIST_S * random.uniform(0.5, 1.0))
             return
         self._since = None
         if not self.standby:
-            log.warning("another process polls with this token; standing by until it leaves")
+            log.warning("another process is polling with this token; standing by")
             if self._handover:
-                await self._handover.has_left()  # one that left before this one came is nobody's news
+                await self._handover.has_left()  # discard the signal of an earlier leader
         self.standby = True
         await self._stand_by(now + random.uniform(*_STANDBY_S))
 
     async def _stand_by(self, until: float) -> None:
-        """Wait until then, or until the other says that it leaves, or nothing any more."""
+        """Wait until the given time, or until the leader stops or its heartbeat expires."""
         while (left := until - time.monotonic()) > 0 and not self._stop.is_set():
             await rest(self._stop, min(left, _LOOK_S))
             if self._handover and await self._handover.has_left():
-                log.info("the other process leaves; polling now")
-                self.standby, self._since = False, time.monotonic() - _IN_OFFICE_S
+                log.info("the polling process is stopping; taking over")
+                self.standby, self._since = False, time.monotonic() - _LEADER_AFTER_S
                 return
             if self._handover and await self._handover.has_gone_silent():
-                self._intake.reread()  # what that one had admitted, and told nobody
-                return  # to ask Telegram: if it is there after all, it insists
+                self._intake.reread()  # it may have admitted guesses without enqueuing them
+                return  # poll; if the leader is alive after all, it wins the conflict
 
-    def _in_office(self) -> bool:
-        return self._since is not None and time.monotonic() - self._since >= _IN_OFFICE_S
+    def _is_leader(self) -> bool:
+        return self._since is not None and time.monotonic() - self._since >= _LEADER_AFTER_S
 
-    async def _back_off(
-        self, error: TelegramError, event: str = "Telegram does not answer; trying on"
-    ) -> None:
-        """Wait before the next poll: as long as Telegram asks, or longer each time."""
+    async def _back_off(self, error: TelegramError, event: str = "polling failed; retrying") -> None:
+        """Wait for as long as Telegram asks, or with exponential backoff."""
         seconds = pause_s(error, self._retry)
         self.trouble = trouble(error)
         if should_log(self._retry.failures):
             log.warning(event, error=self.trouble, tries=self._retry.failures)
         await rest(self._stop, seconds)
 
-    def _well(self) -> None:
-        """A poll was answered and nobody came between."""
+    def _record_success(self) -> None:
+        """Clear the failure state after a successful poll."""
         if self._retry.failures:
-            log.info("Telegram answers again")
-        # One answer may slip in before the one in office insists; only time tells that nobody does.
-        if self.standby and self._in_office():
-            log.info("the other process has left; polling now")
+            log.info("polling restored")
+        # One poll can succeed before the leader polls again, so success alone does not end standby.
+        if self.standby and self._is_leader():
+            log.info("the other process stopped polling; taking over")
             self.standby = False
         self.trouble = ""
         self._retry.succeeded()

@@ -1,7 +1,7 @@
-"""Raw updates, before anything is trusted: which one it is, whether its ids can be stored, and what is plain.
+"""Read untrusted updates as plain JSON: their identity, their ids, and whether they are plain messages.
 
-Most of a busy bot's updates are plain messages, and are read here without python-telegram-bot. Nothing is
-decided: what is not exactly such a message, in any part, is left to the handlers.
+Most of a busy bot's updates are plain messages, which are read here without python-telegram-bot. Anything that
+deviates from that shape in any field is left to the handlers.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from codemojex.play.rooms.rooms import ChatRef
 
 RawUpdate = dict[str, Any]
 
-# Where the ids stand that may end in the database, for each kind that is handled.
+# The paths of the ids that may be stored, for each kind of update that is handled.
 _IDS = {
     "message": (
         "message_id",
@@ -39,16 +39,16 @@ _IDS = {
 
 
 def kind_of(raw: RawUpdate) -> str:
-    """The name of what an update carries, empty when it carries nothing."""
+    """Return the kind of an update, such as ``message``; empty if it has no content."""
     return next((name for name in raw if name != "update_id"), "")
 
 
 def key_of(raw: RawUpdate) -> UpdateKey:
-    """What makes an update the same as another: its id, or for a message its chat and message id."""
+    """Return the key for deduplication: the update id and, for a message, its chat and message id."""
     kind = kind_of(raw)
     message = part(raw, kind) if kind == "message" else {}
     chat_id, message_id = part(message, "chat").get("id"), message.get("message_id")
-    # What is kept by its number puts a card out of sight, and the word that one is pinned does not.
+    # Recorded message ids also measure how far a card has scrolled up, and a pin notice must not count.
     if not (is_id(chat_id) and is_id(message_id)) or "pinned_message" in message:
         chat_id = message_id = None
     topic = message.get("message_thread_id") if message.get("is_topic_message") is True else 0
@@ -56,7 +56,7 @@ def key_of(raw: RawUpdate) -> UpdateKey:
 
 
 def as_json(raw: RawUpdate) -> str:
-    """An update as text, to be kept; of one that is nested too deeply to be written only that."""
+    """Serialize an update for storage. One that is nested too deeply becomes a note saying so."""
     try:
         return json.dumps(raw, ensure_ascii=False)
     except RecursionError:
@@ -64,10 +64,10 @@ def as_json(raw: RawUpdate) -> str:
 
 
 def check_ids(raw: RawUpdate) -> None:
-    """Refuse an update whose chat, sender or message could never be stored under its id.
+    """Reject an update with a chat, sender or message id that cannot be stored.
 
     Raises:
-        ValueError: one of them is no id, see `is_id`.
+        ValueError: an id fails `is_id`.
     """
     kind = kind_of(raw)
     for path in _IDS.get(kind, ()):
@@ -76,29 +76,29 @@ def check_ids(raw: RawUpdate) -> None:
         for name in parts:
             found = part(found, name)
         if not is_id(found.get(last, 0)):
-            raise ValueError(f"a {kind} with a {path} that is no id")
+            raise ValueError(f"{path} of a {kind} must be an integer id")
 
 
 def part(raw: RawUpdate, name: str) -> dict[str, Any]:
-    """An object inside another, or an empty one where something else stands."""
+    """Return a nested object, or an empty one if the value is missing or not an object."""
     found = raw.get(name)
     return found if isinstance(found, dict) else {}
 
 
 def text_of(raw: RawUpdate) -> str:
-    """The text of a new message, empty for anything else."""
+    """Return the text of a new message; empty for any other update."""
     text = part(raw, "message").get("text")
     return text if isinstance(text, str) else ""
 
 
 def pressed_command(raw: RawUpdate) -> str:
-    """The command on a button that was pressed, like ``/new easy``; empty for any other update."""
+    """Return the command on a pressed button, such as ``/new easy``; empty for any other update."""
     press = part(raw, "callback_query")
     data, chat = press.get("data"), chat_of(raw)
     command = buttons.COMMANDS.get(data, data) if isinstance(data, str) else ""
     if not command.startswith("/"):
         return ""
-    # Nobody else is in a private chat, so nobody else decides by its buttons.
+    # Only the owner of a private chat may press its buttons.
     own = chat.get("type") != "private" or chat.get("id") == part(press, "from").get("id")
     return command if own else ""
 
@@ -110,12 +110,12 @@ def command_name(raw: RawUpdate) -> str:
 
 
 def as_typed(raw: RawUpdate, at: datetime) -> RawUpdate:
-    """An update as the handlers read it: a command that was pressed is one that its person has typed.
+    """Rewrite the press of a command button as a message in which the same person types that command.
 
-    So a button can do what its person can do by words, and nothing else, whoever made up its data.
+    Forged callback data can therefore do nothing that its sender could not type.
 
     Args:
-        at: the time of the message; a press has none.
+        at: the date for the message, since a press has none.
     """
     text, press = pressed_command(raw), part(raw, "callback_query")
     if not text:
@@ -131,13 +131,13 @@ _PLACED = ("message_id", "chat", "message_thread_id", "is_topic_message")
 
 
 def chat_of(raw: RawUpdate) -> RawUpdate:
-    """The chat an update came from; a tap's is that of its message."""
+    """Return the chat of an update. For a tap, it is the chat of the message with the button."""
     found = part(raw, kind_of(raw))
     return part(found, "chat") or part(part(found, "message"), "chat")
 
 
 def own_topic(raw: RawUpdate) -> tuple[int, int]:
-    """The private chat and the topic in it that somebody wrote in, or tapped a button in; zeros where there is none."""
+    """Return the chat and topic of a message or tap in a topic of a private chat; zeros otherwise."""
     found = part(raw, kind_of(raw))
     message = part(found, "message") or found
     chat, topic = part(message, "chat"), message.get("message_thread_id")
@@ -147,9 +147,9 @@ def own_topic(raw: RawUpdate) -> tuple[int, int]:
 
 
 def is_id(value: object) -> TypeGuard[int]:
-    """A whole number that can be written everywhere: the database has 64 bits for one, a lane of the queue 62.
+    """Return whether ``value`` is an integer that fits the database (64 bits) and a lane id (62 bits).
 
-    Telegram's have 52 at most.
+    Telegram's ids have at most 52 bits.
     """
     return type(value) is int and -(2**62) <= value < 2**62
 
@@ -160,20 +160,20 @@ MAX_DEPTH = 64
 
 
 class Unreadable(ValueError):
-    """What was posted is no update; the text says why, and quotes nothing of it."""
+    """A request body is not an update. The message gives the reason without quoting the body."""
 
 
 def is_json(content_type: str) -> bool:
-    """Whether a media type, its parameters left off, is JSON. A charset says nothing: JSON tells it itself."""
+    """Return whether a media type, given without parameters, is JSON. JSON declares its own encoding."""
     kind = content_type.lower()
     return kind == "application/json" or (kind.startswith("application/") and kind.endswith("+json"))
 
 
 def read_update(body: bytes) -> RawUpdate:
-    """The update in ``body``.
+    """Parse a request body as an update.
 
     Raises:
-        Unreadable: no JSON object, one nested too deeply, or one without a usable ``update_id``.
+        Unreadable: it is not a JSON object, is nested too deeply, or has no valid ``update_id``.
     """
     try:
         raw = json.loads(body)
@@ -189,7 +189,7 @@ def read_update(body: bytes) -> RawUpdate:
 
 
 def _is_flat(raw: object) -> bool:
-    """True when nothing lies deeper than `MAX_DEPTH`; looked at level by level, without recursion."""
+    """Return whether the nesting depth is within `MAX_DEPTH`, without recursing."""
     level: list[Any] = [raw]
     for _ in range(MAX_DEPTH):
         inner: list[Any] = []
@@ -207,12 +207,12 @@ def _is_flat(raw: object) -> bool:
 _UPDATE = frozenset({"update_id", "message"})
 _MESSAGE = frozenset({"message_id", "from", "chat", "date", "text"})
 _USER = frozenset({"id", "is_bot", "first_name", "last_name", "username", "language_code", "is_premium"})
-GROUP_TYPES = ("group", "supergroup")  # no set: a raw update may say something that cannot be in one
-_LATEST = 2**32  # of dates: seconds
+GROUP_TYPES = ("group", "supergroup")  # not a set: a raw value may be unhashable
+_LATEST = 2**32  # the limit on dates, in Unix seconds
 
 
 def read_plain(raw: RawUpdate) -> PlainMessage | None:
-    """The message in ``raw`` when it is nothing but words of one person, in private or in a group."""
+    """Return the message if it is only text from one person, in private or in a group."""
     message = raw.get("message")
     if not isinstance(message, dict) or raw.keys() != _UPDATE or message.keys() != _MESSAGE:
         return None
@@ -229,9 +229,9 @@ def read_plain(raw: RawUpdate) -> PlainMessage | None:
 
 
 def concerned(raw: RawUpdate) -> frozenset[int]:
-    """The people and the chats an update has to do with, by id: for them its order among the others matters."""
+    """Return the ids of the people and chats among whose updates this one must keep its order."""
     found = part(raw, kind_of(raw))
-    message = part(found, "message") or found  # a tap's is the one with the buttons
+    message = part(found, "message") or found  # a tap contains the message with the button
     ids = [
         part(found, "from").get("id"),
         part(message, "chat").get("id"),

@@ -1,4 +1,4 @@
-"""What Telegram has on record of a bot: its commands, its name, where its updates go, how many wait."""
+"""The bot's profile at Telegram: its commands, descriptions, name, webhook and pending updates."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ log = structlog.get_logger(__name__)
 
 
 async def introduce(bot: Bot, *, polls: bool) -> None:
-    """Tell Telegram what this bot is and which commands it has, in each language; say what limits it.
+    """Publish the bot's descriptions and command menus in each language, and log if privacy mode is on.
 
     Args:
-        polls: this process asks for updates. A webhook left by an earlier deployment would answer every poll
-            with a conflict, so it is taken away; what waits there is kept.
+        polls: this process polls. A leftover webhook would make every poll fail, so it is deleted.
+            Pending updates are kept.
 
     Raises:
-        InvalidToken: Telegram does not know the token.
+        InvalidToken: Telegram rejects the token.
     """
     if polls:
         try:
@@ -36,8 +36,8 @@ async def introduce(bot: Bot, *, polls: bool) -> None:
         except InvalidToken:
             raise
         except TelegramError as error:
-            log.warning("Telegram did not take the webhook away", error=trouble(error))
-    await asyncio.gather(*(_show(bot, code) for code in LANGUAGES), _heed(_show_menu(bot)))
+            log.warning("cannot delete the webhook", error=trouble(error))
+    await asyncio.gather(*(_show(bot, code) for code in LANGUAGES), _best_effort(_show_menu(bot)))
     if not bot.bot.can_read_all_group_messages:
         log.info(
             "privacy mode is on: in groups the bot sees commands and replies only; @BotFather, /setprivacy changes it"
@@ -45,25 +45,25 @@ async def introduce(bot: Bot, *, polls: bool) -> None:
 
 
 async def _show(bot: Bot, code: str) -> None:
-    """Have Telegram show this bot to whoever speaks a language, as far as it does not do so already."""
-    # What is shown without a language is for everybody who speaks another one.
+    """Publish the profile in one language, skipping the parts that are already up to date."""
+    # The profile without a language code is the fallback for all other languages.
     spoken, texts = None if code == DEFAULT else code, texts_in(code)
     table = command_table()
     everywhere, in_groups = texts.commands(table.menu()), texts.commands(table.menu(group=True))
     await asyncio.gather(
-        _heed(_show_commands(bot, everywhere, None, spoken)),
-        _heed(_show_commands(bot, in_groups, BotCommandScopeAllGroupChats(), spoken)),
-        _heed(_show_about(bot, texts.about(), spoken)),
-        _heed(_show_short(bot, texts.about_in_short(), spoken)),
+        _best_effort(_show_commands(bot, everywhere, None, spoken)),
+        _best_effort(_show_commands(bot, in_groups, BotCommandScopeAllGroupChats(), spoken)),
+        _best_effort(_show_about(bot, texts.about(), spoken)),
+        _best_effort(_show_short(bot, texts.about_in_short(), spoken)),
     )
 
 
-async def _heed(shown: Awaitable[None]) -> None:
-    """Wait for one of these: a Telegram that does not take it, or does not know it, is no reason not to start."""
+async def _best_effort(shown: Awaitable[None]) -> None:
+    """Await a profile update and log any failure, which must not prevent startup."""
     try:
         await shown
     except TelegramError as error:
-        log.warning("Telegram did not take what it is to show of the bot", error=trouble(error))
+        log.warning("cannot update the bot's profile", error=trouble(error))
 
 
 async def _show_commands(
@@ -85,7 +85,7 @@ async def _show_short(bot: Bot, about: str, spoken: str | None) -> None:
 
 
 async def _show_menu(bot: Bot) -> None:
-    """The button beside the field where people write lists the commands."""
+    """Make the chat's menu button list the commands."""
     if not isinstance(await bot.get_chat_menu_button(), MenuButtonCommands):
         await bot.set_chat_menu_button(menu_button=MenuButtonCommands())
 
@@ -94,14 +94,14 @@ _EVERY_S = 20.0
 
 
 class BotRecord:
-    """Looks at the record every 20 seconds: a name or a webhook can be changed behind the bot's back.
+    """Checks the bot's name and webhook every 20 seconds, because both can be changed externally.
 
     Args:
-        webhook: where updates are posted; None where they are polled.
+        webhook: None if the bot polls.
 
     Attributes:
-        pending: updates that wait at Telegram; None before it has said so.
-        unposted_at: when Telegram last failed to post an update to the webhook, aware UTC; None: never.
+        pending: the number of updates waiting at Telegram; None if unknown.
+        unposted_at: when Telegram last failed to deliver to the webhook, in aware UTC; None if never.
     """
 
     def __init__(self, bot: Bot, webhook: Webhook | None) -> None:
@@ -112,10 +112,10 @@ class BotRecord:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Look until `stop`.
+        """Check until `stop`.
 
         Raises:
-            InvalidToken: Telegram does not know the token any more.
+            InvalidToken: the token has been revoked.
         """
         while not self._stop.is_set():
             try:
@@ -123,19 +123,19 @@ class BotRecord:
             except InvalidToken:
                 raise
             except TelegramError:
-                self.pending = None  # whoever polls or sends says why
+                self.pending = None  # the poller or the sender logs the cause
             await rest(self._stop, _EVERY_S)
 
     def stop(self) -> None:
-        """Let `run` return after the look in hand."""
+        """Make `run` return after the current check."""
         self._stop.set()
 
     async def once(self) -> None:
-        """Heed the name that is in force, and have the webhook compared with the record."""
+        """Refresh the bot's username, and compare the webhook with the one Telegram reports."""
         before = self._bot.username
-        await self._bot.get_me()  # the bot remembers the answer, and commands are compared with it
+        await self._bot.get_me()  # `Bot` caches the name, which /command@name is matched against
         if self._bot.username != before:
-            log.info("the bot has another name now", name=self._bot.username)
+            log.info("bot username changed", name=self._bot.username)
         told = await self._bot.get_webhook_info()
         self.pending = told.pending_update_count
         if self._webhook is not None:

@@ -1,7 +1,7 @@
-"""Updates that Telegram posts: each is answered with 200 once it is committed, and never before.
+"""The webhook server, which answers an update with 200 only after it is committed.
 
-Posts that arrive while a batch is being committed make the next batch. Whatever gets no 200 is posted again by
-Telegram, and recognised. A secret that nobody has set is made once and kept, the same for every process.
+Requests that arrive during a commit form the next batch. Telegram resends any update that gets no 200, and
+duplicates are recognized. If no secret is configured, one is generated once and shared through a file.
 """
 
 from __future__ import annotations
@@ -37,19 +37,19 @@ log = structlog.get_logger(__name__)
 
 
 def kept_secret(path: Path) -> str:
-    """The secret in the file ``path``, readable by this user alone; made where there is none, or no usable one.
+    """Return the secret stored in ``path``, generating it if the file has no valid one.
 
-    Two processes that make it at once end up with the same one.
+    The file is readable by its owner only. Processes that race to create it get the same secret.
 
     Raises:
-        OSError: the file can be neither read nor made.
+        OSError: the file cannot be read or created.
     """
     with os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT, 0o600), "r+", errors="replace") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         kept = file.read().strip()
         if WEBHOOK_SECRET.fullmatch(kept):
             return kept
-        # New, or what a power cut left of it: an empty secret would be anybody's.
+        # The file is new, or was truncated by a power failure. An empty secret must never be accepted.
         fresh = secrets.token_urlsafe(32)
         file.seek(0)
         file.truncate()
@@ -58,7 +58,7 @@ def kept_secret(path: Path) -> str:
 
 
 KEPT_IN = "webhook.secret"
-"""The file of the home folder that has the secret where WEBHOOK_SECRET has none."""
+"""The file in the home folder that holds the secret if WEBHOOK_SECRET is unset."""
 SECRET_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - the header's name
 
 HEADER_BYTES = 8 * 1024
@@ -75,12 +75,12 @@ _RECENT_S = 1_800.0
 
 @dataclass(frozen=True, slots=True)
 class WebhookAddress:
-    """Where Telegram knocks.
+    """Where Telegram posts updates.
 
     Attributes:
-        url: the public address, as Telegram is told; its path is the one that is answered.
-        host, port: what to listen on; something in front of it speaks TLS.
-        secret: what Telegram repeats with every post.
+        url: the public address. The server answers only on its path.
+        host, port: the local listener, behind a proxy that terminates TLS.
+        secret: Telegram sends it with every request.
     """
 
     url: str
@@ -90,7 +90,7 @@ class WebhookAddress:
 
     @classmethod
     def of(cls, settings: Settings) -> WebhookAddress:
-        """The door that is set; a secret that nobody has set is made and kept."""
+        """Return the configured address, generating a secret if none is set."""
         host, port = settings.listen_on
         given = settings.webhook_secret
         secret = given.get_secret_value() if given else kept_secret(settings.make_home() / KEPT_IN)
@@ -102,39 +102,42 @@ class WebhookAddress:
         return urlsplit(self.url).path or "/"
 
 
-async def register(bot: Bot, door: WebhookAddress) -> None:
-    """Tell Telegram to post there; what waits is kept.
+async def register(bot: Bot, address: WebhookAddress) -> None:
+    """Register the webhook with Telegram. Pending updates are kept.
 
     Raises:
-        TelegramError: as any call of python-telegram-bot.
+        TelegramError: the call failed.
     """
     await bot.set_webhook(
-        door.url, allowed_updates=ALLOWED_UPDATES, secret_token=door.secret, drop_pending_updates=False
+        address.url, allowed_updates=ALLOWED_UPDATES, secret_token=address.secret, drop_pending_updates=False
     )
 
 
 def _place(url: str) -> tuple[str | None, int | None, str]:
-    """What is the same in two ways of writing one address."""
+    """Return the parts of a URL that identify an endpoint."""
     parts = urlsplit(url)
     return parts.hostname, parts.port, parts.path or "/"
 
 
 class Webhook:
-    """Takes posted updates to the intake; none is answered 200 before it is committed.
+    """Passes posted updates to the intake, and answers 200 after the commit.
 
     Args:
         handle: commits a batch; `Intake.handle`.
 
     Attributes:
-        is_set: Telegram has taken the webhook.
-        last_good_at: when a batch was last committed, monotonic seconds; None before the first.
-        checked_at: when Telegram last said that it posts here, monotonic seconds; None before the first time.
-        trouble: why Telegram did not take the webhook, or cannot post to it; empty when it can.
-        commits: whether the updates that arrive can be committed.
+        is_set: Telegram has accepted the webhook.
+        last_good_at: when a batch was last committed, in monotonic seconds; None before the first.
+        checked_at: when Telegram last confirmed this address, in monotonic seconds; None before the first time.
+        trouble: why Telegram rejects the webhook or cannot reach it; empty if it works.
+        commits: tracks whether incoming updates can be committed.
     """
 
     def __init__(
-        self, bot: Bot, handle: Callable[[Sequence[RawUpdate]], Awaitable[int | None]], door: WebhookAddress
+        self,
+        bot: Bot,
+        handle: Callable[[Sequence[RawUpdate]], Awaitable[int | None]],
+        address: WebhookAddress,
     ) -> None:
         self.is_set = False
         self.last_good_at: float | None = None
@@ -143,7 +146,7 @@ class Webhook:
         self.commits = CommitWatch()
         self._bot = bot
         self._handle = handle
-        self._door = door
+        self._address = address
         self._gathering: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH, concerns_all)
         self._inside = 0
         self._lost = 0
@@ -152,18 +155,18 @@ class Webhook:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Listen, tell Telegram where, and answer until `stop`. The webhook stays set: posts wait at Telegram.
+        """Listen, register the webhook, and serve until `stop`. It stays registered, so updates wait at Telegram.
 
         Raises:
-            BadSettings: nothing can listen on that address.
-            InvalidToken: Telegram does not know this token.
+            BadSettings: the listen address is unavailable.
+            InvalidToken: Telegram rejects the token.
         """
         app = web.Application(client_max_size=MAX_BYTES)
-        app.router.add_post(self._door.path, self._answer)
+        app.router.add_post(self._address.path, self._answer)
         runner = app_runner(app, _STOP_S, header_bytes=HEADER_BYTES)
         await runner.setup()
         try:
-            await listen(runner, self._door.host, self._door.port, "WEBHOOK_LISTEN")
+            await listen(runner, self._address.host, self._address.port, "WEBHOOK_LISTEN")
             await self._announce()
             await self._stop.wait()
         finally:
@@ -171,86 +174,86 @@ class Webhook:
             await self._gathering.close()
 
     def stop(self) -> None:
-        """Listen no more; `run` returns once what is in hand is committed and answered."""
+        """Stop listening. `run` returns once the requests in flight are committed and answered."""
         self._stop.set()
 
-    async def compare(self, told: WebhookInfo) -> None:
-        """Set the webhook again where Telegram posts elsewhere; note why it cannot post here.
+    async def compare(self, reported: WebhookInfo) -> None:
+        """Register the webhook again if Telegram reports another one, and record any delivery failure.
 
         Args:
-            told: what Telegram has on record.
+            reported: the result of ``getWebhookInfo``.
         """
         if not self.is_set:
-            return  # `run` is at it
-        if _place(told.url) != _place(self._door.url):
-            self.is_set, self.trouble = False, "somebody has taken it away, or set another"
+            return  # `run` is still registering it
+        if _place(reported.url) != _place(self._address.url):
+            self.is_set, self.trouble = False, "it was deleted or replaced"
             self._lost += 1
-            if should_log(self._lost):  # two deployments with one token do this to each other for ever
-                log.warning("the webhook was taken away or changed; setting it again", times=self._lost)
+            if should_log(self._lost):  # two deployments with one token would repeat this forever
+                log.warning("webhook was deleted or replaced; registering it again", times=self._lost)
             await self._announce()
             return
         self.checked_at = time.monotonic()
-        self.trouble = self._unreached(told)
+        self.trouble = self._unreached(reported)
 
-    def _unreached(self, told: WebhookInfo) -> str:
-        """Why posts fail, where updates wait and none has come since the last failure."""
-        if not told.pending_update_count or told.last_error_date is None:
+    def _unreached(self, reported: WebhookInfo) -> str:
+        """Return Telegram's delivery error if updates are pending and none has arrived since."""
+        if not reported.pending_update_count or reported.last_error_date is None:
             return ""
-        ago_s = (datetime.now(UTC) - told.last_error_date).total_seconds()
+        ago_s = (datetime.now(UTC) - reported.last_error_date).total_seconds()
         good_at = max(self.last_good_at or 0.0, self._set_at)
-        # Another process may have taken what came since; Telegram never stops trying for as long as this.
+        # Telegram retries well within `_RECENT_S`, so after an older error another process got the updates.
         if ago_s > _RECENT_S or time.monotonic() - ago_s < good_at:
             return ""
-        return f"{told.last_error_message}; updates waiting: {told.pending_update_count}"
+        return f"{reported.last_error_message}; updates waiting: {reported.pending_update_count}"
 
     async def _announce(self) -> None:
-        """Tell Telegram where to post, until it has understood; what waits there is kept."""
+        """Register the webhook, retrying until Telegram accepts it."""
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while not self._stop.is_set():
             try:
-                await register(self._bot, self._door)
+                await register(self._bot, self._address)
             except InvalidToken:
                 raise
             except TelegramError as error:
                 seconds = pause_s(error, retry)
                 self.trouble = trouble(error)
                 if should_log(retry.failures):
-                    log.warning("Telegram does not take the webhook; trying on", error=self.trouble)
+                    log.warning("webhook registration failed; retrying", error=self.trouble)
                 await rest(self._stop, seconds)
             else:
-                log.info("the webhook is set", url=self._door.url)
+                log.info("webhook registered", url=self._address.url)
                 self.is_set, self.trouble = True, ""
                 self._set_at = self.checked_at = time.monotonic()
                 return
 
     async def _answer(self, request: web.Request) -> web.Response:
-        """200 when the update is committed; any other status has Telegram post it again."""
+        """Return 200 once the update is committed. Any other status makes Telegram resend it."""
         self._check_secret(request.headers.get(SECRET_HEADER))
         if not is_json(request.content_type):
-            raise web.HTTPUnsupportedMediaType(text="an update is JSON")
+            raise web.HTTPUnsupportedMediaType(text="the content type must be JSON")
         if self._inside >= _HELD:
-            raise web.HTTPServiceUnavailable(text="too many at once")
+            raise web.HTTPServiceUnavailable(text="too many concurrent requests")
         self._inside += 1
         try:
             await self._gathering.ask(await self._read(request))
         except StoreDown as error:
-            self._say_once("updates wait at Telegram until the database takes them", error=str(error))
-            raise web.HTTPServiceUnavailable(text="the database cannot take it now") from None
+            self._say_once("cannot commit updates; leaving them at Telegram", error=str(error))
+            raise web.HTTPServiceUnavailable(text="database unavailable") from None
         except asyncio.CancelledError:
-            # The process is leaving and gave this one up; only the end of the request itself is passed on.
+            # Shutdown cancels pending commits. Propagate only a cancellation of the request itself.
             if not self._stop.is_set():
                 raise
-            raise web.HTTPServiceUnavailable(text="leaving") from None
+            raise web.HTTPServiceUnavailable(text="shutting down") from None
         finally:
             self._inside -= 1
         return web.Response()
 
-    def _check_secret(self, told: str | None) -> None:
-        if told is None:
-            self._say_once("a post without the secret was refused")
+    def _check_secret(self, reported: str | None) -> None:
+        if reported is None:
+            self._say_once("webhook request rejected: missing secret")
             raise web.HTTPUnauthorized(text="no secret")
-        if not hmac.compare_digest(told.encode("utf-8", "replace"), self._door.secret.encode()):
-            self._say_once("a post with a wrong secret was refused")
+        if not hmac.compare_digest(reported.encode("utf-8", "replace"), self._address.secret.encode()):
+            self._say_once("webhook request rejected: wrong secret")
             raise web.HTTPForbidden(text="wrong secret")
 
     async def _read(self, request: web.Request) -> RawUpdate:
@@ -258,11 +261,11 @@ class Webhook:
             async with asyncio.timeout(_BODY_S):
                 body = await request.read()
         except TimeoutError:
-            raise web.HTTPRequestTimeout(text="the body did not come") from None
+            raise web.HTTPRequestTimeout(text="timed out reading the body") from None
         try:
             return read_update(body)
         except Unreadable as error:
-            self._say_once("a post that is no update was refused")
+            self._say_once("webhook request rejected: invalid update")
             raise web.HTTPBadRequest(text=str(error)) from None
 
     async def _commit(self, batch: Sequence[RawUpdate]) -> list[None]:
@@ -274,7 +277,7 @@ class Webhook:
         return [None] * len(batch)
 
     def _say_once(self, event: str, **about: str) -> None:
-        """Warn, and not again before a batch has been committed: whoever knocks must not fill the log."""
+        """Log a warning at most once between commits, so that hostile requests cannot flood the log."""
         if event not in self._said:
             self._said.add(event)
             log.warning(event, **about)

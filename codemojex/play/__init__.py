@@ -1,7 +1,7 @@
-"""What can be done, one use case a file. Functions take an open transaction, the time and, if need be, dice.
+"""The game's use cases (`actions`), and the queries and rules beneath them.
 
-Nothing here opens or ends a transaction. A function that raises a refusal has written what belongs to the
-refusal (the pace of a flood), so the caller answers it inside the same transaction.
+Only `actions.runner` opens transactions; all other functions take an open one. A function that raises a refusal
+may already have written state that belongs to it, such as a rate limit, so the caller must still commit.
 """
 
 from codemojex.compat import earlier_modules

@@ -244,8 +244,8 @@ async def test_while_the_database_is_down_nothing_is_confirmed_and_all_comes_aga
 
     # then
     assert [delivery.status for delivery in telegram.deliveries][:1] == [503]
-    assert [line["event"] for line in said if "wait at Telegram" in line["event"]] == [
-        "updates wait at Telegram until the database takes them"
+    assert [line["event"] for line in said if "cannot commit" in line["event"]] == [
+        "cannot commit updates; leaving them at Telegram"
     ]
 
 

@@ -68,7 +68,7 @@ def hurry() -> None:
     notifier.REPEAT_AFTER_S = 0.5
     polling._STANDBY_S = (0.5, 1.0)
     postgres.ANSWER_S = 5.0
-    polling._IN_OFFICE_S = 2.0
+    polling._LEADER_AFTER_S = 2.0
     assert polling.UpdateSource.__init__.__kwdefaults__ is not None
     polling.UpdateSource.__init__.__kwdefaults__["poll_s"] = 2
 

@@ -49,7 +49,7 @@ class Book:
 def _hurry(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, value in {
         "_FIRST_WAIT_S": 0.02,
-        "_IN_OFFICE_S": 0.8,
+        "_LEADER_AFTER_S": 0.8,
         "_INSIST_S": 0.05,
         "_STANDBY_S": (1.0, 1.4),
     }.items():
@@ -113,7 +113,7 @@ async def test_a_batch_that_could_not_be_committed_is_confirmed_to_nobody_and_tr
 
     # then
     assert len(book.taken) == 1
-    assert any("updates wait at Telegram" in line["event"] for line in said)
+    assert any("cannot commit updates" in line["event"] for line in said)
 
 
 @pytest.mark.parametrize(
@@ -208,8 +208,8 @@ async def test_a_webhook_that_somebody_sets_meanwhile_is_taken_away_again(telegr
     # then: nobody is told of another process that polls
     assert not poller.standby
     assert {line["event"] for line in said} == {
-        "a webhook is set, so nobody can poll; taking it away",
-        "Telegram answers again",
+        "a webhook blocks polling; deleting it",
+        "polling restored",
     }
 
 
@@ -232,7 +232,7 @@ async def test_who_stands_by_polls_as_soon_as_the_other_leaves(telegram, valkey_
         handover = Handover(conn.command, 7)
         async with AsyncExitStack() as old:
             office = await old.enter_async_context(polled(telegram, first, handover=handover))
-            await until(lambda: _true(office._in_office()), "the first is in office")
+            await until(lambda: _true(office._is_leader()), "the first is in office")
             async with polled(telegram, second, handover=handover) as newcomer:
                 await until(lambda: _true(newcomer.standby), "the other stands by")
 
@@ -260,7 +260,7 @@ async def test_who_stands_by_polls_soon_after_the_other_was_killed(telegram, val
         await source.open()
         office = Poller(source, first, Handover(conn.command, 8))  # type: ignore[arg-type]
         working = asyncio.create_task(office.run())
-        await until(lambda: _true(office._in_office()), "the first is in office")
+        await until(lambda: _true(office._is_leader()), "the first is in office")
         async with polled(telegram, second, handover=Handover(conn.command, 8)) as newcomer:
             await until(lambda: _true(newcomer.standby), "the other stands by")
             await asyncio.sleep(1)
@@ -337,13 +337,13 @@ async def test_a_token_that_is_refused_ends_the_polling(telegram):
 
 async def test_of_two_one_polls_and_the_other_stands_by_until_it_leaves(telegram, monkeypatch):
     # given: two that began at once, and time for the one in office to insist
-    monkeypatch.setattr(polling, "_IN_OFFICE_S", 2.0)
+    monkeypatch.setattr(polling, "_LEADER_AFTER_S", 2.0)
     monkeypatch.setattr(polling, "_STANDBY_S", (2.2, 2.8))
     ada, first, second = telegram.person("Ada"), Book(), Book()
     async with polled(telegram, first) as one, polled(telegram, second) as other:
         await until(lambda: _true(one.standby != other.standby), "one of them stands by")
         office, waits = (one, other) if other.standby else (other, one)
-        await asyncio.sleep(polling._IN_OFFICE_S)
+        await asyncio.sleep(polling._LEADER_AFTER_S)
 
         # when: the one that waits asks now and then
         with capture_logs() as said:
@@ -360,7 +360,7 @@ async def test_of_two_one_polls_and_the_other_stands_by_until_it_leaves(telegram
             await until(lambda: _true(not waits.standby), "the one that waited takes over")
             await ada.send("hello again")
             await until(lambda: _true(len(set(first.taken + second.taken)) >= 2), "it takes the update")
-        assert [line["event"] for line in said] == ["the other process has left; polling now"]
+        assert [line["event"] for line in said] == ["the other process stopped polling; taking over"]
 
 
 async def _true(value: bool) -> bool:

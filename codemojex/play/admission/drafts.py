@@ -1,7 +1,7 @@
-"""Drafts, guesses that a player puts together with buttons, and pins, symbols that keep their place in them.
+"""Drafts, which a player composes with buttons, and pins, which keep a symbol at a position in every guess.
 
-A draft's ``version`` says how many guesses were made of it. Buttons carry the version they were made for, so a
-button of a guess that was submitted changes nothing, however late or often it is tapped. Pins end with their game.
+A draft's ``version`` counts the guesses submitted from it. Buttons carry the version they were made for, so a late
+or repeated tap on a submitted draft changes nothing. Pins last until their game ends.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from codemojex.store.statements import upsert
 
 
 def pin(tx: Connection, game: GameView, player: Player, position: int, text: str, now: datetime) -> Slots:
-    """Keep the symbol in ``text`` at ``position``; all slots as they are then.
+    """Pin the symbol in ``text`` at ``position``, and return all pins.
 
     Raises:
-        GameOver: the game takes no guesses any more.
-        BadPosition, NotOneSymbol, NotOnKeyboard, PinTaken: it cannot be pinned there.
+        GameOver: the game no longer takes guesses.
+        BadPosition, NotOneSymbol, NotOnKeyboard, PinTaken: the pin is invalid.
     """
     if not game.takes_guesses(now):
         raise GameOver
@@ -39,7 +39,7 @@ def pin(tx: Connection, game: GameView, player: Player, position: int, text: str
 
 
 def unpin(tx: Connection, game: GameView, player: Player, position: int | None = None) -> Slots:
-    """Let go of the pin at ``position``, or of all; the slots that are left. Where there is none, it is fine.
+    """Remove the pin at ``position``, or all pins, and return those that remain. A missing pin is not an error.
 
     Raises:
         BadPosition: the code has no such position.
@@ -53,7 +53,7 @@ def unpin(tx: Connection, game: GameView, player: Player, position: int | None =
 
 
 def pinned(tx: Connection, game: GameView, player_id: int) -> Slots:
-    """A player's slots, one for each position; None where nothing is pinned."""
+    """Return a player's pin for each position; None where there is none."""
     found = tx.execute(_PINNED, {"game": game.id, "player": player_id})
     kept = {row.position: row.symbol for row in found}
     return tuple(kept.get(position) for position in range(1, game.places + 1))
@@ -74,7 +74,7 @@ def _keep(dialect: str) -> Any:
 
 Key = int | Literal["del", "clear"]
 
-_VERSIONS: Final = 10_000  # of one draft; far more than a game has guesses
+_VERSIONS: Final = 10_000  # per draft; far more than a game has guesses
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,8 +82,8 @@ class DraftView:
     """A player's draft in a game.
 
     Attributes:
-        symbols: those chosen so far, in order; they fill the positions without a pin.
-        version: how many guesses were made of it.
+        symbols: those chosen so far, which fill the unpinned positions in order.
+        version: the number of guesses submitted from it.
     """
 
     game_id: int
@@ -94,24 +94,24 @@ class DraftView:
 
     @property
     def message_id(self) -> int:
-        """What stands for the message of the guess made of this version: below 0, where no message is."""
+        """The idempotency key of this version's guess. It is negative, so no real message has it."""
         return -(self.id * _VERSIONS + self.version)
 
 
 def tap(
     tx: Connection, game: GameView, player: Player, key: Key, version: int | None, now: datetime
 ) -> DraftView:
-    """Add the keyboard's symbol number ``key`` (from 0), or take the last one or all of them away.
+    """Add the symbol at index ``key`` of the keyboard, or remove the last symbol or all of them.
 
-    A symbol that is in the draft or pinned already, or one too many, changes nothing.
+    A symbol that is already chosen or pinned, or that does not fit, changes nothing.
 
     Args:
-        version: the one the button was made for; None on buttons that several people share.
+        version: the version the button was made for; None for buttons that a group shares.
 
     Raises:
-        GameOver: the game takes no guesses any more.
+        GameOver: the game no longer takes guesses.
         NotOnKeyboard: there is no such key.
-        StaleDraft: a guess was made of that version.
+        StaleDraft: that version was already submitted.
     """
     if not game.takes_guesses(now):
         raise GameOver
@@ -127,35 +127,35 @@ def tap(
 def ready(
     tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
 ) -> tuple[tuple[str, ...], DraftView]:
-    """The guess that the draft makes with the player's pins. Submit it, then `bump` the draft.
+    """Return the guess made of the draft and the player's pins. Submit it, then `bump` the draft.
 
     Raises:
-        StaleDraft: a guess was made of that version already, or just this one of pins alone.
-        Empty, NotSix, NotFilling, Repeated: it is no guess yet.
+        StaleDraft: that version was already submitted, or the same guess of pins only just was.
+        Empty, NotSix, NotFilling, Repeated: the draft is not a valid guess.
     """
     draft = _lock(tx, game, player, version, now)
     guess = merge(draft.symbols, pinned(tx, game, player.id), game.keyboard)
     if version is None and not draft.symbols and _made_last(tx, draft) == "".join(guess):
-        raise StaleDraft  # every place is pinned, and shared buttons do not tell a second tap by their version
+        raise StaleDraft  # all places are pinned, and shared buttons have no version to reveal a double tap
     return guess, draft
 
 
 def bump(tx: Connection, draft: DraftView) -> DraftView:
-    """A guess was made of ``draft``: the next version of it, empty."""
+    """Start the next, empty version of a draft that has been submitted."""
     bumped = replace(draft, symbols=(), version=draft.version + 1)
     tx.execute(update(drafts).where(drafts.c.id == draft.id).values(symbols="", version=bumped.version))
     return bumped
 
 
 def draft_of(tx: Connection, game_id: int, player_id: int) -> DraftView | None:
-    """A player's draft in a game; None before their first tap."""
+    """Return a player's draft in a game; None before their first tap."""
     query = select(drafts).where(drafts.c.game_id == game_id, drafts.c.player_id == player_id)
     row = tx.execute(query).one_or_none()
     return None if row is None else _view(row)
 
 
 def _lock(tx: Connection, game: GameView, player: Player, version: int | None, now: datetime) -> DraftView:
-    """The draft, begun if there is none, and nobody else's until the transaction ends."""
+    """Lock the player and return their draft, creating it if necessary."""
     lock_player(tx, player.id)
     draft = draft_of(tx, game.id, player.id)
     if version not in (None, 0 if draft is None else draft.version):
@@ -167,7 +167,7 @@ def _lock(tx: Connection, game: GameView, player: Player, version: int | None, n
 
 
 def _made_last(tx: Connection, draft: DraftView) -> str | None:
-    """The symbols of the last guess that was made of a draft; None before the first."""
+    """Return the symbols of the last guess submitted from a draft, if any."""
     last = replace(draft, version=draft.version - 1).message_id
     query = select(guesses.c.symbols).where(
         guesses.c.game_id == draft.game_id,

@@ -1,8 +1,10 @@
-"""Admission: a message becomes a guess, once, in an order that nobody can argue about.
+"""Admission: turns a message into a guess exactly once, in a well-defined order.
 
-Whether it counts, `game.admission` decides. Many guesses take the same few statements as one, and each is judged as
-if those before it were written already. The rows of their games are locked before anything is read or minted, so the
-guesses of a game follow one another: ``ordinal`` is that order, and with one minter the ids follow it too.
+`game.admission` decides whether a guess counts. A batch takes as many statements as a single guess, and each guess
+is judged as if the earlier ones were already written. Game rows are locked before anything is read or minted, so a
+game's guesses are serialized. ``ordinal`` records that order; ids follow it only if one process mints them.
+
+Permission to play a game is checked by the callers, in `play.actions`.
 """
 
 from __future__ import annotations
@@ -31,13 +33,13 @@ __all__ = ["GuessJob", "Guesses", "Limits", "Receipt", "Source", "Submission", "
 
 
 class GuessJob(NamedTuple):
-    """An admitted guess on its way to be scored.
+    """An admitted guess, as a job for the scoring queue.
 
     Attributes:
-        id: the JOB id, which is the guess's.
-        player_id: whose guess it is, and so whose turn it takes.
-        payload: which game it belongs to, and nothing secret; the same bytes every time.
-        game_id: the same for whoever chooses its queue.
+        id: the job id, which is also the id of the guess.
+        player_id: selects the lane.
+        payload: names the game and holds nothing secret; the same bytes on every attempt.
+        game_id: selects the shard.
     """
 
     id: str
@@ -47,20 +49,19 @@ class GuessJob(NamedTuple):
 
 
 def guess_job(id: str, player_id: int, game_id: int) -> GuessJob:
-    """The job of a guess; the same every time it is made."""
+    """Return the job for a guess. The result is deterministic."""
     return GuessJob(id, player_id, b'{"v":1,"game":%d}' % game_id, game_id)
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """The message a guess came in.
+    """The message that carried a guess. Its chat and message id are the idempotency key.
 
     Attributes:
-        message_id: below 0 for a guess composed with buttons, see `drafts`.
-        at: the message's own time, aware UTC; a player's pace is measured by it, and a day's puzzle takes
-            what was sent on its day.
-        thread_id: forum topic, 0 for none.
-        update_id: the update that brought it, None when there was none.
+        message_id: negative for a guess composed with buttons; see `drafts`.
+        at: the message's date, in aware UTC. It decides the rate limit and the day of a daily.
+        thread_id: the forum topic, or 0.
+        update_id: the update that carried the message, if any.
     """
 
     chat_id: int
@@ -72,7 +73,7 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Submission:
-    """A guess that a player sends to a game; ``symbols`` are a guess on its keyboard."""
+    """A guess for `Guesses.submit_many`. ``symbols`` must already have passed `check_guess`."""
 
     game_id: int
     player_id: int
@@ -85,9 +86,9 @@ class Receipt:
     """An admitted guess.
 
     Attributes:
-        id: the JOB id.
-        number: nth guess of this player in this game.
-        duplicate: True when this message had been admitted before; nothing was written.
+        id: the job id.
+        number: counts this player's guesses in this game, from 1.
+        duplicate: the message had already been admitted, and nothing was written.
     """
 
     id: str
@@ -98,13 +99,13 @@ class Receipt:
 
     @property
     def item(self) -> GuessJob:
-        """Its job, as the bursts take it."""
+        """The job to pass to `Bursts`."""
         return guess_job(self.id, self.player_id, self.game_id)
 
 
 @dataclass(frozen=True, slots=True)
 class Guesses:
-    """Admits guesses in one transaction, at one moment; ``tz`` is DAILY_TZ, by which a message has its day."""
+    """Admits guesses in one transaction at one time. ``tz`` is DAILY_TZ, which decides a message's day."""
 
     tx: Connection
     now: datetime
@@ -113,19 +114,19 @@ class Guesses:
     tz: str = "UTC"
 
     def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
-        """Admit symbols as ``player``'s next guess in ``game``.
+        """Admit ``symbols`` as the player's next guess in ``game``.
 
-        The same message again gets the first receipt, whatever has happened since, and costs nothing.
+        This is idempotent: the same message again returns its first receipt, whatever has happened since.
 
         Raises:
-            NotSix, Unknown, Repeated: the symbols are no guess on this keyboard.
+            NotSix, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
             GameOver: the game is closed, or its time is up.
-            DayOver: the day's puzzle is closed, or the message is not of its day.
-            AlreadySolved: the player has cracked the day's puzzle, scored or not.
-            OutOfGuesses: the player has none left.
-            AlreadyTried: they have sent the same in this game before; the pace is remembered here too.
-            TooFast: too many at once; the pace is remembered, so let the transaction commit.
-            TryAgain: another transaction admitted this message meanwhile; let it pass up to `Store.transact`.
+            DayOver: the daily is closed, or the message is from another day.
+            AlreadySolved: the player has cracked the daily, even if that guess is not scored yet.
+            OutOfGuesses: the player has no guesses left.
+            AlreadyTried: the player has made this guess before. It still counts against the rate limit.
+            TooFast: the rate limit is exceeded. Its state was written, so commit the transaction.
+            TryAgain: another transaction admitted this message first. Let it propagate to `Store.transact`.
         """
         guess = "".join(check_guess(symbols, game.keyboard))
         [result] = self.submit_many([Submission(game.id, player.id, guess, source)])
@@ -178,13 +179,13 @@ class Guesses:
     admit = submit_many  # its name in release 2272a5b
 
     def _before(self, ids: set[str]) -> dict[str, AnyRow]:
-        """Guesses that some of those submitted repeat, as most do not."""
+        """Return the earlier guesses that submissions repeat. Usually there are none."""
         if not ids:
             return {}
         return {row.id: row for row in self.tx.execute(_BEFORE, {"ids": ids})}
 
     def _remember(self, paces: Mapping[int, Pace]) -> None:
-        """Keep the paces of players, who were seen just now."""
+        """Save the players' rate limit state, and mark them as seen."""
         if self.limits.per_second > 0 and paces:
             kept = [
                 {"id": id, "pace_tokens": pace.tokens, "pace_at": pace.at, "pace_told": pace.told}
@@ -196,21 +197,21 @@ class Guesses:
         if admitted:
             written = self.tx.execute(_insert(self.tx.dialect.name), {"admitted": admitted, "now": self.now})
             if written.rowcount < len(admitted):
-                # Or an id exists already: it was minted by a process that shares this one's node id.
+                # An id collision has the same effect, if another process shares this one's node id.
                 raise TryAgain("a message was admitted by another transaction")
 
 
 @dataclass(slots=True)
 class _Progress:
-    """How far games and players are: what the database knows, and on top of it the guesses admitted since.
+    """The state of games and players, including the guesses admitted so far in this batch.
 
     Attributes:
-        ordinals: the last guess of a game.
-        numbers: of a player in a game.
-        tried: with these symbols.
-        solved: who has cracked the puzzle of a day.
-        cracks: (game, symbols) of submitted guesses that do.
-        paces: of players.
+        ordinals: the last ordinal, by game.
+        numbers: the last guess number, by game and player.
+        tried: earlier guesses, by game, player and symbols.
+        solved: the games and players with a cracked daily.
+        cracks: the games and symbols of the submissions that crack a daily.
+        paces: the rate limit state, by player.
     """
 
     games: Mapping[int, GameFacts]
@@ -223,7 +224,7 @@ class _Progress:
     paces: dict[int, Pace] = field(default_factory=dict)
 
     def facts(self, each: Submission, known: AnyRow, before: AnyRow | None) -> Facts:
-        """What decides about a guess; ``before`` is the first of its player with the same symbols."""
+        """Return the input for `judge`. ``before`` is the player's first guess with the same symbols."""
         seat = each.game_id, each.player_id
         tried = self.tried.get((*seat, each.symbols))
         if tried is None and before is not None:
@@ -233,7 +234,7 @@ class _Progress:
         return Facts(self.games[each.game_id], number, tried, seat in self.solved, pace, self.rate)
 
     def add(self, each: Submission, known: AnyRow) -> tuple[int, int]:
-        """Count a guess that is admitted; its ordinal and its number."""
+        """Count an admitted guess, and return its ordinal and number."""
         seat = each.game_id, each.player_id
         ordinal = self.ordinals[each.game_id] = self.ordinals.get(each.game_id, known.ordinal) + 1
         number = self.numbers[seat] = self.numbers.get(seat, known.number) + 1
@@ -244,7 +245,7 @@ class _Progress:
 
 
 def _row(place: int, each: Submission) -> dict[str, Any]:
-    """What is known of a guess before it is judged; ``place`` is its own among those that are submitted."""
+    """Return a submission as a row. ``place`` is its index in the batch."""
     return {
         "place": place,
         "game_id": each.game_id,
@@ -257,23 +258,23 @@ def _row(place: int, each: Submission) -> dict[str, Any]:
     }
 
 
-# The statements of the busiest path are built once: on SQLite building one takes longer than running it.
+# These statements are built once, because on SQLite building one takes longer than running it.
 _ASKED = ("game_id", "player_id", "chat_id", "message_id", "symbols")
 _WRITTEN = (*_ASKED, "id", "thread_id", "update_id", "ordinal", "number")
 
 
 @cache
 def _known(dialect: str) -> Any:
-    """What stands in the database about each guess, its message, its player and its game, in their order."""
+    """Build the query for the stored state of each submission's message, player and game, in order."""
     row = given(dialect, "submitted", place=Integer(), **{name: guesses.c[name].type for name in _ASKED})
-    # An offset of nothing has SQLite read the JSON once, and not for each mention of a column.
+    # OFFSET 0 makes SQLite parse the JSON once, instead of once per column reference.
     it = select(*row.values()).offset(0).subquery("submitted").c
     this_game, mine = guesses.c.game_id == it.game_id, guesses.c.player_id == it.player_id
     first = select(guesses.c.id).where(guesses.c.chat_id == it.chat_id, guesses.c.message_id == it.message_id)
-    # The first: a database from before repeats were refused may hold several.
+    # Take the first: a database from before repeats were refused may hold several.
     tried = select(guesses.c.id).where(this_game, mine, guesses.c.symbols == it.symbols)
     tried = tried.order_by(guesses.c.number).limit(1)
-    # Values and no joins: PostgreSQL takes given rows for a hundred, and would read all guesses to join them.
+    # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan all guesses to join them.
     return (
         select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told)
         .add_columns(first.scalar_subquery().label("first"), tried.scalar_subquery().label("tried"))
@@ -292,7 +293,7 @@ _BEFORE = select(
 
 @cache
 def _cracks(dialect: str) -> Any:
-    """Which guesses crack their game, and whose player has done so before. The secret is compared, and not read."""
+    """Build the query for which submissions crack their game, and whose player already has. It returns no secret."""
     row = given(dialect, "submitted", **{name: guesses.c[name].type for name in _ASKED})
     it = select(*row.values()).offset(0).subquery("submitted").c
     solved = exists().where(
@@ -324,6 +325,6 @@ def _remember(dialect: str) -> Any:
 def _insert(dialect: str) -> Any:
     row = given(dialect, "admitted", **{name: guesses.c[name].type for name in _WRITTEN})
     row["admitted_at"] = bindparam("now", type_=UtcDateTime)
-    # SQLite takes the conflict for a join's condition where nothing stands between.
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     written = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))
     return written.on_conflict_do_nothing().execution_options(preserve_rowcount=True)

@@ -1,4 +1,4 @@
-"""Hints: one symbol that is in the secret. Two a game and player; each costs 60 of their final best."""
+"""Hints, each of which reveals one symbol of the secret. A player gets two per game, at 60 points each."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ class Hint:
     """A symbol of the secret, for one player only.
 
     Attributes:
-        number: nth hint of this player in this game.
-        left: how many they may still ask for.
+        number: counts this player's hints in this game, from 1.
+        left: the number of hints remaining.
     """
 
     symbol: str
@@ -34,14 +34,14 @@ class Hint:
 
 
 def ask(tx: Connection, game: GameView, player: Player, now: datetime, dice: Dice) -> Hint:
-    """Give ``player`` a symbol of the secret that they were not given before.
+    """Give the player a symbol of the secret that they have not been given yet.
 
     Raises:
-        GameOver, DayOver: the game takes no guesses any more, or none that would not be too late.
-        NoHintsLeft: they have had both.
-        OutOfGuesses, AlreadySolved: they have no use for one.
+        GameOver, DayOver: the game no longer takes guesses, or any further guess would be late.
+        NoHintsLeft: they have used all their hints.
+        OutOfGuesses, AlreadySolved: they could not use a hint.
     """
-    # Locked as for a guess: no hint is given, and none is paid, once the game is settled.
+    # The lock ensures that no hint is given, or charged, after the game is settled.
     held = lock_game(tx, game.id, now)
     held.check_open()
     had = given(tx, game.id, player.id)
@@ -61,15 +61,15 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, dice: Dic
 
 
 def given(tx: Connection, game_id: int, player_id: int) -> list[str]:
-    """The symbols a player was given in a game, in order."""
+    """Return the symbols that a player was given in a game, in order."""
     query = select(hints.c.symbol).where(hints.c.game_id == game_id, hints.c.player_id == player_id)
     return list(tx.execute(query.order_by(hints.c.number)).scalars())
 
 
 def _cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool:
-    """Whether somebody, or this player, has cracked a game, scored or not.
+    """Return whether anyone, or the given player, has cracked a game, even if that guess is not scored yet.
 
-    The database compares: the secret is not read.
+    The comparison runs in the database, so the secret is not read.
     """
     crack = exists().where(
         games.c.id == game_id, guesses.c.game_id == games.c.id, guesses.c.symbols == games.c.secret
@@ -84,9 +84,9 @@ def _guesses(tx: Connection, game_id: int, player_id: int) -> int:
 
 
 def _draw(tx: Connection, game: GameView, had: Collection[str], dice: Dice) -> str:
-    """One more symbol of the secret, in the keyboard's order before the dice fall: no position is in it.
+    """Draw another symbol of the secret. Candidates are in keyboard order, so the draw reveals no position.
 
-    This reads the secret of an open game; it stays here.
+    This reads the secret of an open game, which must not leave this function.
     """
     secret = tx.execute(select(games.c.secret).where(games.c.id == game.id)).scalar_one()
     [symbol] = dice.sample([char for char in game.keyboard.chars if char in secret and char not in had], 1)

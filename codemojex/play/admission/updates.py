@@ -1,4 +1,4 @@
-"""Which updates were dealt with: written in the transaction that has their effects."""
+"""The record of processed updates, written in the same transaction as their effects."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ _ERROR_CODE_POINTS = 2_000
 
 @dataclass(frozen=True, slots=True)
 class UpdateKey:
-    """What makes an update the same as another: its id, or for a message its chat and message id.
+    """Identifies an update by its id and, for a message, by its chat and message id.
 
     Attributes:
-        kind: the name of what it carries, like ``message``; it may be any text.
-        chat_id, message_id: of messages only; Telegram has reported one message under two update ids.
-        thread_id: the topic of such a message, 0 for none.
+        kind: such as ``message``; untrusted text.
+        chat_id, message_id: for messages only. Telegram has delivered one message under two update ids.
+        thread_id: the message's topic, or 0.
     """
 
     update_id: int
@@ -37,7 +37,7 @@ class UpdateKey:
 
     @property
     def message(self) -> tuple[int, int] | None:
-        """Chat and message id, where both are known."""
+        """The chat and message id, if both are known."""
         if self.chat_id is None or self.message_id is None:
             return None
         return self.chat_id, self.message_id
@@ -45,24 +45,24 @@ class UpdateKey:
 
 @dataclass(slots=True)
 class SeenUpdates:
-    """Which updates have been dealt with, as far as a batch needs to know."""
+    """The already processed updates among those of a batch."""
 
     update_ids: set[int] = field(default_factory=set)
     messages: set[tuple[int, int]] = field(default_factory=set)
 
     def has(self, mark: UpdateKey) -> bool:
-        """True when this update, or its message under another update id, was dealt with."""
+        """Return whether this update, or its message under another update id, was processed."""
         return mark.update_id in self.update_ids or mark.message in self.messages
 
     def add(self, mark: UpdateKey) -> None:
-        """Note an update that is being dealt with."""
+        """Add an update that is being processed."""
         self.update_ids.add(mark.update_id)
         if mark.message is not None:
             self.messages.add(mark.message)
 
 
 def seen(tx: Connection, marks: Sequence[UpdateKey]) -> SeenUpdates:
-    """Which of ``marks`` have been dealt with."""
+    """Return which of ``marks`` were processed."""
     asked = {
         "ids": [mark.update_id for mark in marks],
         "messages": [mark.message for mark in marks if mark.message is not None],
@@ -75,19 +75,18 @@ def seen(tx: Connection, marks: Sequence[UpdateKey]) -> SeenUpdates:
 
 
 def record(tx: Connection, mark: UpdateKey, outcome: str, now: datetime) -> None:
-    """Write the mark of an update together with its effects; see `record_all`."""
+    """Record one update as processed; see `record_all`."""
     record_all(tx, [(mark, outcome, None)], now)
 
 
 def record_all(tx: Connection, marks: Sequence[tuple[UpdateKey, str, str | None]], now: datetime) -> None:
-    """Write the marks of updates, and what became of each, together with their effects.
+    """Record updates as processed.
 
     Args:
-        marks: each with its outcome, and the stable reason of a refusal.
+        marks: each key with its outcome and, if it was refused, the reason.
 
     Raises:
-        TryAgain: another transaction dealt with one of them meanwhile; `Store.transact` starts over,
-            and `seen` will know it.
+        TryAgain: another transaction processed one of them first. `Store.transact` retries, and `seen` finds it.
     """
     if not marks:
         return
@@ -100,10 +99,10 @@ def record_all(tx: Connection, marks: Sequence[tuple[UpdateKey, str, str | None]
 def poisoned(
     tx: Connection, update_id: int, error: str, raw: str, now: datetime, player_id: int | None = None
 ) -> None:
-    """Keep an update that could not be handled, for somebody to look at. Long ones are cut.
+    """Store an update that could not be processed, for an operator to inspect. Long values are truncated.
 
     Args:
-        player_id: who sent it, where that could be read.
+        player_id: the sender, if known.
     """
     query = poison.insert().values(
         update_id=update_id,
@@ -116,35 +115,35 @@ def poisoned(
 
 
 PUT_OFF = "waits for a lock that somebody keeps"
-"""Why a row lies in `poison` that is to be dealt with later."""
+"""The stored ``error`` that marks a row of `poison` as held for later processing."""
 
 
 def put_off(tx: Connection, mark: UpdateKey, raw: str, now: datetime) -> None:
-    """Keep an update until it can be dealt with; its mark says that it waits here, and no more at Telegram."""
+    """Hold an update in the database until it can be processed, so that it can be acknowledged now."""
     record(tx, mark, "waiting", now)
     poisoned(tx, mark.update_id, PUT_OFF, raw, now)
 
 
 def waiting(tx: Connection) -> list[str]:
-    """The updates that were put off, oldest first."""
+    """Return the held updates, oldest first."""
     found = tx.execute(select(poison.c.raw).where(poison.c.error == PUT_OFF).order_by(poison.c.id))
     return list(found.scalars())
 
 
 def take_up(tx: Connection, ids: Collection[int]) -> None:
-    """Have these updates, where they were put off, be as if they had just come."""
+    """Release these updates if they are held, so that they can be processed as new ones."""
     kept = delete(poison).where(poison.c.error == PUT_OFF, listed(poison.c.update_id, "ids"))
     found = list(tx.execute(kept.returning(poison.c.update_id), {"ids": ids}).scalars())
     tx.execute(delete(updates).where(listed(updates.c.update_id, "ids")), {"ids": found})
 
 
 def replay(tx: Connection, ids: Collection[int] = ()) -> int:
-    """Have updates that were set aside dealt with once more, at the next start of a bot; how many.
+    """Mark quarantined updates for processing at the next start of a bot, and return their number.
 
     Args:
-        ids: which; all where none is given.
+        ids: the updates to replay; all if empty.
     """
-    # What a person who was forgotten had sent is empty.
+    # The updates of a forgotten player have been emptied.
     these = update(poison).where(poison.c.error != PUT_OFF, poison.c.raw != "")
     if ids:
         these = these.where(poison.c.update_id.in_(ids))
@@ -152,7 +151,7 @@ def replay(tx: Connection, ids: Collection[int] = ()) -> int:
 
 
 _MARK = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)
-# Each half by an index of its own.
+# A union, so that each half uses its own index.
 _SEEN = _MARK.where(listed(updates.c.update_id, "ids")).union_all(
     _MARK.where(pair_listed(updates.c.chat_id, updates.c.message_id, "messages"))
 )
@@ -175,11 +174,11 @@ def _record(dialect: str) -> Any:
     columns = (column for column in updates.c if column is not updates.c.seen_at)
     row = given(dialect, "marks", **{column.name: column.type for column in columns})
     row["seen_at"] = bindparam("now", type_=UtcDateTime)
-    # SQLite takes the conflict for a join's condition where nothing stands between.
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     written = upsert(dialect, updates).from_select(list(row), select(*row.values()).where(true()))
     return written.on_conflict_do_nothing().execution_options(preserve_rowcount=True)
 
 
 def _storable(text: str, limit: int) -> str:
-    """``text`` cut, and without what PostgreSQL cannot keep: NUL, and surrogates from broken escapes."""
+    """Truncate ``text``, and replace the NULs and lone surrogates that PostgreSQL cannot store."""
     return text[:limit].replace("\x00", "\ufffd").encode("utf-8", "replace").decode("utf-8")
