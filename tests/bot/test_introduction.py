@@ -9,6 +9,7 @@ from structlog.testing import capture_logs
 from telegram import Bot, BotCommandScopeAllGroupChats, MenuButtonCommands
 from telegram.error import InvalidToken
 
+from codemojex.bot.commands import Menu
 from codemojex.bot.handlers import command_table, handlers
 from codemojex.bot.record import introduce
 from codemojex.local.telegram import LocalTelegram
@@ -119,6 +120,8 @@ def test_the_menu_lists_what_there_is_a_handler_for(code):
     # then: each in Telegram's limits
     listed = commands(code)
     assert {name for name, _ in listed} <= handled
-    assert handled - {name for name, _ in listed} == {"start", "leaderboard", "skip", "again"}
+    unlisted = {name: command_table().find(name) for name in handled - {name for name, _ in listed}}
+    assert unlisted.keys() >= {"start", "leaderboard", "skip", "again"}
+    assert all(name in row.aliases or row.menu is Menu.HIDDEN for name, row in unlisted.items())
     assert all(1 <= len(what) <= 256 for _, what in listed)
     assert len(listed) <= 100
