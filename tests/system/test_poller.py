@@ -251,9 +251,9 @@ async def test_who_stands_by_polls_soon_after_the_other_was_killed(telegram, val
         "_STANDBY_S": (1_000.0, 1_000.0),
         "_LOOK_S": 0.02,
         "_BEAT_S": 0.05,
-        "_SILENT_MS": 500,
     }.items():
         monkeypatch.setattr(polling, name, value)
+    monkeypatch.setattr("codemojex.bot.failover._SILENT_MS", 500)
     ada, first, second = telegram.person("Ada"), Book(), Book()
     async with await emq.connect(valkey_url) as conn:
         source = UpdateSource(telegram.url, telegram.token, poll_s=1)
