@@ -1,7 +1,7 @@
-"""Coaching: who has asked what they could have known, and the guesses and answers that this is worked out from.
+"""Questions to the coach, and the guesses and feedback that it reasons from.
 
-A row is a request, and stays as the mark of who was helped in a game. It is answered once: whoever writes the answer
-notes that in the same transaction. Nothing here reads a code.
+A row is a request, and remains as the record that a player was helped. It is marked as answered in the transaction
+that writes the answer, so it is answered once. Nothing here reads a secret.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ from codemojex.store.statements import listed, upsert
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """What somebody asks the coach.
+    """A question to the coach.
 
     Attributes:
-        helps: they still play the game.
-        thread_id: the topic of their own chat to answer in, 0 for none.
-        edits: the message there that the answer takes the place of.
+        helps: the player is still playing the game.
+        thread_id: the topic of their private chat to answer in, or 0.
+        edits: the message there for the answer to replace.
     """
 
     game_id: int
@@ -44,11 +44,7 @@ class Question:
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """A guess, and the answer its player was shown.
-
-    Attributes:
-        points: in classic; exact, misplaced: in pegs.
-    """
+    """A guess and its score. The game's mode decides which fields its player has seen."""
 
     symbols: str
     points: int
@@ -58,11 +54,11 @@ class Told:
 
 @dataclass(frozen=True, slots=True)
 class OpenQuestion:
-    """A question that waits for its answer, with all that it is worked out from.
+    """An unanswered question, with everything needed to answer it.
 
     Attributes:
-        symbols: on the keyboard.
-        told: in order.
+        symbols: the game's keyboard.
+        told: the player's scored guesses, in order.
     """
 
     question: Question
@@ -72,7 +68,7 @@ class OpenQuestion:
 
 
 def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
-    """Note a question; where that player waits for an answer about that game already, it is the same one."""
+    """Store a question, unless the player already has an unanswered one about that game."""
     values = {
         "game_id": question.game_id,
         "player_id": question.player_id,
@@ -86,13 +82,13 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
 
 
 def waiting(tx: Connection, limit: int) -> list[GuessJob]:
-    """The jobs of questions that wait for an answer, the oldest first; the same each time."""
+    """Return the jobs of unanswered questions, oldest first. Their ids are stable."""
     found = tx.execute(_WAITING, {"limit": limit})
     return [guess_job(row.job_id, row.player_id, row.game_id) for row in found]
 
 
 def asked(tx: Connection, job_id: str) -> OpenQuestion | None:
-    """The question of a job; None where it was answered, or asked again since."""
+    """Return the question of a job; None if it has been answered or asked again since."""
     row = tx.execute(_ASKED, {"job": job_id}).one_or_none()
     if row is None:
         return None
@@ -104,28 +100,28 @@ def asked(tx: Connection, job_id: str) -> OpenQuestion | None:
 
 
 def answer(tx: Connection, job_id: str, draft: Draft, mint: Mint, now: datetime) -> list[NoticeRef]:
-    """Write an answer into the outbox, unless another worker has done so."""
+    """Write an answer to the outbox, unless another worker already has."""
     taken = tx.execute(_ANSWERED, {"job": job_id, "now": now})
     return outbox.write_many(tx, mint, now, [draft]) if taken.rowcount else []
 
 
 def helped(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
-    """Who was helped in which of these games while they played: game and player."""
+    """Return the game and player ids of those who were helped while playing these games."""
     return {(row.game_id, row.player_id) for row in tx.execute(_HELPED, {"games": game_ids})}
 
 
 def is_helped(tx: Connection, game_id: int, player_id: int) -> bool:
-    """Whether a player was helped in a game."""
+    """Return whether a player was helped in a game."""
     return (game_id, player_id) in helped(tx, [game_id])
 
 
 def competes(tx: Connection, game_id: int) -> bool:
-    """Whether a friend has cracked the same code before, or tried to."""
+    """Return whether a game is a friend's challenge."""
     return bool(tx.execute(_CHALLENGED, {"game": game_id}).first())
 
 
 def last_played(tx: Connection, player_id: int, today: str) -> GameView | None:
-    """The game that was over last for a player; the puzzle of ``today`` is once they are through with it."""
+    """Return the game that a player finished last, counting today's daily once they have finished it."""
     row = tx.execute(_LAST, {"player": player_id}).one_or_none()
     if daily.finished(tx, player_id, today):
         room = daily.room_of(tx, today)
@@ -138,7 +134,7 @@ def last_played(tx: Connection, player_id: int, today: str) -> GameView | None:
 
 
 def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
-    """Whether a game is over for somebody who has played it."""
+    """Return whether a player has played a game and finished it."""
     if not game.open:
         return bool(tx.execute(_PLAYED, {"game": game.id, "player": player_id}).first())
     room = daily.room_of(tx, today)

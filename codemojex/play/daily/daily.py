@@ -1,7 +1,7 @@
-"""The puzzle of the day: one game for everybody, opened by the first who asks, over when the day is.
+"""The daily: one game for all players, opened on first request and closed when its day ends.
 
-The day is the local date of a message's own time in DAILY_TZ, however late the message arrives. Nobody's
-crack ends it for the others.
+A message belongs to the day of its own date in DAILY_TZ, however late it arrives. One player's crack does not end
+the game for the others.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ __all__ = [
     "today",
 ]
 
-# A message sent before midnight may be on its way for a while.
+# A message sent before midnight may arrive this much later.
 GRACE = timedelta(minutes=10)
 _SATURDAY = 5
 
@@ -50,14 +50,14 @@ _SATURDAY = 5
 def today(
     tx: Connection, at: datetime, tz: str, now: datetime, dice: Dice, nonce: str, opener: Player
 ) -> GameView:
-    """The game of the day ``at`` falls on, opened if nobody has asked for it yet.
+    """Return the daily of the day that ``at`` falls on, opening it if necessary.
 
     Args:
-        at: the time of the message that asks, aware.
-        tz: DAILY_TZ, a name of the tz database.
+        at: the aware time of the request.
+        tz: DAILY_TZ.
 
     Raises:
-        DayOver: the message took so long that its day is over.
+        DayOver: the request arrived after its day had closed.
     """
     day = local_day(at, tz)
     room = room_of(tx, day)
@@ -75,17 +75,17 @@ def today(
 
 
 def level_of(day: str) -> Level:
-    """The level of a day: a bigger puzzle on Saturdays and Sundays."""
+    """Return the level of a day, which is harder on weekends."""
     return Level.NORMAL if date.fromisoformat(day).weekday() >= _SATURDAY else Level.EASY
 
 
 def theme_of(day: str) -> str:
-    """The theme of a day: each in its turn."""
+    """Return the theme of a day. Themes rotate."""
     return sorted(THEMES)[date.fromisoformat(day).toordinal() % len(THEMES)]
 
 
 def room_of(tx: Connection, day: str) -> Room | None:
-    """The room of a day, None before anybody has asked for its puzzle."""
+    """Return the room of a day; None until its daily is first requested."""
     row = tx.execute(_ROOM_OF, {"day": day}).one_or_none()
     return None if row is None else as_room(row)
 
@@ -96,17 +96,17 @@ def begin(tx: Connection, player: Player, day: str) -> None:
 
 
 def end(tx: Connection, player_id: int) -> None:
-    """Have a player's plain guesses go where they went before `begin`."""
+    """Stop routing the player's guesses to the daily."""
     tx.execute(_TURN, {"player": player_id, "day": None})
 
 
 def begun(tx: Connection, player_id: int) -> str | None:
-    """The day whose puzzle a player has begun and not left; None for none."""
+    """Return the day of the daily that a player has started and not left, if any."""
     return tx.execute(_BEGUN, {"player": player_id}).scalar_one_or_none()
 
 
 def busy(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
-    """Who of these people has begun the puzzle of ``day`` and is not through with it."""
+    """Return those of these players who have started the daily of ``day`` and not finished it."""
     begun = tx.execute(_BUSY, {"players": sorted(player_ids), "day": day})
     return {id for id in begun.scalars() if not finished(tx, id, day)}
 
@@ -126,7 +126,7 @@ def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
 
 
 def over(tx: Connection, player_id: int, at: datetime, tz: str) -> str | None:
-    """The day that went by before a player was through with its puzzle, for a message of ``at``; None for none."""
+    """Return the day of a daily that the player left unfinished before the day of ``at``, if any."""
     day = begun(tx, player_id)
     if day is None or day >= local_day(at, tz) or finished(tx, player_id, day):
         return None
@@ -134,13 +134,13 @@ def over(tx: Connection, player_id: int, at: datetime, tz: str) -> str | None:
 
 
 def finished(tx: Connection, player_id: int, day: str) -> bool:
-    """Whether a player has cracked the puzzle of ``day`` or used every guess."""
+    """Return whether a player has cracked the daily of ``day`` or used all their guesses."""
     progress = _progress(tx, player_id, day)
     return progress is not None and _done(progress)
 
 
 def solved(tx: Connection, player_id: int, day: str) -> Solved | None:
-    """How a player did on ``day``; None until they have finished and every guess of theirs has its score."""
+    """Return a player's result on ``day``; None until they have finished and all their guesses are scored."""
     progress = _progress(tx, player_id, day)
     if progress is None or not _done(progress):
         return None
@@ -149,13 +149,13 @@ def solved(tx: Connection, player_id: int, day: str) -> Solved | None:
 
 
 def shared(tx: Connection, player_id: int, day: str) -> SharedDaily | None:
-    """The same without a symbol of it, for others to see."""
+    """Return `solved` without any symbols, so that others may see it."""
     found = solved(tx, player_id, day)
     return None if found is None else found.shared
 
 
 def told(tx: Connection, player_id: int, now: datetime, tz: str, day: str) -> dict[str, Any] | None:
-    """``data`` of a ``daily_done`` notice of ``day`` as of now; None until there is something to tell."""
+    """Return the data of a ``daily_done`` notice for ``day``; None until there is a result."""
     found = solved(tx, player_id, day)
     if found is None:
         return None
@@ -163,19 +163,19 @@ def told(tx: Connection, player_id: int, now: datetime, tz: str, day: str) -> di
 
 
 def oldest_day(now: datetime, tz: str) -> str:
-    """The oldest day whose puzzle is not over: a message may still be on its way."""
+    """Return the oldest day whose daily still takes late messages."""
     return local_day(now - GRACE, tz)
 
 
 def _found(tx: Connection, day: str, now: datetime) -> Room:
-    """Make the room of a day, or wait for whoever is making it: the row is locked until they are done."""
+    """Create the room of a day, or wait for the transaction that is creating it."""
     values = {"kind": RoomKind.DAILY, "title": day, "day": day, "created_at": now}
     id = tx.execute(_make(tx.dialect.name), values).scalar_one()
     return Room(id, RoomKind.DAILY, None, 0, day, day=day)
 
 
 def _progress(tx: Connection, player_id: int, day: str) -> AnyRow | None:
-    """The game of a day and how far a player is in it; None when there is none."""
+    """Return the daily of a day with the player's progress in it; None if there is none."""
     return tx.execute(_PROGRESS, {"player": player_id, "day": day}).one_or_none()
 
 
@@ -183,7 +183,7 @@ def _done(progress: AnyRow) -> bool:
     return bool(progress.cracked or progress.used >= progress.guess_limit)
 
 
-# Built once: that takes longer than running them.
+# Built once, because building them takes longer than running them.
 _ROOM_OF = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
 _TURN = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
 _BEGUN = select(players.c.daily).where(players.c.id == bindparam("player"))

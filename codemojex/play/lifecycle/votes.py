@@ -1,7 +1,7 @@
-"""Giving up: alone at once, in company by a majority of those who play.
+"""Giving up: at once in a solo game, and otherwise by a majority of the players.
 
-An admin of a group has a vote without having guessed, and ends alone what nobody plays. Of friends in a room, those who
-have left it can neither vote nor be waited for.
+A group admin can vote without having guessed, and can end a game that has no players. Friends who have left a room
+neither vote nor count towards the majority.
 """
 
 from __future__ import annotations
@@ -36,11 +36,11 @@ from codemojex.store.statements import listed, upsert
 
 @dataclass(frozen=True, slots=True)
 class Vote:
-    """A vote that does not end the game yet.
+    """A count of votes that does not end the game yet.
 
     Attributes:
-        votes: how many want to give up now.
-        needed: how many it takes: more than half of those who have guessed and are still there.
+        votes: the players who want to give up.
+        needed: more than half of those who have guessed and are still present.
     """
 
     votes: int
@@ -57,21 +57,21 @@ def give_up(
     admin: bool = False,
     tz: str = "UTC",
 ) -> SettledGame | Vote:
-    """End the open game of a room, or vote for it. A guess admitted before that cracks it still wins.
+    """End a room's open game, or vote to. A correct guess admitted earlier still wins.
 
-    One whose clock has run out ends by that, whoever asks.
+    A game whose time is up ends for that reason, regardless of who asks.
 
     Args:
-        player: None: an admin who writes as the group itself.
+        player: None for an anonymous admin.
         admin: the player is an admin of this group.
         tz: DAILY_TZ.
 
     Raises:
-        NothingToGiveUp: no game is open there.
-        DailyNotGivenUp: it is the puzzle of a day.
-        NotYoursToGiveUp: others play it, and this player has not guessed.
-        NotAPlayer: others play it, and nobody knows who wants to give up.
-        VoteCounted: they have voted already, and it takes more.
+        NothingToGiveUp: the room has no open game.
+        DailyNotGivenUp: it is the daily.
+        NotYoursToGiveUp: others are playing, and this player has not guessed.
+        NotAPlayer: others are playing, and the voter is anonymous.
+        VoteCounted: the player has already voted, and more votes are needed.
     """
     if room.kind is RoomKind.DAILY:
         raise DailyNotGivenUp
@@ -90,13 +90,10 @@ def give_up(
 
 
 def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC") -> SettledGame | None:
-    """End a game that nobody ends, as if it had been given up.
+    """End an open game as given up, without a vote. Return None if it is not open or is a daily.
 
     Args:
         tz: DAILY_TZ.
-
-    Returns:
-        None when it is not on, or is the puzzle of a day.
     """
     kind = select(schema.rooms.c.kind).join(schema.games).where(schema.games.c.id == game_id)
     if tx.scalar(kind) in (None, RoomKind.DAILY):
@@ -105,7 +102,7 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC"
 
 
 def so_far(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
-    """How many want to give up each of these games of groups; without those that nobody wants to."""
+    """Return the vote count of each of these group games that has any votes."""
     voted: dict[int, set[int]] = {}
     for game_id, player_id in tx.execute(_VOTED, {"games": game_ids}):
         voted.setdefault(game_id, set()).add(player_id)
@@ -118,7 +115,7 @@ def so_far(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
 
 
 def asked(tx: Connection, game_id: int) -> list[tuple[int, int]]:
-    """The messages that say who wants to give up a game, as (chat id, message id): a newer one makes them old."""
+    """Return the chat and message ids of the vote counts sent for a game."""
     return [(row.chat_id, row.message_id) for row in tx.execute(_ASKED, {"game": game_id})]
 
 
@@ -133,7 +130,7 @@ _ASKED = (
 def _vote(
     tx: Connection, game: GameView, room: Room, player: Player | None, now: datetime, *, admin: bool
 ) -> Vote:
-    """Count a player's vote. The game's row is locked: of two last votes at once, one sees the other."""
+    """Count a vote under the game's lock, so that of two concurrent votes the later sees the earlier."""
     held = lock_game(tx, game.id, now)
     if not held.open:
         raise NothingToGiveUp
@@ -166,18 +163,18 @@ def _needed(playing: Collection[int]) -> int:
 
 
 def _playing(tx: Connection, game_id: int, room: Room) -> set[int]:
-    """Who has a say and is still there."""
+    """Return the players who may vote and are still present."""
     played = _played(tx, game_id)
     return played.intersection(members.chats_of(tx, room.id)) if room.kind is RoomKind.LINK else played
 
 
 def _played(tx: Connection, game_id: int) -> set[int]:
-    """Who has guessed or voted, as admins may; without those who asked to be forgotten, whose ids are below 0."""
+    """Return the players who have guessed or voted, except forgotten ones."""
     return set(tx.execute(_HAVE_A_SAY, {"game": game_id}).scalars())
 
 
 def _is_gone(tx: Connection, opener_id: int, room: Room) -> bool:
-    """Whether who opened the game cannot end it any more: forgotten, or out of the room."""
+    """Return whether a game's opener was forgotten or has left the room."""
     left = room.kind is RoomKind.LINK and opener_id not in members.chats_of(tx, room.id)
     return is_pseudonym(opener_id) or left
 

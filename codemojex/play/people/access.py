@@ -15,12 +15,12 @@ from codemojex.store.statements import upsert
 
 @dataclass(frozen=True, slots=True)
 class Gate:
-    """Who is let in at one moment.
+    """A snapshot of the bans and the maintenance mode.
 
     Attributes:
-        closed_at: when the maintenance that goes on began; None: there is none.
-        banned: the ids of those who are known.
-        marks: those of everybody, also of who was forgotten since, see `pseudonyms.mark_of`.
+        closed_at: when the current maintenance began; None if it is off.
+        banned: the ids of banned players who are still stored.
+        marks: the keyed hashes of all banned players, forgotten ones included; see `pseudonyms.mark_of`.
     """
 
     closed_at: datetime | None = None
@@ -28,18 +28,18 @@ class Gate:
     marks: frozenset[str] = frozenset()
 
     def refuses(self, player_id: int, mark_of: Callable[[int], str]) -> bool:
-        """Whether somebody is banned."""
+        """Return whether a player is banned."""
         return player_id in self.banned or (bool(self.marks) and mark_of(player_id) in self.marks)
 
 
 def gate(tx: Connection) -> Gate:
-    """Who is let in now."""
+    """Read the current bans and maintenance mode."""
     known, marks = tx.execute(_BANNED).scalars(), tx.execute(select(bans.c.mark)).scalars()
     return Gate(maintenance_at(tx), frozenset(known), frozenset(marks))
 
 
 def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
-    """Let somebody in no more, also when they are forgotten and come back; False where that was so before."""
+    """Ban a player, even across being forgotten. Return False if they were already banned."""
     theirs = players.c.id == player_id, players.c.banned_at.is_(None)
     tx.execute(update(players).where(*theirs).values(banned_at=now))
     noted = upsert(tx.dialect.name, bans).values(mark=mark, banned_at=now).on_conflict_do_nothing()
@@ -47,7 +47,7 @@ def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
 
 
 def unban(tx: Connection, player_id: int, mark: str) -> bool:
-    """Let somebody in again; False where nobody had banned them."""
+    """Lift a ban. Return False if there was none."""
     theirs = players.c.id == player_id, players.c.banned_at.is_not(None)
     known = tx.execute(update(players).where(*theirs).values(banned_at=None)).rowcount
     return bool(tx.execute(delete(bans).where(bans.c.mark == mark)).rowcount or known)

@@ -17,7 +17,7 @@ _TOLD = ("first_name", "last_name", "username", "language", "seen_at")
 
 @dataclass(frozen=True, slots=True)
 class Person:
-    """Somebody as Telegram describes them."""
+    """A user as Telegram describes them."""
 
     id: int
     first_name: str
@@ -28,11 +28,11 @@ class Person:
 
 @dataclass(frozen=True, slots=True)
 class Player:
-    """Somebody the game knows. The name is shown literally, so escape it.
+    """A stored player. The name is untrusted text and must be escaped.
 
     Attributes:
         mode: the mode they chose in /settings, or None for `DEFAULT_MODE`.
-        daily: the day whose puzzle their plain guesses go to; None for none.
+        daily: the day of the daily that their private guesses go to, if any.
     """
 
     id: int
@@ -47,21 +47,21 @@ class Player:
 
     @property
     def name(self) -> str:
-        """First and last name as Telegram tells them, uncut; may look blank."""
+        """The full name, untruncated. It may look blank."""
         return full_name(self.first_name, self.last_name)
 
     def is_told_as(self, person: Person) -> bool:
-        """Whether Telegram tells the same of them as before."""
+        """Return whether the stored name and language match ``person``."""
         return all(getattr(self, name) == value for name, value in told_of(person).items())
 
 
 def full_name(first: str, last: str | None) -> str:
-    """The two parts of a name as one."""
+    """Join a first and a last name."""
     return f"{first} {last}" if last else first
 
 
 def told_of(person: Person) -> dict[str, Any]:
-    """What Telegram tells of somebody, as it is stored."""
+    """Return a person's name and language as column values."""
     return {
         "first_name": person.first_name,
         "last_name": person.last_name,
@@ -71,11 +71,11 @@ def told_of(person: Person) -> dict[str, Any]:
 
 
 def seen(tx: Connection, person: Person, now: datetime, *, private: bool = True) -> Player:
-    """The player behind ``person``, met now: created or brought up to date.
+    """Create or update the player for ``person``, and return them.
 
     Args:
-        private: they wrote to the bot itself, so it may write to them again; who blocked it can still be met
-            in a group.
+        private: they wrote in private, so they are reachable again. A player who has blocked the bot can still
+            be seen in a group.
     """
     told = told_of(person) | {"seen_at": now}
     met = tx.execute(_meet(tx.dialect.name, private), {"id": person.id, "created_at": now, **told})
@@ -84,19 +84,19 @@ def seen(tx: Connection, person: Person, now: datetime, *, private: bool = True)
 
 
 def known_player(tx: Connection, player_id: int) -> Player | None:
-    """Somebody as they were last seen; None of whoever is not known."""
+    """Return a stored player, or None."""
     columns = [players.c[name] for name in Player.__dataclass_fields__]
     row = tx.execute(select(*columns).where(players.c.id == player_id)).one_or_none()
     return None if row is None else Player(**row._mapping)
 
 
 def is_known(tx: Connection, player_id: int) -> bool:
-    """Whether they have ever written to this bot."""
+    """Return whether a player is stored."""
     return tx.scalar(select(players.c.id).where(players.c.id == player_id)) is not None
 
 
 def unreachable(tx: Connection, player_id: int, now: datetime) -> None:
-    """Note that the player takes no messages; kept until they write in private again. An unknown id is fine."""
+    """Mark a player as unreachable until they next write in private. An unknown id is ignored."""
     tx.execute(
         update(players)
         .where(players.c.id == player_id, players.c.unreachable_at.is_(None))
@@ -106,7 +106,7 @@ def unreachable(tx: Connection, player_id: int, now: datetime) -> None:
 
 @cache
 def _meet(dialect: str, private: bool) -> Any:
-    """Write a person down, or what has changed about them; what else is known of them."""
+    """Build the upsert of a player, which returns the columns that it does not set."""
     met = upsert(dialect, players)
     changed = {name: met.excluded[name] for name in _TOLD}
     if private:

@@ -1,8 +1,8 @@
-"""Pseudonyms: who stands where somebody was who wants to be forgotten, in games that are others' too.
+"""Pseudonyms, which replace a forgotten player in games that they shared with others.
 
-To be forgotten is no way to new guesses and hints. For as long as a game of several is open, a mark says whose place a
-pseudonym has there. It is made of the person's id with a key that the database does not have, so it tells nothing to
-whoever reads the rows; only when the same person writes again is the same mark made, and they go on where they were.
+Being forgotten must not grant new guesses or hints. While a shared game is open, a mark links the pseudonym to the
+person. It is an HMAC of their id with a key that the database does not hold, so the rows reveal nothing. If the
+same person writes again, the same mark is computed and they continue where they were.
 """
 
 from __future__ import annotations
@@ -21,31 +21,31 @@ from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, vo
 # Telegram's ids, of people and of chats, are not below this: they have 52 bits.
 LOWEST_CHAT = -(1 << 53)
 _MANY = 1 << 60
-# Nobody at all: who opens the rounds that begin by themselves.
+# The opener of games that start automatically.
 NOBODY = LOWEST_CHAT - 1 - _MANY
 
 
 def pseudonym() -> int:
-    """An id that tells nothing of whose it is, and that nobody has."""
+    """Return a random id outside Telegram's range."""
     return LOWEST_CHAT - 1 - secrets.randbelow(_MANY)
 
 
 def is_pseudonym(id: int) -> bool:
-    """True of an id made here: neither a person nor a chat, and nothing can be sent to it."""
+    """Return whether an id is a pseudonym, to which no message can be sent."""
     return id < LOWEST_CHAT
 
 
 def mark_of(player_id: int, key: bytes) -> str:
-    """The same for a person each time, and nothing to whoever has no ``key``."""
+    """Return a stable hash of a player's id that cannot be linked to them without ``key``."""
     return hmac.new(key, f"codemojex pseudonym {player_id}".encode(), hashlib.sha256).hexdigest()
 
 
-# What somebody has spent in a game, and how far they are in it.
+# A player's progress in a game.
 _SPENT = (guesses, hints, votes, drafts)
 
 
 def keep(tx: Connection, player_id: int, nobody: int, mark: str) -> None:
-    """Remember which open games ``nobody`` takes over from a person, before they do."""
+    """Record the open games in which the pseudonym ``nobody`` is about to replace a player."""
     played = union(*(select(table.c.game_id).where(table.c.player_id == player_id) for table in _SPENT))
     still_open = select(games.c.id).where(games.c.id.in_(played), games.c.state == IS_OPEN)
     kept = [{"game_id": id, "player_id": nobody, "mark": mark} for id in tx.execute(still_open).scalars()]
@@ -54,7 +54,7 @@ def keep(tx: Connection, player_id: int, nobody: int, mark: str) -> None:
 
 
 def take_back(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
-    """Give somebody who has just been met the places they had in games that are still open."""
+    """Restore a returning player's guesses, hints, votes and drafts in games that are still open."""
     left = list(tx.execute(_MARKED, {"mark": mark}).scalars())
     if not left:
         return
@@ -67,7 +67,7 @@ def take_back(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
 
 
 def any_left(tx: Connection) -> bool:
-    """Whether somebody who is met now may have a place to take back."""
+    """Return whether any forgotten player has something to restore."""
     return bool(tx.execute(_ANY).scalar_one())
 
 

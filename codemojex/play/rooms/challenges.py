@@ -1,7 +1,7 @@
-"""Challenges: the sealed code of a game somebody played alone, opened again by a friend.
+"""Challenges, which let a friend play the secret of a finished solo game.
 
-Secret and nonce are those of the first game, and so is the commitment. Nobody gets a code twice, and only games
-played alone are passed on: what a group or a room was told, everybody there may know.
+The secret, the nonce and so the commitment are those of the original game. No player gets a secret twice. Only solo
+games can be shared, because everyone in a group or a room may know its secret.
 """
 
 from __future__ import annotations
@@ -31,12 +31,12 @@ _DRAWS = 5
 
 @dataclass(frozen=True, slots=True)
 class FinishedGame:
-    """How somebody did in a game that is over.
+    """A player's result in a finished game.
 
     Attributes:
-        alone: nobody else played, so the code can be passed on.
-        guesses: of each guess, how many symbols were exactly right and how many right but misplaced.
-        cracked: by the last of them.
+        alone: it was a solo game, so it can be shared as a challenge.
+        guesses: the numbers of exact and misplaced symbols in each guess.
+        cracked: the last guess was correct.
     """
 
     game: GameView
@@ -48,7 +48,7 @@ class FinishedGame:
 
 @dataclass(frozen=True, slots=True)
 class Challenge:
-    """A code that a friend has passed on, and how they did. The name is shown literally, so escape it."""
+    """An accepted challenge, with the challenger's result. The name is untrusted text and must be escaped."""
 
     game: GameView
     player_id: int
@@ -58,7 +58,7 @@ class Challenge:
 
 
 def finished(tx: Connection, player_id: int, game_id: int | None = None) -> FinishedGame | None:
-    """How a person did in this game, or in the last one that was no puzzle of a day; None: there is none."""
+    """Return a player's result in the given game or their last one, dailies excluded; None if there is none."""
     query = _FINISHED if game_id is None else _FINISHED.where(finishes.c.game_id == game_id)
     row = tx.execute(query, {"player": player_id}).first()
     game = None if row is None else games_.game(tx, row.game_id)
@@ -76,7 +76,7 @@ def _opens_again(game: GameView) -> bool:
 
 
 def code_of(tx: Connection, player: Player, game: GameView, now: datetime, dice: Dice) -> str:
-    """What opens the code of a game that ``player`` has finished alone; the same one each time."""
+    """Return the challenge code for a solo game that ``player`` has finished. It is the same on every call."""
     known = select(challenges.c.code).where(challenges.c.game_id == game.id)
     root = tx.execute(_ROOT, {"game": game.id}).scalar_one_or_none() or game.id
     for _ in range(_DRAWS):
@@ -86,19 +86,19 @@ def code_of(tx: Connection, player: Player, game: GameView, now: datetime, dice:
         values = {"code": "".join(dice.sample(ALPHABET, CODE_LENGTH)), "game_id": game.id, "root_id": root}
         made = upsert(tx.dialect.name, challenges).on_conflict_do_nothing()
         tx.execute(made, {**values, "player_id": player.id, "created_at": now})
-    raise TryAgain("every code that was drawn belongs to a challenge already")
+    raise TryAgain("every challenge code drawn is already in use")
 
 
 def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime, dice: Dice) -> Challenge:
-    """Open the same code again, in a game of ``player`` alone and without a clock.
+    """Open a solo game without a time limit, with the secret of a challenge.
 
     Args:
-        room: their private chat.
+        room: the player's private room.
 
     Raises:
-        NoSuchChallenge: nobody has passed on a code by that name.
-        CodeKnown: they have played it already.
-        GameRunning: they have to finish another game first.
+        NoSuchChallenge: there is no challenge with this code.
+        CodeKnown: the player has already played this secret.
+        GameRunning: they must finish their open game first.
     """
     row = tx.execute(_CHALLENGE, {"code": code.upper()}).one_or_none()
     sealed = None if row is None else games_.game(tx, row.game_id)
@@ -152,7 +152,7 @@ _CHALLENGE = (
 
 
 def _known() -> AnySelect:
-    """Whether a person has opened one of the games with a code: the first, or one that a challenge led to."""
+    """Build the query for whether a player opened the original game, or any challenge derived from it."""
     led = select(challenges.c.id).where(challenges.c.root_id == bindparam("root"))
     same = or_(games.c.id == bindparam("root"), games.c.challenge_id.in_(led))
     return select(exists().where(same, games.c.opened_by == bindparam("player")))

@@ -17,11 +17,7 @@ from codemojex.store.schema import finishes, games, rooms
 
 @dataclass(frozen=True, slots=True)
 class Wishes:
-    """What was said of a new game; None where it was left open.
-
-    Attributes:
-        minutes: as in `GameOptions`.
-    """
+    """The options requested for a new game, as in `GameOptions`. None leaves an option open."""
 
     level: Level | None = None
     mode: Mode | None = None
@@ -29,7 +25,7 @@ class Wishes:
     minutes: int | None = None
 
     def before(self, others: Wishes) -> Wishes:
-        """These, and ``others`` where these leave something open."""
+        """Return these wishes, with the open options taken from ``others``."""
         return Wishes(
             self.level or others.level,
             self.mode or others.mode,
@@ -39,7 +35,7 @@ class Wishes:
 
 
 def wishes_said(words: str | None) -> Wishes:
-    """The wishes behind what `games.words` has made of a game; none for None."""
+    """Parse the output of `games.words`. None gives empty wishes."""
     if words is None:
         return Wishes()
     level, mode, theme, *minutes = words.split()
@@ -47,10 +43,10 @@ def wishes_said(words: str | None) -> Wishes:
 
 
 def complete_wishes(tx: Connection, wishes: Wishes, room: Room, player: Player, usual: Wishes) -> GameOptions:
-    """The game that ``player`` gets in ``room`` for ``wishes``.
+    """Return the options of the game that ``player`` gets in ``room``.
 
-    What these leave open is as the group, or else the player, has chosen in /settings; then as ``usual``; then a game
-    of pegs, at the level of the last one there: of the group, or else of the player.
+    Open options come from the settings of the group, or else of the player, and then from ``usual``. The last resort
+    is the default mode and theme, at the level of the group's or the player's last game.
     """
     together = room.chat_id is not None and not room.alone
     if together and room.chat_id is not None:
@@ -63,7 +59,7 @@ def complete_wishes(tx: Connection, wishes: Wishes, room: Room, player: Player, 
 
 
 def _read(chosen: Chosen) -> Wishes:
-    """What was chosen in /settings, as far as it is about games."""
+    """Return the game options among a chat's settings."""
     level, mode, clock = (chosen.get(name) for name in ("level", "mode", "clock"))
     return Wishes(
         None if level is None else Level(level),
@@ -74,13 +70,13 @@ def _read(chosen: Chosen) -> Wishes:
 
 
 def standing_level(tx: Connection, player_id: int) -> Level:
-    """The level of the last game that a player has finished, alone or with friends; before that the first."""
+    """Return the level of the player's last finished game alone or with friends, or the first level."""
     found = tx.execute(_LAST, {"player": player_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
 
 def played_in(tx: Connection, room_id: int) -> Level:
-    """The level of the last game that was played in a group; before that the first."""
+    """Return the level of the last game played in a group, or the first level."""
     found = tx.execute(_LAST_IN, {"room": room_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
@@ -91,7 +87,7 @@ _LAST_IN = (
     .order_by(games.c.id.desc())
     .limit(1)
 )
-# Everybody plays the puzzle of the day, and in a group others choose.
+# Dailies and group games are left out, because the player did not choose their level.
 _LAST = (
     select(games.c.level)
     .join(finishes, finishes.c.game_id == games.c.id)

@@ -1,4 +1,4 @@
-"""Games: opened in a room, one at a time, with their limits. A view of an open game never holds its secret."""
+"""Open and look up games. A room has one open game at most, and the view of an open game never holds its secret."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ from codemojex.store.statements import upsert
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """The limits of a new game and of every player.
+    """The guess limits of new games, and each player's rate limit.
 
     Attributes:
-        alone, group, daily: guesses each: in a chat of one's own, alone or in company, in a group, in the
-            puzzle of a day; None: as many as the level gives.
-        per_second: sustained pace of one player by the times of their messages; 0 turns it off.
-        burst: guesses at once after a quiet time.
+        alone, group, daily: guesses per player in private games (solo or with friends), in groups and in the
+            daily. None uses the level's number.
+        per_second: one player's sustained rate, measured by message dates; 0 disables the limit.
+        burst: the guesses allowed at once after a pause.
     """
 
     alone: int | None = None
@@ -41,7 +41,7 @@ class Limits:
     daily: int | None = None
 
     def of(self, kind: RoomKind, level: Level = Level.NORMAL) -> int:
-        """Guesses each at a level in a room of this kind."""
+        """Return the guesses per player at a level in this kind of room."""
         match kind:
             case RoomKind.DAILY:
                 return self.daily or level.guesses
@@ -52,38 +52,38 @@ class Limits:
 
 
 LEAST_MINUTES, MOST_MINUTES = 1, 24 * 60
-INSTEAD = "instead"  # after `/new`: of the game that is on, which is given up
-NEXT = "next"  # after `/new`: once the game that is on has ended
+INSTEAD = "instead"  # argument of `/new`: give up the open game
+NEXT = "next"  # argument of `/new`: start after the open game
 _MINUTES_TOGETHER = 15
 
 
 class GameState(StrEnum):
-    """Whether guesses are taken."""
+    """Whether a game takes guesses."""
 
     OPEN = "open"
     CLOSED = "closed"
 
 
 class EndReason(StrEnum):
-    """Why a game ended; the word stands in ``games.closed_reason``."""
+    """Why a game ended; stored in ``games.closed_reason``."""
 
     CRACKED = "cracked"
     GAVE_UP = "gave_up"
     CLOCK = "clock"
     OUT_OF_GUESSES = "out_of_guesses"
-    DAY_OVER = "day_over"  # the puzzle of a day that nobody has cracked
-    MOVED = "moved"  # two chats became one, and the other one's game goes on
-    REPLACED = "replaced"  # nobody had played it, and its player wanted another one
+    DAY_OVER = "day_over"  # a daily that was not cracked
+    MOVED = "moved"  # two chats were merged, and the other one's game continues
+    REPLACED = "replaced"  # its player chose another game before guessing
 
 
 @dataclass(frozen=True, slots=True)
 class GameOptions:
-    """What a new game is like.
+    """The options of a new game.
 
     Attributes:
-        minutes: how long the game may take, 1 to 1,440; None: no clock alone, 15 together. The puzzle of a
-            day has no clock: it ends with the day.
-        fixed_secret: local play only; None draws one.
+        minutes: the time limit, 1 to 1,440. None means no limit alone and 15 minutes with others. The daily
+            ignores it and ends with its day.
+        fixed_secret: for local play and challenges; None draws one.
     """
 
     level: Level = Level.NORMAL
@@ -98,7 +98,7 @@ class GameView:
     """A game as a player may see it.
 
     Attributes:
-        guess_limit: guesses each.
+        guess_limit: guesses per player.
         secret, nonce: None until the game is closed.
     """
 
@@ -122,7 +122,7 @@ class GameView:
 
     @property
     def places(self) -> int:
-        """Symbols of its code, and of a guess."""
+        """The length of the code."""
         return self.keyboard.places
 
     @property
@@ -131,7 +131,7 @@ class GameView:
         return self.state is GameState.OPEN
 
     def takes_guesses(self, now: datetime) -> bool:
-        """True while it is open and its time is not up."""
+        """Return whether the game is open and within its time limit."""
         return self.open and (self.closes_at is None or now < self.closes_at)
 
 
@@ -145,11 +145,11 @@ def open_game(
     nonce: str,
     limits: Limits,
 ) -> GameView:
-    """Open a game in ``room``, with as many guesses each as ``limits`` give there.
+    """Open a game in ``room``.
 
     Raises:
-        GameRunning: one is open there already.
-        BadOption: an option cannot be had.
+        GameRunning: the room already has an open game.
+        BadOption: an option is invalid.
     """
     keys = keyboard(options.theme, options.level)
     secret = _secret(options, keys, dice)
@@ -173,45 +173,45 @@ def open_game(
         return as_view(row)
     present = running(tx, room)
     if present is None:
-        raise TryAgain("the game that stood in the way has ended meanwhile")
+        raise TryAgain("the conflicting game has just ended")
     wanted = words(options) if room.alone or room.chat_id is not None else None
     raise GameRunning(present.opened_at, wanted, alone=room.alone)
 
 
 def running(tx: Connection, room: Room) -> GameView | None:
-    """The open game of ``room``, without its secret."""
+    """Return the open game of ``room``, without its secret."""
     return _one(tx, _RUNNING, {"room": room.id})
 
 
 def unplayed(tx: Connection, room: Room) -> int | None:
-    """The open game of ``room``, if nobody has guessed in it and its code can be had by nobody else."""
+    """Return the id of the room's open game if it has no guesses and is not a challenge."""
     return tx.execute(_UNPLAYED, {"room": room.id}).scalar_one_or_none()
 
 
 def plan_next(tx: Connection, room: Room, options: GameOptions) -> bool:
-    """Have a game like this follow the open one of ``room``; False when none is open."""
+    """Schedule a game to follow the room's open one. Return False if none is open."""
     here = games.c.room_id == room.id, games.c.state == IS_OPEN
     planned = update(games).where(*here).values(next=words(options)).returning(games.c.id)
     return tx.execute(planned).one_or_none() is not None
 
 
 def planned(tx: Connection, room: Room) -> str | None:
-    """What was to follow the last closed game of ``room``, in the words of `/new`; None for nothing in particular."""
+    """Return the `words` of the game scheduled to follow the room's last closed game, if any."""
     return tx.execute(_PLANNED, {"room": room.id}).scalar_one_or_none()
 
 
 def latest(tx: Connection, room: Room) -> GameView | None:
-    """The last closed game of ``room``, with secret and nonce."""
+    """Return the last closed game of ``room``, with its secret and nonce."""
     return _one(tx, _LATEST, {"room": room.id})
 
 
 def game(tx: Connection, game_id: int) -> GameView | None:
-    """One game; its secret only when it is closed."""
+    """Return a game by id, with its secret only if it is closed."""
     return _one(tx, _GAME, {"game": game_id})
 
 
 def words(options: GameOptions) -> str:
-    """What to say after `/new` for a game like this."""
+    """Return the arguments of `/new` that give these options."""
     said = [options.level, options.mode, options.theme]
     return " ".join(said if options.minutes is None else [*said, str(options.minutes)])
 
@@ -253,7 +253,7 @@ _OPEN_COLUMNS = (
     games.c.closed_reason,
     games.c.winner_id,
 )
-# The database itself keeps an open game's secret back: what is not read cannot be shown or logged.
+# The query itself withholds an open game's secret, so that it cannot be shown or logged.
 COLUMNS = (
     *_OPEN_COLUMNS,
     case((games.c.state == IS_CLOSED, games.c.secret)).label("secret"),
@@ -294,7 +294,7 @@ _FIELDS = tuple(GameView.__dataclass_fields__)
 
 
 def as_view(row: AnyRow) -> GameView:
-    """A row that has the `COLUMNS` of a game, and perhaps others."""
+    """Convert a row that includes `COLUMNS`."""
     level = Level(row.level)
     return GameView(
         **{

@@ -1,4 +1,4 @@
-"""Link rooms: friends join by a code and each play in their own chat. A person is in one at a time."""
+"""Membership of link rooms, which friends join by a code. A player is in one at most."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from codemojex.store.engine import TryAgain
 from codemojex.store.schema import AnySelect, games, members, players, rooms
 from codemojex.store.statements import upsert
 
-# Without what is taken for something else: 0 and O, 1, I and L.
+# Without the easily confused 0, O, 1, I and L.
 ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
 _DRAWS = 5
@@ -25,14 +25,14 @@ _DRAWS = 5
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """Somebody in a link room. The name is shown literally, so escape it."""
+    """A member of a link room. The name is untrusted text and must be escaped."""
 
     player_id: int
     name: str
 
 
 def open_link(tx: Connection, player: Player, now: datetime, dice: Dice) -> Room:
-    """The link room ``player`` is in; a new one, which they join, when they are in none."""
+    """Return the player's link room, creating and joining one if they are in none."""
     _lock(tx, player.id)
     present = joined(tx, player.id)
     if present is not None:
@@ -43,10 +43,10 @@ def open_link(tx: Connection, player: Player, now: datetime, dice: Dice) -> Room
 
 
 def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
-    """Enter the room with ``code``, in whatever case it was typed, and leave the one before.
+    """Enter the room with ``code``, which is case-insensitive, and leave the previous one.
 
     Raises:
-        NoSuchRoom: no room has this code; the person stays where they were.
+        NoSuchRoom: no room has this code. The player stays where they were.
     """
     row = tx.execute(_coming_in(code.strip().upper())).one_or_none()
     if row is None:
@@ -63,7 +63,7 @@ def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
 
 
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
-    """Leave the link room ``player`` is in; that room, None when they were in none."""
+    """Take the player out of their link room, and return it; None if they were in none."""
     _lock(tx, player.id)
     present = joined(tx, player.id)
     if present is not None:
@@ -73,35 +73,35 @@ def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
 
 
 def owned(tx: Connection, player_id: int) -> tuple[Room, list[Member]] | None:
-    """The link room in which a person decides, and the others there: who has been in it the longest does."""
+    """Return the link room that a player owns, and its other members. The longest-standing member is the owner."""
     room = joined(tx, player_id)
     here = [] if room is None else present(tx, room.id)
     return (room, here[1:]) if room is not None and here[0].player_id == player_id else None
 
 
 def put_out(tx: Connection, player_id: int, now: datetime) -> None:
-    """Have somebody leave the link room they are in; with `change_code`, or they come in again."""
+    """Remove a player from their link room. Call `change_code` too, or they can rejoin."""
     _lock(tx, player_id)
     _go(tx, player_id, now)
 
 
 def wait_for(tx: Connection, room: Room, friends: int | None) -> None:
-    """Have a game begin in a link room as soon as so many are there; None: only when somebody says so."""
+    """Set the number of members at which a game starts automatically; None turns that off."""
     tx.execute(update(rooms).where(rooms.c.id == room.id).values(awaits=friends))
 
 
 def change_code(tx: Connection, room: Room, dice: Dice) -> str:
-    """A new code for a link room; nobody comes in by the one before."""
+    """Give a link room a new code, which invalidates the old one."""
     for _ in range(_DRAWS):
         code = _draw(dice)
         if tx.execute(_LINK.where(rooms.c.code == code)).first() is None:
             tx.execute(update(rooms).where(rooms.c.id == room.id).values(code=code, title=code))
             return code
-    raise TryAgain("every code that was drawn belongs to a room already")
+    raise TryAgain("every room code drawn is already in use")
 
 
 def _draw(dice: Dice) -> str:
-    """A code with letters and digits: typed without a command, either alone may be a guess."""
+    """Draw a code with both letters and digits, because either alone could be read as a guess."""
     while True:
         code = "".join(dice.sample(ALPHABET, CODE_LENGTH))
         if not (code.isalpha() or code.isdigit()):
@@ -109,8 +109,8 @@ def _draw(dice: Dice) -> str:
 
 
 def _close_unused(tx: Connection, room: Room) -> None:
-    """Delete a link room that nobody is in and nobody has played in."""
-    # Whoever is about to come in has the row, and is seen after that.
+    """Delete a link room that has no members and no games."""
+    # A joining player holds this row, so the check below sees them.
     tx.execute(select(rooms.c.id).where(rooms.c.id == room.id).with_for_update())
     used = or_(
         exists().where(members.c.room_id == room.id, _PRESENT), exists().where(games.c.room_id == room.id)
@@ -121,13 +121,13 @@ def _close_unused(tx: Connection, room: Room) -> None:
 
 
 def joined(tx: Connection, player_id: int) -> Room | None:
-    """The link room a person is in."""
+    """Return the link room that a player is in."""
     row = tx.execute(_JOINED, {"player": player_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
 def present(tx: Connection, room_id: int) -> list[Member]:
-    """Who is in a link room, in the order in which they came."""
+    """Return the members of a link room, in the order in which they joined."""
     query = (
         select(players.c.id, players.c.first_name, players.c.last_name)
         .join(members, members.c.player_id == players.c.id)
@@ -138,7 +138,7 @@ def present(tx: Connection, room_id: int) -> list[Member]:
 
 
 def chats_of(tx: Connection, room_id: int) -> list[int]:
-    """The private chats of those who are in a link room; Telegram gives each the id of its person."""
+    """Return the members' private chat ids, which equal their player ids."""
     return [member.player_id for member in present(tx, room_id)]
 
 
@@ -150,24 +150,24 @@ _JOINED = _LINK.join(members, members.c.room_id == rooms.c.id).where(
 
 
 def _coming_in(code: str) -> AnySelect:
-    """The room with a code, which stays for as long as the transaction does."""
+    """Build the query for the room with a code, locked against deletion."""
     return _LINK.where(rooms.c.code == code).with_for_update(read=True, key_share=True)
 
 
 def _lock(tx: Connection, player_id: int) -> None:
-    """Hold the person's row: two joins of one person, in two processes, happen one after the other."""
+    """Lock the player's row, so that two joins from different processes are serialized."""
     tx.execute(select(players.c.id).where(players.c.id == player_id).with_for_update(key_share=True))
 
 
 def _open(tx: Connection, now: datetime, dice: Dice) -> Room:
     for _ in range(_DRAWS):
         code = _draw(dice)
-        # The title is no person's name: it would outlive their wish to be forgotten.
+        # The title must not be a person's name, which would survive their being forgotten.
         values = {"kind": RoomKind.LINK, "title": code, "code": code, "created_at": now}
         id = tx.execute(_found(tx.dialect.name), values).scalar_one_or_none()
         if id is not None:
             return Room(id, RoomKind.LINK, None, 0, code, code)
-    raise TryAgain("every code that was drawn belongs to a room already")
+    raise TryAgain("every room code drawn is already in use")
 
 
 def _enter(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
@@ -182,13 +182,13 @@ def _go(tx: Connection, player_id: int, now: datetime) -> None:
 
 @cache
 def _found(dialect: str) -> Any:
-    """A room with a code of its own; no row comes back where the code is taken."""
+    """Build the insert of a room, which returns no row if the code is taken."""
     return upsert(dialect, rooms).on_conflict_do_nothing(index_elements=["code"]).returning(rooms.c.id)
 
 
 @cache
 def _come(dialect: str) -> Any:
-    """Come into a room, for the first time or again."""
+    """Build the upsert of a membership."""
     coming = upsert(dialect, members)
     again = {"joined_at": coming.excluded.joined_at, "left_at": null()}
     return coming.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=again)

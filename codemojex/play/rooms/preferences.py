@@ -23,22 +23,22 @@ from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES
 from codemojex.store.schema import AnyRow, chats, players
 from codemojex.store.statements import listed
 
-# Name of a setting -> the word that was chosen; what is missing was not.
+# The chosen value of each setting, by name. Settings that were never changed are missing.
 Chosen = Mapping[str, str]
 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """Something that can be chosen.
+    """One setting.
 
     Attributes:
-        name: what it is called after `/settings`.
-        words: what it can be, in the order of its buttons, each with what is stored for it.
-        default: the word that holds until another is chosen.
-        column: a column of its own in `players` or `chats`; None: it stands in their column `settings`.
-        of_topic: each topic of a forum may have its own, and else has that of the group.
-        inherited: False: a topic that has chosen none has the default, whatever the group has.
-        other: the proper form of a word that has no button; None of one that is none.
+        name: its name after `/settings`.
+        words: its values in button order, each mapped to its stored form.
+        default: the value until another is chosen.
+        column: its own column in `players` or `chats`; None to store it in their ``settings`` JSON.
+        of_topic: each forum topic may have its own value.
+        inherited: a topic without its own value uses the group's, rather than the default.
+        other: normalizes a value that has no button; returns None if it is invalid.
     """
 
     name: str
@@ -50,12 +50,12 @@ class Setting:
     other: Callable[[str], str | None] = lambda _: None
 
     def word(self, typed: str) -> str | None:
-        """The word that somebody means; None where this cannot be that."""
+        """Return the normalized form of a typed value; None if it is invalid."""
         low = typed.lower()
         return low if low in self.words else self.other(typed)
 
     def word_of(self, stored: object) -> str | None:
-        """The word for what is stored; None for nothing, and for what an earlier version knew."""
+        """Return the value for a stored form; None if it is unset or no longer valid."""
         if stored is None:
             return None
         known = next((word for word, value in self.words.items() if value == stored), None)
@@ -91,7 +91,7 @@ PERSONAL = _table_of(
     Setting("reader", _words(["off", "on"]), "off"),
     Setting("news", _words(["on", "off"]), "on"),
 )
-"""What a person can choose for themselves."""
+"""The settings of a player."""
 
 SHARED = _table_of(
     Setting("level", _words(Level), Level.FIRST, of_topic=True),
@@ -107,29 +107,29 @@ SHARED = _table_of(
     Setting("clean", _words(["off", "on"]), "off"),
     Setting("language", _words(LANGUAGES), LANGUAGES[0], column="locale"),
 )
-"""What the admins of a group can choose for it."""
+"""The settings of a group, which only its admins can change."""
 
 
 def settings_of(chat_id: int) -> Mapping[str, Setting]:
-    """What can be chosen in a chat: a person's own, or a group, whose id is below 0."""
+    """Return the settings that a chat has. Groups have negative ids."""
     return PERSONAL if chat_id > 0 else SHARED
 
 
 def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
-    """What was chosen in a chat; in a topic of it, what holds there. Nothing where nobody is known."""
+    """Return the chosen values that apply in a chat or topic; empty for an unknown chat."""
     row = tx.execute(_row(_table(chat_id)), {"id": chat_id}).one_or_none()
     return {} if row is None else words_in(row, settings_of(chat_id), thread_id)
 
 
 class _Kept(Protocol):
-    """Whatever holds what was chosen, as JSON."""
+    """Anything with a ``settings`` JSON column."""
 
     @property
     def settings(self) -> str | None: ...
 
 
 def words_in(row: AnyRow, settings: Mapping[str, Setting], thread_id: int = 0) -> dict[str, str]:
-    """What a row of `players` or `chats` says was chosen."""
+    """Return the chosen values in a row of `players` or `chats`."""
     kept = json.loads(row.settings or "{}")
     kept |= {name: row._mapping[each.column] for name, each in settings.items() if each.column is not None}
     found = {name: _word_in(kept, setting, thread_id) for name, setting in settings.items()}
@@ -137,7 +137,7 @@ def words_in(row: AnyRow, settings: Mapping[str, Setting], thread_id: int = 0) -
 
 
 def _word_in(kept: Mapping[str, Any], setting: Setting, thread_id: int) -> str | None:
-    """The word of one setting among those that were chosen."""
+    """Return the chosen value of one setting."""
     stored = kept.get("topics", {}).get(str(thread_id), {}).get(setting.name) if setting.of_topic else None
     if stored is None and (setting.inherited or not thread_id):
         stored = kept.get(setting.name)
@@ -145,10 +145,10 @@ def _word_in(kept: Mapping[str, Any], setting: Setting, thread_id: int) -> str |
 
 
 def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id: int = 0) -> None:
-    """Choose for a chat, or for a topic of it. Who may do that, the caller knows.
+    """Store a value for a chat or topic. The caller checks permission.
 
     Args:
-        word: as `Setting.word` gives it.
+        word: a result of `Setting.word`.
     """
     table, value = _table(chat_id), setting.words.get(word, word)
     here = update(table).where(table.c.id == chat_id)
@@ -156,7 +156,7 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
     if setting.column is not None and not topic:
         tx.execute(here.values({setting.column: value}))
         return
-    # The row is held: of two who choose at once, neither takes back what the other has chosen.
+    # Lock the row, so that concurrent changes do not overwrite each other.
     before = select(table.c.settings).where(table.c.id == chat_id).with_for_update()
     kept = json.loads(tx.execute(before).scalar_one_or_none() or "{}")
     place = kept.setdefault("topics", {}).setdefault(str(topic), {}) if topic else kept
@@ -165,12 +165,12 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
 
 
 def opened_by_admins(tx: Connection, ids: Collection[int]) -> set[int]:
-    """Those of these groups in which only admins begin games."""
+    """Return those of these groups in which only admins may start games."""
     return {row.id for row in tx.execute(_KEPT, {"ids": ids}) if is_chosen(row, "start", "admins")}
 
 
 def is_chosen(group: _Kept, name: str, word: str, thread_id: int = 0) -> bool:
-    """Whether a group, or a topic of it, has chosen this word, which is not the default."""
+    """Return whether a group or topic has chosen ``word``, which must not be the default."""
     if group.settings is None:
         return False
     return _word_in(json.loads(group.settings), SHARED[name], thread_id) == word

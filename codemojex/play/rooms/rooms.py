@@ -1,6 +1,4 @@
-"""Rooms: where a game is played. A private chat, a group, one topic of a forum, a circle of friends who each
-play in their own chat, or the puzzle of a day.
-"""
+"""Rooms, where games are played: a private chat, a group, a forum topic, a circle of friends, or a daily."""
 
 from __future__ import annotations
 
@@ -17,7 +15,7 @@ from codemojex.store.statements import upsert
 
 
 class RoomKind(StrEnum):
-    """Who can be in a room."""
+    """The kind of a room, which decides who can play in it."""
 
     PRIVATE = "private"
     GROUP = "group"
@@ -31,8 +29,8 @@ class ChatRef:
     """A chat as Telegram describes it.
 
     Attributes:
-        type: Telegram's word: private, group, supergroup.
-        thread_id: the forum topic; None or 0 for none.
+        type: ``private``, ``group`` or ``supergroup``.
+        thread_id: the topic; None or 0 if there is none.
     """
 
     id: int
@@ -43,13 +41,13 @@ class ChatRef:
 
 @dataclass(frozen=True, slots=True)
 class Room:
-    """A place where at most one game is open.
+    """A place with at most one open game.
 
     Attributes:
-        chat_id: None where the players sit in chats of their own: link and daily.
-        code: of a link room, what friends join it by.
-        day: of a daily room, its local date, YYYY-MM-DD.
-        awaits: of a link room, how many have to be there for a game to begin by itself; None: nobody has said.
+        chat_id: None for link and daily rooms, whose players are in their private chats.
+        code: the code that friends join a link room by.
+        day: the local date of a daily room, as YYYY-MM-DD.
+        awaits: the number of members at which a link room starts a game automatically, if set.
     """
 
     id: int
@@ -63,7 +61,7 @@ class Room:
 
     @property
     def alone(self) -> bool:
-        """True where one person plays."""
+        """Whether this is one player's private room."""
         return self.kind is RoomKind.PRIVATE
 
     @property
@@ -73,12 +71,12 @@ class Room:
 
 
 def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
-    """The room of ``chat``, created when it is new, under its present title. A group is noted as a chat, too.
+    """Return the room of ``chat``, creating it or updating its title. A group is also stored as a chat.
 
-    A message from before a group became a supergroup enters the supergroup's room: its game goes on there.
+    A message from before a group became a supergroup enters the supergroup's room, where its game continues.
     """
     title, chat_id = chat.title or "", chat.id
-    # The topics of a private chat are one person's: whichever they write in, they play one game.
+    # All topics of a private chat share one room.
     thread_id = 0 if chat.type == "private" else chat.thread_id or 0
     kind = RoomKind.PRIVATE if chat.type == "private" else RoomKind.TOPIC if thread_id else RoomKind.GROUP
     if kind is not RoomKind.PRIVATE:
@@ -89,16 +87,16 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
 
 
 def met(tx: Connection, group: ChatRef, now: datetime) -> int:
-    """Note a group the bot is in, under its present title; it is reachable again.
+    """Store a group with its current title, and mark it as reachable.
 
     Returns:
-        Its id: another one when it has become a supergroup since.
+        Its id, or the supergroup's if it has been migrated.
     """
     told = {"kind": group.type, "title": group.title or ""}
     known = tx.execute(_KNOWN, {"chat": group.id}).one_or_none()
     if known is not None and known.moved_to is not None:
         return int(known.moved_to)
-    # Most messages change nothing about their group, and then nothing is written.
+    # Most messages change nothing about their group, so skip the write.
     if (
         known is None
         or known.unreachable_at is not None
@@ -109,29 +107,29 @@ def met(tx: Connection, group: ChatRef, now: datetime) -> int:
 
 
 def is_in(tx: Connection, chat_id: int) -> bool:
-    """Whether the bot is in a group, as far as it was told."""
+    """Return whether the bot is known to be in a group."""
     known = tx.execute(_KNOWN, {"chat": chat_id}).one_or_none()
     return known is not None and known.unreachable_at is None and known.moved_to is None
 
 
 def sees(tx: Connection, chat_id: int, everything: bool) -> None:
-    """Note whether the bot is shown every message of a group. An unknown id is fine."""
+    """Record whether the bot receives every message in a group. An unknown id is ignored."""
     tx.execute(update(chats).where(chats.c.id == chat_id).values(sees_all=everything))
 
 
 def sees_all(tx: Connection, chat_id: int) -> bool:
-    """Whether the bot is shown every message of a group, as far as it was told."""
+    """Return whether the bot is known to receive every message in a group."""
     return bool(tx.execute(_SEES_ALL, {"chat": chat_id}).scalar_one_or_none())
 
 
 def unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
-    """Note that the bot is not in the group any more; kept until it is met again. An unknown id is fine."""
+    """Mark a group as unreachable until it is seen again. An unknown id is ignored."""
     gone = chats.c.id == chat_id, chats.c.unreachable_at.is_(None)
     tx.execute(update(chats).where(*gone).values(unreachable_at=now))
 
 
 def met_in_private(tx: Connection, person_id: int) -> bool:
-    """Whether somebody has written to the bot in private, and not blocked it since: it may write to them."""
+    """Return whether a person has written to the bot in private and has not blocked it since."""
     # Telegram gives a private chat the id of the person in it.
     query = (
         select(rooms.c.id)
@@ -143,7 +141,7 @@ def met_in_private(tx: Connection, person_id: int) -> bool:
 
 
 def room(tx: Connection, room_id: int) -> Room | None:
-    """One room."""
+    """Return a room by id."""
     row = tx.execute(select(*COLUMNS).where(rooms.c.id == room_id)).one_or_none()
     return None if row is None else as_room(row)
 
@@ -161,14 +159,14 @@ COLUMNS = (
 
 
 def as_room(row: AnyRow) -> Room:
-    """A row of `COLUMNS`."""
+    """Convert a row of `COLUMNS`."""
     kind = RoomKind(row.kind)
     return Room(row.id, kind, row.chat_id, row.thread_id, row.title, row.code, row.day, row.awaits)
 
 
 @cache
 def _enter(dialect: str) -> Any:
-    """Write a room down, or its new title; its id."""
+    """Build the upsert of a room, which returns its id."""
     entered = upsert(dialect, rooms)
     changed = {"title": entered.excluded.title}
     here = ["chat_id", "thread_id"]
@@ -177,7 +175,7 @@ def _enter(dialect: str) -> Any:
 
 @cache
 def _meet(dialect: str) -> Any:
-    """Write a group down, or what has changed about it."""
+    """Build the upsert of a group."""
     found = upsert(dialect, chats)
     changed = {"kind": found.excluded.kind, "title": found.excluded.title, "unreachable_at": null()}
     return found.on_conflict_do_update(index_elements=["id"], set_=changed)
