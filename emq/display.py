@@ -63,6 +63,7 @@ def rate_words(rate: Rate | None) -> str:
 
 NO_WORKER = "Is a worker running?"
 
+_STUCK_PARENT_MS = 3_600_000
 _IDLE_MS = 5_000
 """A running worker reacts within two seconds, so a longer delay suggests that there is none."""
 
@@ -80,6 +81,11 @@ def notes(queue: str, counts: Counts, ages: Ages, *, paused: bool, rated: bool) 
         notes.append(f"A scheduled job was due {age(ages.overdue)} ago. {NO_WORKER}")
     if (ages.lapsed or 0) > _IDLE_MS:
         notes.append(f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER}")
+    if (ages.parents or 0) > _STUCK_PARENT_MS and not (counts.waiting or counts.active or counts.scheduled):
+        notes.append(
+            f"A parent has waited {age(ages.parents)} for children that are dead, in other queues or were never "
+            f"enqueued. See `emq browse {queue} parents`."
+        )
     if counts.dead:
         notes.append(f"The queue has dead letters. See `emq dead {queue}`.")
     return notes

@@ -43,9 +43,9 @@ class Keyspace:
     """
 
     __slots__ = (
-        "active", "base", "cron", "dead", "events", "gactive", "glimit", "grate", "groups", "gweight", "lanes",
-        "meta", "outbox", "own_wake", "parents", "paused", "pending", "poison", "queue", "repeat", "resting",
-        "ring", "row", "schedule", "turn", "wake",
+        "active", "base", "cancels", "cron", "dead", "events", "gactive", "glimit", "gordered", "grate", "groups",
+        "gweight", "lanes", "meta", "outbox", "own_wake", "parents", "paused", "pending", "poison", "queue", "repeat",
+        "resting", "ring", "row", "schedule", "turn", "wake",
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
@@ -72,6 +72,7 @@ class Keyspace:
         self.glimit: str = base + "glimit"
         self.gactive: str = base + "gactive"
         self.gweight: str = base + "gweight"
+        self.gordered: str = base + "gordered"
         self.grate: str = base + "grate"
         self.groups: str = base + "groups"
         self.turn: str = base + "turn"
@@ -79,6 +80,7 @@ class Keyspace:
         self.own_wake: str = base + "wake:emq"
         self.parents: str = base + "parents"
         self.outbox: str = base + "flow:outbox"
+        self.cancels: str = base + "flow:cancels"
         self.poison: str = base + "flow:poison"
 
     def __repr__(self) -> str:

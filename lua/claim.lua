@@ -16,22 +16,23 @@ ARGV   1 lease      int     ms from now
        4 review     int     1 if the caller runs suspects alone, so that expired leases can be excused; else 0
 BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields
        meta         hash    `paused` stops claims; `rate`, and `lane_rates` where a lane has one
-       g:<group>:pending zset the lane
-       paused       set     parked groups
+       g:<group>:pending zset waiting jobs of a lane
+       paused       set     paused groups
        groups       set     groups whose lane has jobs
        glimit       hash    limit of the group
-       gactive      hash    in-flight count of the group, also of one whose job waited in pending
+       gactive      hash    in-flight count of the group
        gweight      hash    jobs a turn
        grate        hash    rate of the group
        taken        string  what was handed out lately, where the queue has a rate
        taken:<group> string the same of a lane
        resting      zset    lanes that their rates hold back, and until when
        turn         string  the turn that was cut short: what is left of it, and whose it is
-       metrics:dropped hash members that had no row
-       schedule     zset    asked whether anything will come up
-       flow:outbox  list    asked whether a parent is to hear something
-       wake:emq     list    one token when work is left and nobody was told, none when there is no work
-       wake         list    none when no lane can be served
+       metrics:dropped hash the count of members without a row
+       schedule     zset    delayed jobs
+       flow:outbox  list    signals for parents in other queues
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {{id, payload, attempts, group, uncounted, strikes} ...}  served, lanes first; 3 or 5 fields if the rest are empty
        {}                   paused
        {ms}                 none served: rates hold jobs back, and let the next through in ms

@@ -1,35 +1,36 @@
 --[[
-complete: holders are done; their jobs leave the queue. What one is refused for costs the others nothing. A row that says
-`completed` and no more stays for a while, so that whoever sends the job again hears of it.
+complete: finish claimed jobs. An error on one job does not affect the others.
 
-Those in flight are read one after the other and written together: what is deleted together cannot be lost half-way, as
-what is put in together could.
+Each job leaves a `completed` marker for `remember` ms, so that sending it again is a duplicate. Active jobs are checked one
+by one and deleted together.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 base       string  emq:{q}:
 ARGV   1 remember   int     ms that the id stays taken; 0: it is free at once
        2.. id, token        pairs: the job, and the fence returned by its claim, then what came of the work after a space
-BUILT  job:<id>     hash    the job, or its parent, which may be claimed once it has heard of its last child
-       job:<id>:logs list   its log goes with it, and what it heard of its own children:
-       job:<id>:dependencies string how many a parent still waits for
-       job:<id>:processed hash child -> what came of it
-       job:<id>:failed hash child -> why it died, and the parent with it
-       job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
-       flow:outbox  list    what a parent in another queue is to hear
+BUILT  job:<id>     hash    the job, or its parent
+       job:<id>:logs list its log
+       job:<id>:dependencies string how many children a parent still waits for
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:outbox  list    signals for parents in other queues
        parents      zset    parents that wait for their children
-       pending      zset    where the id waits again after its lease was reaped
-       g:<group>:pending zset the same for a job with a group
+       pending      zset    waiting jobs without a lane
+       g:<group>:pending zset waiting jobs of a lane
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when the group comes back into the rota, or a parent heard
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
-       dead         zset    where a parent goes whose child died
-       de:<dedup>   string  the natural key that it had
-       metrics:completed hash the count
-       metrics:failed hash  the count
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       dead         zset    dead letters
+       de:<dedup>   string  the job that holds a natural key
+       metrics:completed hash the count of completed jobs
+       metrics:failed hash the count of dead-lettered jobs
+       schedule     zset    delayed jobs
 REPLY  {settlement ...}     one for each pair, in input order; a server's own error on one is its settlement
        1                    completed
        0                    no job: no row, or it was completed
@@ -46,7 +47,7 @@ local remember = ARGV[1]
 -- include: ended
 
 if not whole(remember) then
-  return redis.error_reply('EMQARG remember is a whole number of ms')
+  return redis.error_reply('EMQARG remember must be a whole number of ms')
 end
 
 -- Asked for all at once: a job that an earlier pair has settled has no row any more, and that is asked first.
@@ -88,23 +89,18 @@ local function note_completed(rows)
   end
 end
 
--- A server makes the functions of a script anew for each call, so these are made when a job needs them.
-local function make_flow()
-  -- include: flow
-  -- include: beside
-  return { tell_parent = tell_parent, beside = beside }
-end
+local signal_parent
 
-local flow
-
--- The parent of a job hears what came of it while the job is still there: where that is refused half-way, it hears again.
+-- Signal the parent while the child still exists, so that a step that is refused half-way can be repeated.
 local function tell_parent_of(id, result)
-  if not flow then
-    flow = make_flow()
-    -- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
+  if not signal_parent then
+    -- Included here because a server defines a script's functions on every call, and most jobs have no parent.
+    -- include: flow
+    signal_parent = tell_parent
+    -- A server that is out of memory rejects a script's first write only if that write can allocate.
     redis.call('PERSIST', base .. 'job:' .. id)
   end
-  flow.tell_parent(base, id, 'done', result or id)
+  signal_parent(base, id, 'done', result or id)
 end
 
 -- A job that its holder is done with leaves the queue. The row first: a step that is refused half-way leaves a member
@@ -112,10 +108,10 @@ end
 local function finish(id, group, place, may_have_more, result)
   local row, dedup = base .. 'job:' .. id, nil
   if may_have_more then
-    flow = flow or make_flow()
+    -- include: discard
     dedup = redis.call('HGET', row, 'dedup')
-    redis.call('DEL', row, flow.beside(base, id))
-    redis.pcall('ZREM', base .. 'parents', id) -- where a foreign client let it go
+    discard(base, id, remember)
+    redis.pcall('ZREM', base .. 'parents', id) -- still listed if EchoMQ released it
   else
     redis.call('DEL', row, base .. 'job:' .. id .. ':logs')
   end

@@ -1,7 +1,7 @@
 --[[
-dead_purge: jobs that died before a moment are gone, with all they had; their parents go on without them.
+dead_purge: delete the dead letters that died before a given time. Each follows its on_death as a lost child.
 
-When a job died is in its row, and true if its last claim ended there; one that a foreign client buried is as old as its id.
+`dead_at` is the time of death only if the last claim ended the job. A job that EchoMQ dead-lettered is as old as its id.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 base       string  emq:{q}:
@@ -10,23 +10,24 @@ ARGV   1 before     int     unix ms
        3 after      string  go on after this id; '' at the beginning
        4 limit      int     look at so many, 1 to 1000
 BUILT  job:<id>     hash    dead_at, which is its last holder's where `spent` is `attempts`; and the parent
-       job:<id>:logs list   its log
+       job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
-       job:<id>:processed hash child -> what came of it
-       job:<id>:failed hash child -> why it died, and the parent with it
-       job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
-       flow:outbox  list    what a parent in another queue is to hear
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:outbox  list    signals for parents in other queues
        parents      zset    parents that wait for their children
-       pending      zset    where a parent waits that waited for this child alone
-       metrics:failed hash  not touched here: no parent dies of this
-       g:<group>:pending zset the same in its lane
-       gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
-       groups     set     groups whose lane has jobs
-       wake:emq     list    one token when a parent heard
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       pending      zset    waiting jobs without a lane
+       metrics:failed hash the count of dead-lettered jobs
+       g:<group>:pending zset waiting jobs of a lane
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {removed, looked, last}  how many are gone, how many were looked at, the last id of these
        EMQARG               before or limit is malformed
 ]]
@@ -35,12 +36,17 @@ local before, first, after, limit = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
 -- include: flow
--- include: beside
+-- include: discard
 
 before, limit = whole(before), positive(limit)
 if not before or not limit or limit > 1000 then
-  return redis.error_reply('EMQARG a moment is a whole number of ms, a limit one from 1 to 1000')
+  return redis.error_reply('EMQARG before must be a whole number of ms, and limit one from 1 to 1000')
 end
+
+-- include: clock
+
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
+redis.call('PERSIST', dead)
 
 local from = after == '' and '-' or '(' .. after
 local members = redis.call('ZRANGEBYLEX', dead, from, '+', 'LIMIT', 0, digits(limit))
@@ -54,8 +60,8 @@ for at = 1, #members do
   end
   if old then
     if branded(id) then
-      tell_parent(base, id, 'removed', '')
-      redis.call('DEL', base .. 'job:' .. id, beside(base, id))
+      tell_parent(base, id, 'lost', 'it was deleted from the dead letters', now)
+      discard(base, id)
     end
     redis.call('ZREM', dead, id)
     removed = removed + 1

@@ -1,28 +1,29 @@
 --[[
-dead_remove: a dead job is gone, with all it had; its parent goes on without it.
+dead_remove: delete a dead letter. It follows its on_death as a lost child.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job
        3 base       string  emq:{q}:
 ARGV   1 id         string
 BUILT  job:<id>     hash    its parent
-       job:<id>:logs list   its log
+       job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
-       job:<id>:processed hash child -> what came of it
-       job:<id>:failed hash child -> why it died, and the parent with it
-       job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
-       flow:outbox  list    what a parent in another queue is to hear
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:outbox  list    signals for parents in other queues
        parents      zset    parents that wait for their children
-       pending      zset    where a parent waits that waited for this child alone
-       metrics:failed hash  not touched here: no parent dies of this
-       g:<group>:pending zset the same in its lane
-       gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
-       groups     set     groups whose lane has jobs
-       wake:emq     list    one token when a parent heard
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       pending      zset    waiting jobs without a lane
+       metrics:failed hash the count of dead-lettered jobs
+       g:<group>:pending zset waiting jobs of a lane
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                    gone
        0                    no row
        EMQSTATE             it is not dead
@@ -32,7 +33,7 @@ local id = ARGV[1]
 
 -- include: number
 -- include: flow
--- include: beside
+-- include: discard
 
 if not redis.call('ZSCORE', dead, id) then
   if redis.call('HEXISTS', row, 'attempts') == 0 then
@@ -40,7 +41,12 @@ if not redis.call('ZSCORE', dead, id) then
   end
   return redis.error_reply('EMQSTATE the job is not dead')
 end
-tell_parent(base, id, 'removed', '')
-redis.call('DEL', row, beside(base, id))
+
+-- include: clock
+
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
+redis.call('PERSIST', dead)
+tell_parent(base, id, 'lost', 'it was deleted from the dead letters', now)
+discard(base, id)
 redis.call('ZREM', dead, id)
 return 1

@@ -1,7 +1,7 @@
 --[[
-dead_requeue: a dead job waits again, in the lane it came from, with all its attempts before it; its history stays.
+dead_requeue: return a dead job to its lane or to pending, with all its attempts. Its history is kept.
 
-A parent waits for its children again, if any are left. Those that died are to be requeued, too.
+A parent with unfinished children waits for them again, so the dead ones must be requeued too.
 
 KEYS   1 dead       zset    dead jobs, all at score 0
        2 row        hash    the job
@@ -23,20 +23,25 @@ BUILT  job:<id>:dependencies string how many children it still waits for
 REPLY  1                    it waits
        0                    no row
        EMQSTATE             it is not dead
+       EMQFLOW              it lost a required child, or its flow was cancelled
 ]]
 local dead, row, base = KEYS[1], KEYS[2], KEYS[3]
 local id = ARGV[1]
 
 -- include: branded
 -- include: lane
+-- include: counter
 
-local job = redis.call('HMGET', row, 'attempts', 'group', 'dedup')
+local job = redis.call('HMGET', row, 'attempts', 'group', 'dedup', 'abandoned')
 local attempts, group, dedup = job[1], job[2], job[3]
 if not attempts then
   return 0
 end
 if not redis.call('ZSCORE', dead, id) then
   return redis.error_reply('EMQSTATE the job is not dead')
+end
+if job[4] then
+  return redis.error_reply('EMQFLOW the job cannot be requeued because ' .. job[4] .. '; enqueue a new flow instead')
 end
 group = group and branded(group) and group
 local waits_in = group and base .. 'g:' .. group .. ':pending' or base .. 'pending'
@@ -45,7 +50,7 @@ local in_flight = group and in_flight_of(base, group)
 
 -- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
 redis.call('PERSIST', dead)
-if (tonumber(redis.call('GET', base .. 'job:' .. id .. ':dependencies') or '') or 0) > 0 then
+if (children_left(base, id) or 0) > 0 then
   redis.call('ZADD', base .. 'parents', 0, id)
   redis.call('HSET', row, 'state', 'awaiting_children')
   redis.call('HDEL', row, 'last_error', 'traceback', 'dead_at')

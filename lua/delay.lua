@@ -1,5 +1,5 @@
 --[[
-delay: the holder gives the job back for a while; its token is spent, its lane free, and the attempt does not count.
+delay: return a claimed job to the schedule. Its token is spent, and the attempt does not count.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 schedule   zset    job id -> due time, server ms
@@ -8,15 +8,16 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
 ARGV   1 id         string
        2 token      int     the fence returned by the claim
        3 delay      int     ms from now, 0 or more
-BUILT  pending      zset    where the id waits again after its lease was reaped
-       g:<group>:pending zset the same for a job with a group
+BUILT  pending      zset    waiting jobs without a lane
+       g:<group>:pending zset waiting jobs of a lane
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when the group comes back into the rota, or the job is due at once or first
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  1                    the job waits for its time
        0                    no row
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
@@ -29,10 +30,11 @@ local id, token, delay = ARGV[1], ARGV[2], ARGV[3]
 -- include: wake
 -- include: first_due
 -- include: place
+-- include: block
 
 delay = whole(delay)
 if not delay then
-  return redis.error_reply('EMQARG a delay is a whole number of ms')
+  return redis.error_reply('EMQARG delay must be a whole number of ms')
 end
 local job = redis.call('HMGET', row, 'attempts', 'group', 'uncounted', 'spent')
 local attempts, group, uncounted = job[1], job[2], job[3]
@@ -52,6 +54,7 @@ redis.call('ZCARD', schedule) -- not a zset: refused before anything is written
 
 -- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
 redis.call('PERSIST', row)
+block_lane(base, group, id)
 local passed = digits((whole(uncounted) or 0) + 1)
 redis.call('HSET', row, 'state', 'scheduled', 'uncounted', passed, 'spent', token)
 redis.call('ZADD', schedule, digits(now + delay), id)

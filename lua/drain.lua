@@ -1,5 +1,5 @@
 --[[
-drain: jobs that wait in one set are removed, rows and logs too; those in flight and those of flows stay.
+drain: delete the jobs that wait in one set, with their logs. Children of flows are kept.
 
 KEYS   1 source     zset    pending, schedule or a lane
        2 base       string  emq:{q}:
@@ -7,14 +7,23 @@ ARGV   1 group      string  whose lane it is, '' for the others
        2 skip       int     members to leave aside, 0 or more
        3 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    the job
-       job:<id>:logs list   its log, and what it heard of its children, which all came to an end
+       job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
-       job:<id>:processed hash child -> what came of it
-       job:<id>:failed hash child -> why it died, and the parent with it
-       job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
-       de:<dedup>   string  the natural key that it had
-       ring         list    rota of groups that can be served: an empty lane leaves it
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       de:<dedup>   string  the job that holds a natural key
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
+       schedule     zset    delayed jobs
+       wake:emq     list    one token if a worker has something to do
+       g:<group>:pending zset waiting jobs of a lane
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
+       paused       set     paused groups
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {removed, kept}      how many are gone, how many belong to a flow and stay
        EMQARG               skip or limit is malformed
 ]]
@@ -23,12 +32,13 @@ local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
 -- include: branded
--- include: beside
+-- include: discard
 -- include: dedup
+-- include: unblock
 
 skip, limit = whole(skip), positive(limit)
 if not skip or not limit or limit > 1000 then
-  return redis.error_reply('EMQARG skip is a whole number, a limit one from 1 to 1000')
+  return redis.error_reply('EMQARG skip must be a whole number, and limit one from 1 to 1000')
 end
 if group ~= '' then
   redis.call('LLEN', base .. 'ring') -- not a list: refused before anything is written
@@ -38,13 +48,14 @@ local members = redis.call('ZRANGE', source, digits(skip), digits(skip + limit -
 local kept = 0
 for at = 1, #members do
   local id = members[at]
-  local job = branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'parent', 'dedup') or {}
+  local job = branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'parent', 'dedup', 'after', 'group') or {}
   if job[1] then
     kept = kept + 1
   else
     if branded(id) then
-      redis.call('DEL', base .. 'job:' .. id, beside(base, id))
-      free_key(base, id, job[2], true)
+      discard(base, id)
+      free_key(base, id, job[2], true, job[3])
+      unblock_lane(base, job[4], id)
     end
     redis.call('ZREM', source, id)
   end

@@ -1,34 +1,35 @@
 --[[
-flow_enqueue: jobs of a flow are put in together, all or none: those with children are held, the others wait.
+flow_enqueue: add jobs of one flow, all or none. Parents are held and the others become pending.
 
-A parent comes before its children. What is there already stays as it is, and what a parent has heard of is not done again:
-so a flow that is sent once more converges, however far it has come. A child that ended lately and is remembered has ended.
+A parent comes before its children. Existing jobs are unchanged and finished children are not added again, so a flow can be
+sent again at any stage. A child that has only a completed or cancelled marker is signalled to its parent.
 
 KEYS   1 pending    zset    waiting jobs, all at score 0
        2 base       string  emq:{q}:
-ARGV   1.. id, payload, children, parent, queue, policy, group    how many children it waits for; whose child it is ('' for nobody's) and in which other queue ('' for this one); 'fp': its parent dies with it, 'id': goes on, 'rd': and is not told why; the lane that it waits in, or ''
+ARGV   1.. id, payload, children, parent, queue, policy, group    the number of children; the parent, or ''; the parent's queue, or '' for this one; on_death as 'fp' (fail), 'id' (ignore) or 'rd' (remove); the lane, or ''
 BUILT  job:<id>     hash    the job
        job:<id>:dependencies string how many children a parent still waits for
-       job:<id>:processed hash child -> what came of it
-       job:<id>:failed hash child -> why it died, and the parent with it
-       job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
-       flow:outbox  list    what a parent in another queue is to hear
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:outbox  list    signals for parents in other queues
        parents      zset    parents that wait for their children
-       dead         zset    where a parent goes whose child died
-       metrics:failed hash  the count
-       g:<group>:pending zset where a job with a group waits
-       gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
-       groups     set     groups whose lane has jobs
-       wake:emq     list    one token when something waits
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       dead         zset    dead letters
+       metrics:failed hash the count of dead-lettered jobs
+       g:<group>:pending zset waiting jobs of a lane
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                    the first job is new
-       0                    it was there, and nothing is left to do for it alone
-       {child ...}          it was sent alone and waits: the children that it has heard of
+       0                    the first job exists, and nothing remains to be sent for it
+       {child ...}          it was sent alone and is waiting: its finished children
        EMQKIND              an id is not JOB-namespaced; nothing was written
-       EMQFLOW              an id is taken by a job that is no such part of this flow; nothing was written
+       EMQFLOW              an id belongs to a job that is not this part of the flow; nothing was written
 ]]
 local pending, base = KEYS[1], KEYS[2]
 
@@ -42,7 +43,7 @@ for at = 1, #ARGV, 7 do
   local id = job.id
   jobs[#jobs + 1], rows[#rows + 1] = job, base .. 'job:' .. id
   if string.sub(id, 1, 3) ~= 'JOB' then
-    return redis.error_reply('EMQKIND a job id is JOB-namespaced')
+    return redis.error_reply('EMQKIND a job id must begin with JOB')
   end
 end
 
@@ -55,16 +56,18 @@ local function look(job, row)
   job.result = found[4] or id
   return not job.there
     or (found[3] or '') == job.parent
-      and (job.children == '0' or redis.call('EXISTS', base .. 'job:' .. id .. ':dependencies') == 1)
+      and (job.children == '0' or children_left(base, id))
 end
 
 if redis.call('EXISTS', unpack(rows)) > 0 then
   for at = 1, #jobs do
     if not look(jobs[at], rows[at]) then
-      return redis.error_reply('EMQFLOW ' .. jobs[at].id .. ' is a job already, and no such part of this flow')
+      return redis.error_reply('EMQFLOW ' .. jobs[at].id .. ' already exists and is not this part of the flow')
     end
   end
 end
+
+-- include: clock
 
 -- What others left of a row is no part of a new job.
 local function write_row(job, state)
@@ -96,14 +99,30 @@ end
 local function hold(job)
   local id = job.id
   redis.call('SET', base .. 'job:' .. id .. ':dependencies', job.children)
-  redis.call('DEL', base .. 'job:' .. id .. ':processed')
+  redis.call('DEL', base .. 'job:' .. id .. ':processed', base .. 'job:' .. id .. ':children')
   redis.call('DEL', base .. 'job:' .. id .. ':failed', base .. 'job:' .. id .. ':unsuccessful')
   redis.call('ZADD', base .. 'parents', 0, id)
   write_row(job, 'awaiting_children')
   redis.call('HSET', base .. 'job:' .. id, 'spent', '0')
 end
 
-local over, new, some_wait = {}, {}, false -- by id: what came to its end, with its children; what was not there
+-- A child in another queue is listed by flow_link.
+local function link(job)
+  local id = job.parent
+  if id ~= '' and job.queue == '' then
+    redis.call('HSET', base .. 'job:' .. id .. ':children', job.id, job.policy .. ' ')
+  end
+end
+
+-- Signal the parent of a child that ended before the flow was sent again.
+local function tell_end(job)
+  local done = job.ended == 'completed'
+  local policy, words = signal_for(done and 'done' or 'lost', job.policy, done and job.result or 'it was cancelled')
+  local queue = job.queue == '' and string.sub(base, 6, -3) or job.queue
+  tell_parent(base, job.parent, 'died', tell(base, queue, job.parent, job.id, policy, words, now), now)
+end
+
+local over, new, some_wait = {}, {}, false -- by id: jobs that have ended, and their children; jobs added now
 for at = 1, #jobs do
   local job = jobs[at]
   local id, parent = job.id, job.parent
@@ -113,18 +132,18 @@ for at = 1, #jobs do
   elseif job.ended then
     over[id] = true
     if parent ~= '' then
-      local queue, done = job.queue == '' and string.sub(base, 6, -3) or job.queue, job.ended == 'completed'
-      tell(base, queue, parent, id, done and '' or 'id', done and job.result or '')
+      tell_end(job)
     end
-  elseif not job.there then
-    new[id] = true
-    if job.children == '0' then
+  else
+    new[id] = not job.there
+    if new[id] and job.children == '0' then
       wait_to_run(base, job.group, id)
       write_row(job, 'pending')
       some_wait = true
-    else
+    elseif new[id] then
       hold(job)
     end
+    link(job)
   end
 end
 if some_wait then
@@ -135,8 +154,8 @@ local first, id = jobs[1], jobs[1].id
 if new[id] then
   return 1
 end
-local left = first.there and #jobs == 1 and redis.call('GET', base .. 'job:' .. id .. ':dependencies')
-if not left or tonumber(left) <= 0 then
+local left = first.there and #jobs == 1 and children_left(base, id)
+if not left or left <= 0 then
   return 0
 end
 local heard = redis.call('HKEYS', base .. 'job:' .. id .. ':processed')

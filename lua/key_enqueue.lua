@@ -1,6 +1,8 @@
 --[[
-key_enqueue: a new job takes a natural key, which one job has at a time. Where another has it the first wins, or the last:
-then a job that waits is given the new payload, and waits anew.
+key_enqueue: add a job with a natural key, which one job holds at a time.
+
+If the key is taken, either the first job wins or, with debouncing, the last. Then a waiting holder gets the new payload and
+a new due time. If the holder is running, the new job takes the key and does not start until the holder has ended.
 
 KEYS   1 row       hash    the job
        2 pending   zset    waiting jobs, all at score 0
@@ -40,12 +42,12 @@ local id, payload, dedup, ttl, quiet, remember, group = ARGV[1], ARGV[2], ARGV[3
 -- include: ended
 
 if string.sub(id, 1, 3) ~= 'JOB' then
-  return redis.error_reply('EMQKIND a job id is JOB-namespaced')
+  return redis.error_reply('EMQKIND a job id must begin with JOB')
 end
 local last_wins = quiet ~= ''
 quiet = not last_wins and 0 or whole(quiet)
 if not whole(ttl) or not whole(remember) or not quiet then
-  return redis.error_reply('EMQARG ttl, quiet and remember are whole numbers of ms')
+  return redis.error_reply('EMQARG ttl, quiet and remember must be whole numbers of ms')
 end
 
 -- include: clock
@@ -63,7 +65,7 @@ end
 -- What an earlier attempt has kept belongs to the old payload.
 local function replace(id)
   redis.call('HSET', base .. 'job:' .. id, 'payload', payload)
-  redis.call('HDEL', base .. 'job:' .. id, 'checkpoint')
+  redis.call('HDEL', base .. 'job:' .. id, 'checkpoint', 'due')
   if redis.call('ZADD', schedule, 'XX', 'CH', digits(now + quiet), id) == 1 then
     wake_if_first(base, schedule, id)
   end
@@ -88,9 +90,12 @@ redis.call('SET', base .. 'de:' .. dedup, id)
 if ttl ~= '0' then
   redis.call('PEXPIRE', base .. 'de:' .. dedup, ttl)
 end
-if quiet > 0 then
+if quiet > 0 or place then
   redis.call('ZADD', schedule, digits(now + quiet), id)
   redis.call('HSET', row, 'state', 'scheduled', 'attempts', '0', 'payload', payload)
+  if place then
+    redis.call('HSET', row, 'after', holder) -- see promote
+  end
   wake_if_first(base, schedule, id)
 elseif group == '' then
   admit(base, row, pending, id, payload)

@@ -1,22 +1,23 @@
 --[[
-lane_reassign: a job that is not in flight belongs to another lane; one that waits, waits there.
+lane_reassign: move a job that is not in flight to another lane.
 
 KEYS   1 row      hash    the job
        2 lane     zset    the waiting jobs of the group it goes to
        3 base     string  emq:{q}:
 ARGV   1 id       string
        2 group    string  the group it goes to
-BUILT  active     zset    in flight: its group stays
-       pending    zset    where a job without a lane waits
+BUILT  active       zset    jobs in flight
+       pending      zset    waiting jobs without a lane
        g:<source>:pending zset the lane it leaves
-       g:<group>:pending zset the lane, by its name
-       gactive    hash    in-flight count of the group
-       glimit     hash    limit of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
-       groups     set     groups whose lane has jobs
-       wake:emq   list    one token when the lane comes into the rota
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       g:<group>:pending zset waiting jobs of a lane
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  1                  it belongs to the group now
        0                  it did already
        -1                 no row
@@ -27,6 +28,7 @@ local id, group = ARGV[1], ARGV[2]
 
 -- include: lane
 -- include: lane_books
+-- include: unblock
 
 local job = redis.call('HMGET', row, 'attempts', 'group')
 local attempts, source = job[1], job[2]
@@ -61,5 +63,6 @@ if source then
   if redis.call('ZCARD', base .. 'g:' .. source .. ':pending') == 0 then
     ring_out(base, source)
   end
+  unblock_lane(base, source, id)
 end
 return 1

@@ -1,17 +1,18 @@
 --[[
-lane_unlimit: any number of jobs of a group may be in flight again.
+lane_unlimit: remove the limit and the ordering of a lane.
 
 KEYS   1 glimit   hash    limit of the group
        2 lane     zset    the group's waiting jobs, all at score 0
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
-BUILT  g:<group>:pending zset the lane, by its name
-       gactive    hash    in-flight count of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
-       groups     set     groups whose lane has jobs
-       wake:emq   list    one token when the lane comes into the rota
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+BUILT  g:<group>:pending zset waiting jobs of a lane
+       gactive      hash    in-flight count of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  1                  unlimited
        0                  it had no limit
 ]]
@@ -27,6 +28,7 @@ redis.call('HLEN', glimit) -- not a hash: the same
 redis.call('PERSIST', glimit)
 -- The rota first: a step that is refused half-way, by a missing permission, leaves no lane that is not served.
 ring_again(base, group, -1)
+redis.call('HDEL', base .. 'gordered', group)
 if redis.call('HDEL', glimit, group) == 0 then
   return 0
 end

@@ -1,7 +1,8 @@
 --[[
-obliterate: a step of removing everything a queue has; the pause that allows it goes last.
+obliterate: one step of deleting everything a paused queue has.
 
-The sets go first, so that nothing moves any more; then whatever key of the queue the server finds.
+The sets go first, so that no job moves any more, then every key that the scan finds, and the pause last. The outboxes stay
+for the host to deliver, with a signal for each deleted child whose parent is in another queue.
 
 KEYS   1 meta       hash    `paused`
        2 active     zset    jobs in flight
@@ -9,12 +10,13 @@ KEYS   1 meta       hash    `paused`
 ARGV   1 cursor     string  '0' at the beginning, then what the last step answered
        2 count      int     look at about so many keys of the server, 1 to 10000
        3 force      string  'force': jobs in flight go too
-BUILT  pending      zset    gone
-       schedule     zset    gone
-       dead         zset    gone
-       ring         list    gone
-       flow:outbox  list    gone
-REPLY  {cursor, removed}    '0' when nothing is left; how many keys this step removed
+BUILT  pending      zset    waiting jobs without a lane
+       schedule     zset    delayed jobs
+       dead         zset    dead letters
+       ring         list    groups that can be served
+       flow:outbox  list    signals for parents in other queues
+       flow:cancels list    descendants that remain to be cancelled
+REPLY  {cursor, removed, outboxes}  '0' after the last step; how many keys it deleted; how many outboxes have entries
        EMQSTATE             the queue is not paused, or jobs are in flight
        EMQARG               cursor or count is malformed
 ]]
@@ -22,10 +24,11 @@ local meta, active, base = KEYS[1], KEYS[2], KEYS[3]
 local cursor, count, force = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
+-- include: signal
 
 count = positive(count)
 if not count or count > 10000 or not string.find(cursor, '^%d+$') then
-  return redis.error_reply('EMQARG a cursor is digits, a count a whole number from 1 to 10000')
+  return redis.error_reply('EMQARG cursor must be digits, and count a whole number from 1 to 10000')
 end
 if not redis.call('HGET', meta, 'paused') then
   return redis.error_reply('EMQSTATE the queue is not paused: pause it first')
@@ -34,17 +37,29 @@ if force ~= 'force' and redis.call('EXISTS', active) == 1 then
   return redis.error_reply('EMQSTATE jobs are in flight: wait for them, or force it')
 end
 
+local outbox, cancels = base .. 'flow:outbox', base .. 'flow:cancels'
+
+local function signal_parent(row, id)
+  local link = redis.pcall('HMGET', row, 'parent', 'parent_queue', 'parent_policy', 'untold')
+  if link[1] and (link[2] or '') ~= '' and link[2] ~= string.sub(base, 6, -3) then
+    local policy, words = signal_for('lost', link[4] and 'rd' or link[3], 'its queue was obliterated')
+    redis.call('RPUSH', outbox, packed_signal(link[2], link[1], id, policy, words))
+  end
+end
+
 local pattern = string.format('%s*', base)
-local removed = redis.call(
-  'UNLINK', active, base .. 'pending', base .. 'schedule', base .. 'dead', base .. 'ring', base .. 'flow:outbox'
-)
+local removed = redis.call('UNLINK', active, base .. 'pending', base .. 'schedule', base .. 'dead', base .. 'ring')
 local step = redis.call('SCAN', cursor, 'MATCH', pattern, 'COUNT', digits(count))
-for at = 1, #step[2] do
-  if step[2][at] ~= meta then
-    removed = removed + redis.call('UNLINK', step[2][at])
+for _, key in ipairs(step[2]) do
+  local id = string.match(key, '^job:(%w+)$', #base + 1)
+  if id then
+    signal_parent(key, id)
+  end
+  if key ~= meta and ((key ~= outbox and key ~= cancels) or redis.call('TYPE', key).ok ~= 'list') then
+    removed = removed + redis.call('UNLINK', key)
   end
 end
 if step[1] == '0' then
   removed = removed + redis.call('DEL', meta)
 end
-return { step[1], removed }
+return { step[1], removed, redis.call('EXISTS', outbox, cancels) }

@@ -1,26 +1,26 @@
 --[[
-promote: scheduled jobs whose time has come wait to be claimed, each in its lane or in pending.
+promote: move the scheduled jobs that are due to their lanes or to pending, and report when the next job or repeat is due.
 
-It also tells when to look again, for jobs and for repeats, which the host fires.
-
-One that belongs into a key that is no lane stays, and the step ends with the server's WRONGTYPE, after the others moved.
+A debounced job stays scheduled until its predecessor has ended. So does a job whose lane key has the wrong type; the other
+jobs move, and the reply is the server's WRONGTYPE.
 
 KEYS   1 schedule   zset    job id -> due time, server ms
        2 pending    zset    waiting jobs, all at score 0
        3 base       string  emq:{q}:
 ARGV   1 limit      int     at most this many, 1 to 1000
-BUILT  job:<id>     hash    state
-       g:<group>:pending zset where a job with a group waits
+BUILT  job:<id>     hash    state; the predecessor of a debounced job
+       g:<group>:pending zset waiting jobs of a lane
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when something became ready
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
-       metrics:dropped hash members that had no row
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       metrics:dropped hash the count of members without a row
        repeat       zset    name -> next time of repeats with an interval
        cron         zset    the same of those with a cron expression
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {moved, dropped, ms} how many wait now, how many had no row; ms until the next job or repeat, a day at most, -1: none
        EMQARG               limit is malformed
 ]]
@@ -31,10 +31,15 @@ local limit = ARGV[1]
 -- include: branded
 -- include: row
 -- include: lane
+-- include: unfinished
+-- include: unblock
+
+-- The step that ends a predecessor makes its successor due at once. This interval covers clients that do not.
+local RECHECK_MS = 5000
 
 limit = positive(limit)
 if not limit or limit > 1000 then
-  return redis.error_reply('EMQARG a limit is a whole number from 1 to 1000')
+  return redis.error_reply('EMQARG limit must be a whole number from 1 to 1000')
 end
 -- include: clock
 
@@ -50,16 +55,24 @@ for at = 1, #due do
   local id = due[at]
   local row = job_row(base, id)
   local group = row and row[2]
+  local after = row and redis.call('HGET', base .. 'job:' .. id, 'after')
   local waits_in = group and base .. 'g:' .. group .. ':pending' or pending
   local waiting = redis.pcall('ZCARD', waits_in)
   if type(waiting) == 'table' then
     broken = broken or waiting -- not a zset: this job stays where it is, the others move
+  elseif row and is_unfinished(base, after) then
+    redis.call('HSET', base .. 'job:' .. id, 'due', digits(now))
+    redis.call('ZADD', schedule, digits(now + RECHECK_MS), id)
   elseif row then
     if group then
       ring_back(base, group, in_flight_of(base, group), waiting == 0)
     end
     redis.call('ZADD', waits_in, 0, id)
     redis.call('HSET', base .. 'job:' .. id, 'state', 'pending')
+    if after then
+      redis.pcall('HDEL', base .. 'job:' .. id, 'after', 'due')
+    end
+    unblock_lane(base, group, id)
     redis.call('ZREM', schedule, id)
     moved, flat = moved + 1, flat or not group
   else

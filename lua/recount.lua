@@ -1,7 +1,5 @@
 --[[
-recount: what is known of lanes is counted again, from the jobs themselves; a step of looking through the server's keys.
-
-Whoever deletes a list, or changes a queue and keeps other books, leaves lanes that are not served, or too full for ever.
+recount: one step of a scan that rebuilds the ring and the in-flight counts of lanes from the jobs themselves.
 
 KEYS   1 active     zset    jobs in flight
        2 ring       list    rota of groups that can be served
@@ -10,13 +8,15 @@ ARGV   1 cursor     string  '0' at the beginning, then what the last step answer
        2 count      int     look at about so many keys of the server, 1 to 10000
        3 mode       string  'dry' only counts the problems; anything else corrects them
 BUILT  job:<id>     hash    its group
-       gactive      hash    in-flight count of each group: counted at the beginning
+       gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
+       paused       set     paused groups
        resting      zset    lanes that are out of the ring until their rate limit allows a job
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when a lane comes into the rota
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       schedule     zset    delayed jobs
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  {cursor, righted}    '0' when nothing is left; how many counts were wrong, and lanes missing
        EMQARG               cursor or count is malformed
        EMQSTATE             more than 10,000 jobs are in flight
@@ -27,10 +27,11 @@ local cursor, count, mode = ARGV[1], ARGV[2], ARGV[3]
 -- include: number
 -- include: branded
 -- include: lane
+-- include: ordered
 
 count = positive(count)
 if not count or count > 10000 or not string.find(cursor, '^%d+$') then
-  return redis.error_reply('EMQARG a cursor is digits, a count a whole number from 1 to 10000')
+  return redis.error_reply('EMQARG cursor must be digits, and count a whole number from 1 to 10000')
 end
 if cursor == '0' and redis.call('ZCARD', active) > 10000 then
   return redis.error_reply('EMQSTATE too many jobs are in flight to count them at once: pause the queue until most are done')
@@ -97,7 +98,11 @@ for at = 1, #step[2] do
     if apply then
       redis.call('SADD', base .. 'groups', group)
     end
-    if not listed[group] and not redis.call('ZSCORE', base .. 'resting', group) and is_open(base, group, in_flight(group)) then
+    if not listed[group]
+      and not redis.call('ZSCORE', base .. 'resting', group)
+      and not blocks_lane(base, group, redis.call('HGET', base .. 'gordered', group))
+      and is_open(base, group, in_flight(group))
+    then
       if apply then
         ring_in(base, group)
       end

@@ -1,78 +1,79 @@
 --[[
-remove: a job leaves the queue for good, wherever it is; the books of its lane are kept, and its parent goes on without it.
+remove: remove or cancel a job, wherever it is.
+
+The parent of a removed job continues without it, and its children run on their own. A cancelled job follows its on_death,
+and its descendants are cancelled too.
 
 KEYS   1 row        hash    the job
        2 base       string  emq:{q}:
 ARGV   1 id         string
-       2 dedup      string  a key that may name it and is not in its row, '' without one
-       3 remember   int     ms that the id of a cancelled job stays taken; '': it is removed, not cancelled
-BUILT  job:<id>     hash    its parent, which goes on without it
-       job:<id>:logs list   its log goes with it, and what it heard of its children
+       2 dedup      string  a natural key that may name it and is not in its row, or ''
+       3 remember   int     ms that the id of a cancelled job stays taken; '' to remove the job instead
+BUILT  job:<id>     hash    its ancestors and descendants
+       job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
-       job:<id>:processed hash child -> what came of it
-       job:<id>:failed hash child -> why it died, and the parent with it
-       job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
-       flow:outbox  list    what a parent in another queue is to hear
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:lock string a lock held by an EchoMQ worker
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:outbox  list    signals for parents in other queues
        parents      zset    parents that wait for their children
-       job:<id>:lock string a worker's lock, of a foreign client
-       active       zset    it may be in flight
-       pending      zset    or wait
-       g:<group>:pending zset or wait in its lane
-       schedule     zset    or for its time
-       dead         zset    or be dead
+       active       zset    jobs in flight
+       pending      zset    waiting jobs without a lane
+       g:<group>:pending zset waiting jobs of a lane
+       schedule     zset    delayed jobs
+       dead         zset    dead letters
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when the group comes back into the rota, or a parent heard
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
-       metrics:failed hash  not touched here: no parent dies of this
-       de:<dedup>   string  its natural key, if it names this job
-REPLY  1                    removed, or cancelled
-       0                    no row, or it was completed and cannot be cancelled
-       EMQSTATE             it is dead, and cannot be cancelled
-       EMQLOCK              a worker of a foreign client holds its lock
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       metrics:failed hash the count of dead-lettered jobs
+       de:<dedup>   string  the job that holds a natural key
+       flow:cancels list    descendants that remain to be cancelled
+       events       channel one event for each cancelled descendant
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
+REPLY  1                    removed or cancelled
+       2                    cancelled, and flow:cancels has work left
+       0                    no row, or the job has completed and cannot be cancelled
+       EMQSTATE             the job is dead and cannot be cancelled
+       EMQLOCK              an EchoMQ worker holds its lock
 ]]
 local row, base = KEYS[1], KEYS[2]
 local id, dedup, remember = ARGV[1], ARGV[2], ARGV[3]
 
 -- include: number
--- include: place
--- include: dedup
+-- include: withdraw
 -- include: flow
--- include: beside
--- include: ended
+-- include: cancel
 
-local job = redis.call('HMGET', row, 'group', 'lock', 'dedup', 'state')
-local group, lock, state = job[1], job[2], job[4]
-if redis.call('EXISTS', row) == 0 or (remember ~= '' and state == 'completed') then
+local job, cancelling = read_job(base, id), remember ~= ''
+if redis.call('EXISTS', row) == 0 or (cancelling and job.state == 'completed') then
   return 0
 end
-if remember ~= '' and state == 'cancelled' then
-  return 1
+if cancelling and job.state == 'dead' then
+  return redis.error_reply('EMQSTATE the job is a dead letter, so there is nothing to cancel')
 end
-if remember ~= '' and state == 'dead' then
-  return redis.error_reply('EMQSTATE the job is dead: there is nothing to cancel')
-end
-if lock or redis.call('EXISTS', base .. 'job:' .. id .. ':lock') == 1 then
+if job.locked and job.state ~= 'cancelled' then
   return redis.error_reply('EMQLOCK a worker holds a lock on the job')
 end
 
-local place = place_of(base, id, group)
-tell_parent(base, id, 'removed', '')
--- The row first: a step that is refused half-way leaves a member without a row, which is dropped where it is met.
-redis.call('DEL', row, beside(base, id))
-if remember ~= '' then
-  note_end(row, 'cancelled', remember)
+-- include: clock
+
+if not cancelling or job.state ~= 'cancelled' then
+  -- A server that is out of memory rejects a script's first write only if that write can allocate.
+  redis.call('PERSIST', base .. 'active')
+  tell_parent(base, id, cancelling and 'lost' or 'removed', 'it was cancelled', now)
+  withdraw(base, id, job, remember)
+  free_key(base, id, dedup, true)
 end
-if place then
-  take_out(base, id, group, place)
+if cancelling then
+  cancel_descendants(base, id, remember)
+  if redis.call('EXISTS', base .. 'flow:cancels') == 1 then
+    return 2
+  end
 end
-redis.call('ZREM', base .. 'schedule', id)
-redis.call('ZREM', base .. 'dead', id)
-redis.call('ZREM', base .. 'parents', id)
-free_key(base, id, dedup, true)
-free_key(base, id, job[3], true)
-keep_books(base, group, place)
 return 1

@@ -1,5 +1,5 @@
 --[[
-repeat_fire: a repeat whose time has come becomes a job and has its next time, in one step; who comes second does nothing.
+repeat_fire: enqueue one occurrence of a repeat and set its next time, in one step. A second caller changes nothing.
 
 KEYS   1 pending  zset    waiting jobs, all at score 0
        2 base     string  emq:{q}:
@@ -11,6 +11,7 @@ BUILT  repeat     zset    name -> next time of those with an interval
        cron       zset    the same of those with a cron expression
        repeat:<name> hash the repeat
        job:<new>  hash    the job
+       job:<id>   hash    the previous job of a repeat that must not overlap
        g:<group>:pending zset its lane, if the repeat has one
        gactive    hash    in-flight count of the group
        glimit     hash    limit of the group
@@ -19,9 +20,10 @@ BUILT  repeat     zset    name -> next time of those with an interval
        groups     set     groups whose lane has jobs
        wake:emq   list    one token when nothing waited before
        wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
-REPLY  1                  the job waits
-       0                  somebody else was first, or it was cancelled
-       EMQARG             a time is malformed, or the following is no later one
+REPLY  1                  enqueued
+       2                  skipped, because the previous job is unfinished
+       0                  another caller was first, or the repeat was cancelled or replaced
+       EMQARG             a time is malformed, or `following` is not later than `due`
 ]]
 local pending, base = KEYS[1], KEYS[2]
 local name, due, following, new = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
@@ -31,30 +33,39 @@ local name, due, following, new = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 -- include: known
 -- include: wake
 -- include: admit
+-- include: unfinished
 
 due, following = whole(due), whole(following)
 if not due or not following or following <= due then
-  return redis.error_reply('EMQARG a repeat goes on to a later time, in whole ms')
+  return redis.error_reply('EMQARG the next time must be later than the due time, in whole ms')
 end
 
 local times = base .. 'repeat'
 local time = redis.call('ZSCORE', times, name)
-if not time then
+if time then
+  redis.call('ZREM', base .. 'cron', name) -- left behind if EchoMQ replaced a cron repeat
+else
   times = base .. 'cron'
   time = redis.call('ZSCORE', times, name)
 end
 if not time or math.floor(tonumber(time)) ~= due then
   return 0
 end
-local record = redis.call('HMGET', base .. 'repeat:' .. name, 'template', 'group')
-local payload, group = record[1], record[2]
+local record = redis.call('HMGET', base .. 'repeat:' .. name, 'template', 'group', 'overlap', 'last')
+local payload, group, exclusive = record[1], record[2], record[3] == '0'
 if not payload then
   redis.call('ZREM', times, name)
   return 0
 end
--- Nothing changes yet: whoever may not move its time on is refused here, before there is a job for it, or there would
--- be one more at every look.
+if exclusive and is_unfinished(base, record[4]) then
+  redis.call('ZADD', times, digits(following), name)
+  return 2
+end
+-- This changes nothing. It refuses a caller who may not advance the time, and who would otherwise add a job on every call.
 redis.call('ZADD', times, time, name)
+if exclusive then
+  redis.call('HSET', base .. 'repeat:' .. name, 'last', new)
+end
 if group and branded(group) then
   -- include: join_lane
   join_lane(base, group, new)

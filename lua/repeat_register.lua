@@ -1,5 +1,5 @@
 --[[
-repeat_register: a payload is enqueued again and again from now on; the same schedule again moves no time.
+repeat_register: add or update a repeat. Registering the same schedule again keeps its next time.
 
 KEYS   1 cron     zset    name -> next time of repeats with a cron expression
        2 base     string  emq:{q}:
@@ -9,14 +9,15 @@ ARGV   1 name     string  of the repeat
        4 first    int     when it is due first, server ms
        5 payload  bytes
        6 group    string  the lane that its jobs wait in, '' without one
+       7 overlap  int     0 to skip an occurrence while the previous job is unfinished, or 1
 BUILT  repeat     zset    name -> next time of repeats with an interval; a name is here or in cron
        repeat:<name> hash the repeat
        wake:emq   list    one token when it is due before the others
-REPLY  1                  it is new, or has another schedule than before
-       0                  it was there; its payload and its lane are the new ones
+REPLY  1                  it is new, or its schedule changed
+       0                  it existed; its payload, lane and overlap setting were updated
 ]]
 local cron, base = KEYS[1], KEYS[2]
-local name, field, schedule, first, payload, group = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
+local name, field, schedule, first, payload, group, overlap = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
 
 -- include: wake
 -- include: first_due
@@ -25,17 +26,24 @@ local record, times, others = base .. 'repeat:' .. name, base .. 'repeat', cron
 if field == 'cron' then
   times, others = others, times
 end
-local is_new = redis.call('HGET', record, field) ~= schedule or not redis.call('ZSCORE', times, name)
+local is_new = redis.call('HGET', record, field) ~= schedule
+  or not redis.call('ZSCORE', times, name)
+  or redis.call('ZSCORE', others, name)
 if is_new then
   redis.call('ZADD', times, first, name)
   redis.call('ZREM', others, name)
-  redis.call('DEL', record)
+  redis.call('HDEL', record, 'every_ms', 'cron')
 end
 redis.call('HSET', record, field, schedule, 'template', payload)
 if group == '' then
   redis.call('HDEL', record, 'group')
 else
   redis.call('HSET', record, 'group', group)
+end
+if overlap == '0' then
+  redis.call('HSET', record, 'overlap', '0')
+else
+  redis.call('HDEL', record, 'overlap', 'last')
 end
 if not is_new then
   return 0

@@ -1,5 +1,5 @@
 --[[
-retry: the holder failed; the job is scheduled again, or dead once its attempts are used up.
+retry: record a failed attempt. The job is scheduled again, or dead-lettered if it has no attempts left.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 schedule   zset    job id -> due time, server ms
@@ -12,26 +12,28 @@ ARGV   1 id         string
        4 max        int     attempts that count after which the job is dead, 1 or more
        5 reason     string  kept as last_error, its beginning as a line of history
        6 trace      string  kept as traceback in place of the last one; '' when there is none
-BUILT  job:<id>     hash    its parent, which hears of its death
+BUILT  job:<id>     hash    its ancestors, and a debounced successor
        job:<id>:dependencies string how many children a parent still waits for
-       job:<id>:processed hash child -> what came of it
-       job:<id>:failed hash child -> why it died, and the parent with it
-       job:<id>:unsuccessful hash child -> why it died, where the parent goes on without it
-       flow:outbox  list    what a parent in another queue is to hear
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:outbox  list    signals for parents in other queues
        parents      zset    parents that wait for their children
-       pending      zset    where the id waits again after its lease was reaped
-       g:<group>:pending zset the same for a job with a group
+       pending      zset    waiting jobs without a lane
+       g:<group>:pending zset waiting jobs of a lane
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token: the group is back in the rota, the job due at once or first, or a parent heard
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
-       de:<dedup>   string  the natural key that it had, if it is dead
-       metrics:failed hash  the count
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       de:<dedup>   string  the job that holds a natural key
+       metrics:failed hash the count of dead-lettered jobs
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  scheduled            the job waits for its time
-       dead                 the job is in the morgue
+       dead                 the job is a dead letter
        0                    no row
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
        EMQARG               delay or max is malformed
@@ -43,6 +45,7 @@ local id, token, delay, max, reason, trace = ARGV[1], ARGV[2], ARGV[3], ARGV[4],
 -- include: wake
 -- include: first_due
 -- include: place
+-- include: block
 -- include: dedup
 
 -- The last ten failures, oldest first: a line each of server ms, attempt and reason.
@@ -57,7 +60,7 @@ end
 
 delay, max = whole(delay), positive(max)
 if not delay or not max then
-  return redis.error_reply('EMQARG a delay is a whole number of ms, max a whole number above 0')
+  return redis.error_reply('EMQARG delay must be a whole number of ms, and max a whole number above 0')
 end
 local job = redis.call('HMGET', row, 'attempts', 'group', 'parent', 'uncounted', 'history', 'spent', 'dedup')
 local attempts, group, parent, uncounted = job[1], job[2], job[3], job[4]
@@ -88,6 +91,7 @@ if spent then
   redis.call('HSET', row, 'state', 'dead', 'dead_at', digits(now))
   redis.call('ZADD', dead, 0, id)
 else
+  block_lane(base, group, id)
   redis.call('HSET', row, 'state', 'scheduled')
   redis.call('ZADD', schedule, digits(now + delay), id)
 end

@@ -236,7 +236,7 @@ def lanes(
                 lane_name(lane.group),
                 lane.depth,
                 lane.in_flight,
-                lane.limit or "-",
+                "1, ordered" if lane.ordered else lane.limit or "-",
                 rate_words(lane.rate),
                 lane.weight,
                 lane.paused,
@@ -256,7 +256,7 @@ def repeats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
         return (
             text(repeat.name),
             lane_name(repeat.group),
-            schedule,
+            schedule if repeat.overlap else f"{schedule}, no overlap",
             moment(repeat.next_ms),
             text(repeat.payload),
         )

@@ -144,18 +144,24 @@ def limit(
     ],
     url: Url = HERE,
     as_json: Json = False,
+    ordered: Annotated[
+        bool,
+        typer.Option("--ordered", help="With a limit of 1: later jobs wait for an earlier job's retries."),
+    ] = False,
 ) -> None:
     """Set a lane's concurrency limit."""
+    if ordered and at_most != 1:
+        raise typer.BadParameter(f"--ordered requires a limit of 1, not {at_most}")
 
     async def steer(conn: Connector) -> None:
         lanes = Lanes(conn, queue)
         if at_most:
-            await lanes.limit(lane, at_most)
+            await lanes.limit(lane, at_most, ordered=ordered)
         else:
             await lanes.unlimit(lane)
 
     on(url, steer)
-    sentence = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}."
+    sentence = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}{', ordered' if ordered else ''}."
     outcome = "limited" if at_most else "unlimited"
     tell(as_json, sentence, _of(queue, lane), outcome, limit=at_most or None)
 

@@ -130,7 +130,7 @@ def refusal(error: ServerError) -> Exception:
         return NotActive(error.message)
     if error.code == "EMQKIND":
         return WrongKind(error.code, error.message)
-    if error.code == "EMQSTATE":
+    if error.code in ("EMQSTATE", "EMQFLOW"):
         return WrongState(error.message)
     if error.code == "EMQLOCK":
         return Locked(error.message)

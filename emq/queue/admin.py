@@ -16,6 +16,7 @@ from ..results import Counts
 from ..scripts import script
 from .batches import Progress
 from .events import Events
+from .flow_outbox import empty_outboxes
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
 from .validation import encoded, positive
@@ -189,12 +190,15 @@ class Admin:
         return {id.decode(): due.get(id) for id in found if is_valid(id.decode(errors="replace"))}
 
     async def browse_lanes(self, limit: int = 50) -> list[LaneRow]:
-        """The lanes that have work or are held back, the deepest first."""
+        """Return the lanes that have jobs, a limit or a pause, deepest first."""
         k = self._keys
         depths = await self._lanes.depths()
-        parked, rates, *numbers = await self._pipeline(
-            ("SMEMBERS", k.paused), *(("HGETALL", key) for key in (k.grate, k.glimit, k.gactive, k.gweight))
+        parked, ordered, rates, *numbers = await self._pipeline(
+            ("SMEMBERS", k.paused),
+            ("HKEYS", k.gordered),
+            *(("HGETALL", key) for key in (k.grate, k.glimit, k.gactive, k.gweight)),
         )
+        in_order = {group.decode() for group in ordered}
         held, rate = {group.decode() for group in parked}, pairs(rates)
         limits, flying, weights = ({group: int(n) for group, n in pairs(some).items()} for some in numbers)
         groups = sorted({*depths, *held, *limits, *flying}, key=lambda group: (-depths.get(group, 0), group))
@@ -207,6 +211,7 @@ class Admin:
                 rate_of(rate.get(group)),
                 weights.get(group, 1),
                 group in held,
+                group in in_order,
             )
             for group in groups[: positive(limit, "limit")]
         ]
@@ -250,21 +255,22 @@ class Admin:
     async def obliterate(
         self, *, force: bool = False, budget: int | None = None, progress: Progress | None = None
     ) -> bool:
-        """Remove everything a paused queue has: jobs, lanes, counters, and the pause itself, last.
+        """Delete everything a paused queue has: jobs, lanes, counters and finally the pause.
 
-        It looks through the server's keys, a thousand a step, so that no other client waits; stopped half way,
-        by an error or by ``budget``, it is simply called again. Jobs enqueued meanwhile may go too.
+        It scans the server's keys, 1,000 per step. Call it again if an error or ``budget`` stops it half-way. Jobs
+        that are enqueued meanwhile may be deleted too. A child whose parent is in another queue follows its
+        ``on_death``. If that queue is unavailable the error is raised, and ``flows.deliver()`` completes the work.
 
         Args:
-            force: also when jobs are in flight; their workers find them gone.
-            budget: stop once about so many of its keys are removed.
-            progress: called after each step with how many of its keys were removed so far.
+            force: delete active jobs too. Their workers find them gone.
+            budget: stop after deleting about this many keys.
+            progress: called after each step with the number of keys deleted so far.
 
         Returns:
             Whether nothing is left.
 
         Raises:
-            WrongState: the queue is not paused, or jobs are in flight and it is not forced. Nothing was done.
+            WrongState: the queue is not paused, or it has active jobs and ``force`` is false. Nothing was deleted.
 
         Source: lua/obliterate.lua
         """
@@ -273,11 +279,14 @@ class Admin:
         steps = self._conn.scan_with(script("obliterate"), (k.meta, k.active, k.base), args)
         removed = 0
         while budget is None or removed < budget:
-            cursor, gone = await anext(steps)
+            cursor, gone, outboxes = await anext(steps)
             removed += int(gone)
             if progress is not None:
                 progress(removed)
             if cursor == b"0":
+                if outboxes:
+                    await empty_outboxes(self._conn, k.queue)
+                    await self._conn.command("DEL", k.poison)
                 return True
         return False
 
@@ -372,17 +381,18 @@ class Admin:
         return [line.decode(errors="replace") for line in checked(lines)]
 
     async def remove(self, id: str, *, dedup_id: str | None = None) -> None:
-        """Remove a job for good, wherever it is. A worker that has it in hand finds it gone, and its id is free.
+        """Delete a job, wherever it is, and free its id. A worker that holds it finds it gone.
 
-        Its parent goes on as if it had never had this child; its own children go on without a parent.
+        Its parent continues as if it never had this child, whatever ``on_death`` says, and its own children run
+        without a parent. :meth:`emq.Queue.cancel` stops a flow instead.
 
         Args:
-            id: the job.
-            dedup_id: its deduplication id: that key goes too, if it still names this job.
+            id: the job. The id of a recently completed or cancelled job is freed too.
+            dedup_id: a deduplication key to delete, if it still names this job.
 
         Raises:
-            Gone: it has no row. One that is remembered as completed has, and is forgotten.
-            Locked: a worker of a foreign client holds its lock.
+            Gone: there is no such job.
+            Locked: an EchoMQ worker holds its lock.
 
         Source: lua/remove.lua
         """

@@ -1,4 +1,4 @@
-"""Dead letters: jobs that were set aside, with what went wrong; seen, sent back, removed."""
+"""Dead letters: list, requeue and delete the jobs that failed permanently."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from .verbs import about
 from .views import DeadLetter, State, dead_letter
 
 PAGE = 100
-"""Dead letters in one look, if nothing else is said."""
+"""The default page size."""
 
 _STEP = 500  # jobs that one step of a purge looks at
 
 
 class DeadLetters:
-    """The dead of one queue, in mint order. A reason and a history stay with each until it is removed.
+    """The dead letters of one queue, in id order. Each keeps its reason and history until it is deleted.
 
-    Its verbs raise ``MalformedId`` (nothing was sent), ``ServerRefused``, ``NotSent`` and ``Uncertain``, as their
-    names say, and may be repeated.
+    Every method is safe to repeat. They raise ``MalformedId`` for an invalid id, ``ServerRefused`` for a server
+    error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
         conn: an open connector.
@@ -43,7 +43,7 @@ class DeadLetters:
         return f"<DeadLetters of {self._keys.queue} on {self._conn.address}>"
 
     async def count(self) -> int:
-        """How many there are."""
+        """Return the number of dead letters."""
         return int(await self._conn.command("ZCARD", self._keys.dead))
 
     async def ids(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[str]:
@@ -63,19 +63,19 @@ class DeadLetters:
         return [dead_letter(id, pairs(checked(row))) for id, row in zip(named, rows, strict=True)]
 
     async def peek(self, id: str) -> DeadLetter | None:
-        """One of them; ``None`` when the job is not dead."""
+        """Return one dead letter, or ``None`` if the job is not dead."""
         if await self._admin.state(id) is not State.DEAD:
             return None
         return dead_letter(id, await self._admin.job(id) or {})
 
     async def requeue(self, id: str) -> None:
-        """Let a dead job wait again, in the lane it came from, with all its attempts before it.
+        """Return a dead job to its lane, or to ``pending``, with all its attempts.
 
-        Its token still only goes up, so that no former holder can settle it; the claims it had do not count.
+        Its fencing token keeps growing, so no earlier holder can settle it.
 
         Raises:
-            Gone: it has no row.
-            WrongState: it is not dead.
+            Gone: there is no such job.
+            WrongState: it is not dead, it lost a required child, or its flow was cancelled.
 
         Source: lua/dead_requeue.lua
         """
@@ -85,11 +85,13 @@ class DeadLetters:
         require_row(reply, id)
 
     async def requeue_many(self, ids: Iterable[str]) -> list[Requeued | Refused]:
-        """As :meth:`requeue`, for many in one flush; what became of each, in input order.
+        """Requeue several jobs in one round trip, and return the outcome of each in input order.
+
+        A job that lost a required child, or whose flow was cancelled, is ``refused:children``.
 
         Raises:
-            EmptyPipeline: there are none.
-            Uncertain: ask again; those that wait by now are ``NOT_DEAD``.
+            EmptyPipeline: ``ids`` is empty.
+            Uncertain: call it again. Jobs that were requeued by the first call are then ``NOT_DEAD``.
 
         Source: lua/dead_requeue.lua
         """
@@ -104,10 +106,10 @@ class DeadLetters:
         return await flush_each(self._conn, how, k.base, frame, outcomes, _requeued)
 
     async def remove(self, id: str) -> None:
-        """Remove a dead job for good.
+        """Delete a dead letter. A parent that requires it stays dead; see :meth:`emq.Admin.remove` to avoid that.
 
         Raises:
-            Gone: it has no row.
+            Gone: there is no such job.
             WrongState: it is not dead.
 
         Source: lua/dead_remove.lua
@@ -118,13 +120,13 @@ class DeadLetters:
         require_row(reply, id)
 
     async def purge(self, *, before: datetime, progress: Progress | None = None) -> int:
-        """Remove all that died before a moment; returns how many.
+        """Delete the jobs that died before a given time, as :meth:`remove` does, and return how many.
 
-        A job that a foreign client buried keeps no time of death: it is as old as its id.
+        EchoMQ records no time of death, so a job that it dead-lettered is as old as its id.
 
         Args:
-            before: aware, UTC or not.
-            progress: called after each step with how many were removed so far.
+            before: a datetime with a time zone.
+            progress: called after each step with the number deleted so far.
 
         Source: lua/dead_purge.lua
         """
@@ -143,5 +145,7 @@ class DeadLetters:
 
 def _requeued(reply: Reply) -> Requeued | Refused:
     if isinstance(reply, ServerError):
+        if reply.code == "EMQFLOW":
+            return Refused("children", reply.message)
         return Requeued.NOT_DEAD if reply.code == "EMQSTATE" else Refused(reply.code, reply.message)
     return Requeued.REQUEUED if checked(reply) == 1 else Requeued.GONE

@@ -1,4 +1,4 @@
-"""The flow outbox of a queue: signals from its jobs to their relatives in other queues.
+"""The flow outboxes of a queue: results on their way up to parents, and cancellations on their way down to children.
 
 A signal is written in the step that settles the job, and removed after the other queue has accepted it. After a crash
 in between it is sent again, which is safe because delivery is idempotent.
@@ -7,7 +7,9 @@ in between it is sent again, which is safe because delivery is idempotent.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
+import sys
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
@@ -28,21 +30,21 @@ from .batches import flush_chunks
 log: logging.Logger = logging.getLogger("emq.flows")
 
 PAGE = 100
-"""Signals that are looked at together."""
+"""Signals read from an outbox at a time."""
 
 POISON_KEEP = 1_000
-"""Signals kept that no queue can take."""
+"""How many undeliverable signals are kept."""
 
 _FAILURE = b"\0fail\0"  # begins the signal of a child that died
 
 
 class Signal(NamedTuple):
-    """What a child came to, on its way to its parent.
+    """An outbox entry: the outcome of a child, or its cancellation.
 
     Attributes:
-        queue: the parent's.
-        policy: empty for a child that is done; what its death means to the parent otherwise: ``fp`` or ``id``.
-        words: its result, or why it died.
+        queue: the destination.
+        policy: ``fp`` (fail the parent) or ``id`` (ignore) for a child that did not succeed; otherwise empty.
+        words: the child's result or its reason for failing. For a cancellation, ``remember_ms``.
     """
 
     queue: str
@@ -53,7 +55,7 @@ class Signal(NamedTuple):
 
     @classmethod
     def read(cls, raw: bytes) -> Signal | None:
-        """A signal as EchoMQ and emq write it; ``None`` for anything else."""
+        """Parse an outbox entry. Return ``None`` if it is malformed."""
         policy = b""
         if raw.startswith(_FAILURE):
             *link, policy, words = _split(raw.removeprefix(_FAILURE), 5)
@@ -83,7 +85,7 @@ class _Receipt(NamedTuple):
 
 
 class Outbox:
-    """The outbox of one queue. Close it after use.
+    """The signals from a queue's jobs to their parents. Close it after use.
 
     Args:
         conn: an open connector.
@@ -93,7 +95,10 @@ class Outbox:
 
     Attributes:
         blocked: the parent queues that failed or were too slow in the last call of :meth:`deliver`.
+        reached: the queues that have accepted a signal.
     """
+
+    _script = "flow_deliver"
 
     def __init__(self, conn: Connector, queue: str, patience_s: float | None = None) -> None:
         self._conn = conn
@@ -101,6 +106,15 @@ class Outbox:
         self._patience_s = patience_s
         self._sending: dict[str, asyncio.Task[_Receipt]] = {}
         self.blocked: set[str] = set()
+        self.reached: set[str] = set()
+
+    @property
+    def _key(self) -> str:
+        return self._keys.outbox
+
+    def _may_add_signals(self, page: Sequence[bytes]) -> bool:
+        """Whether delivering a page can add entries to this outbox, as a failure that climbs a deep flow does."""
+        return any(raw.startswith(_FAILURE) for raw in page)
 
     async def deliver(self, limit: int) -> int:
         """Deliver about ``limit`` signals at most, a page at a time, and return how many were delivered.
@@ -116,17 +130,13 @@ class Outbox:
         receipts = self._collect()
         offset = removed = 0
         while removed < limit:
-            page: list[bytes] = await self._conn.command(
-                "LRANGE", self._keys.outbox, offset, offset + PAGE - 1
-            )
+            page: list[bytes] = await self._conn.command("LRANGE", self._key, offset, offset + PAGE - 1)
             malformed = await self._dispatch(page)
             new = self._collect()
             receipts += new
             gone = malformed + sum(receipt.removed for receipt in new)
             offset, removed = max(0, offset + len(page) - gone), removed + gone
-            # A failure that climbs a deep flow puts its next step into this outbox.
-            climbing = gone and any(raw.startswith(_FAILURE) for raw in page)
-            if len(page) < PAGE and not climbing:
+            if len(page) < PAGE and not (gone and self._may_add_signals(page)):
                 break
         for receipt in receipts:
             if receipt.error:
@@ -168,7 +178,7 @@ class Outbox:
         columns: Any = (parents, children, policies, words)
         unknown: list[Reply] = [None] * len(signals)
         k = Keyspace(queue)
-        how, keys = script("flow_deliver"), (k.pending, k.base)
+        how, keys = script(self._script), (k.pending, k.base)
         try:
             with migration_wait(0):  # the outbox keeps the signals for the next pass
                 replies = await flush_chunks(
@@ -181,10 +191,12 @@ class Outbox:
             if not isinstance(reply, ServerError):
                 delivered.append(raw)
             elif reply.code == "NOPERM" or Refused(reply.code).transient:
-                refusal = ServerRefused(reply.code, f"{reply.message} (parent queue {queue})")
+                refusal = ServerRefused(reply.code, f"{reply.message} (queue {queue})")
             else:
                 poison.append(raw)
         await self._remove(delivered, poison)
+        if delivered:
+            self.reached.add(queue)
         return _Receipt(len(delivered), len(delivered) + len(poison), refusal)
 
     async def _remove(self, delivered: Sequence[bytes], poison: Sequence[bytes]) -> None:
@@ -192,11 +204,54 @@ class Outbox:
         k = self._keys
         kept: list[tuple[Word, ...]] = []
         for raw in poison:
-            log.error("cannot deliver a child result to its parent; it is kept in %s: %.200r", k.poison, raw)
+            log.error("cannot deliver a flow signal; it is kept in %s: %.200r", k.poison, raw)
             kept += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -POISON_KEEP, -1)]
-        for commands in (kept, [("LREM", k.outbox, 1, raw) for raw in (*delivered, *poison)]):
+        for commands in (kept, [("LREM", self._key, 1, raw) for raw in (*delivered, *poison)]):
             for reply in await self._conn.pipeline(commands) if commands else ():
                 checked(reply)
+
+
+class CancelOutbox(Outbox):
+    """The descendants of a queue's cancelled jobs that remain to be cancelled.
+
+    It is a separate list because EchoMQ would read its entries as results.
+    """
+
+    _script = "flow_cancel"
+
+    @property
+    def _key(self) -> str:
+        return self._keys.cancels
+
+    def _may_add_signals(self, page: Sequence[bytes]) -> bool:
+        return True
+
+
+async def finish_cancellations(conn: Connector, queue: str) -> None:
+    """Deliver the pending cancellations of a queue, and of every queue that they lead to.
+
+    Raises:
+        EmqError: why a queue could not be reached. The others were, and workers deliver the rest.
+
+    Source: lua/flow_cancel.lua
+    """
+    todo, errors = {queue}, []
+    while todo:
+        async with contextlib.aclosing(CancelOutbox(conn, todo.pop())) as outbox:
+            try:
+                await outbox.deliver(sys.maxsize)
+            except EmqError as error:
+                errors.append(error)
+        todo |= outbox.reached
+    if errors:
+        raise errors[0]
+
+
+async def empty_outboxes(conn: Connector, queue: str) -> None:
+    """Deliver everything in both outboxes of a queue."""
+    async with contextlib.aclosing(Outbox(conn, queue)) as outbox:
+        await outbox.deliver(sys.maxsize)
+    await finish_cancellations(conn, queue)
 
 
 def _as_it_is(reply: Reply) -> Reply:

@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from operator import length_hint
-from typing import Literal, TypeAlias, cast
+from typing import ClassVar, Literal, TypeAlias, cast
 
 from ..connection.connector import Connector
 from ..connection.delivery import OnDemand
@@ -25,34 +25,33 @@ from ..limits import FLOW_DEPTH, FLOW_JOBS
 from ..results import Admission, Children, Refused, Verdict
 from ..scripts import script
 from .batches import CHUNK_BYTES, UNANSWERED, read_verdict
-from .flow_outbox import Outbox
+from .flow_outbox import Outbox, finish_cancellations
 from .validation import NOT_A_GROUP, NOT_A_JOB, admitted, encoded_all, misshapen, positive
 
 Item: TypeAlias = tuple[str, str | bytes]
 OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
 
 POLICIES = {"fail": "fp", "ignore": "id", "remove": "rd"}
-"""What the death of a child means to its parent, as lua/flow_enqueue.lua has it."""
+"""The names of the ``on_death`` values in lua/flow_enqueue.lua."""
 
 CHILD_OUTCOMES = ("processed", "unsuccessful", "failed")
 """The hashes in which a parent records its finished children."""
 
 FAMILY = 200
-"""Jobs in one call, so of a flow that is there whole or not at all."""
+"""Jobs in one call, and therefore in the largest flow that is enqueued atomically."""
 
 FAMILY_BYTES = 16 * CHUNK_BYTES
-"""Bytes of payloads in one call; the jobs of a flow with more travel one after the other."""
+"""Payload bytes in one call. A larger flow is sent in several."""
 
 
 @dataclass(frozen=True, slots=True)
 class Flow:
-    """A job that runs once its children have ended, and can read what they came to.
+    """A job that runs after its children have ended, and can read their results.
 
     Attributes:
-        job: (JOB id, payload), as every enqueue takes it.
-        children: at least one: (JOB id, payload), a ``Flow`` where it has children of its own, or a :class:`Child`
-            where there is more to say.
-        group: whose lane it waits in, once it can run; by default that of its parent, and outside of lanes without one.
+        job: a pair of JOB id and payload.
+        children: at least one. Each is a pair, a nested ``Flow``, or a :class:`Child` with options.
+        group: the lane in which the job waits once it can run. The default is its parent's lane.
     """
 
     job: Item
@@ -62,16 +61,16 @@ class Flow:
 
 @dataclass(frozen=True, slots=True)
 class Child(Flow):
-    """A child of which there is more to say than its id and payload.
+    """A child with options.
 
     Attributes:
-        children: its own, if it has any.
-        queue: where it waits; by default in the queue of its parent.
-        on_death: ``fail``: its parent dies as well. ``ignore``: its parent goes on without it, and can read why it
-            died. ``remove``: its parent goes on as if it had never had this child.
+        children: its own children, if any.
+        queue: its queue. The default is its parent's queue.
+        on_death: what happens if the child is dead-lettered or cancelled. ``fail`` dead-letters the parent.
+            ``ignore`` lets the parent run and read the reason. ``remove`` lets it run as if it never had this child.
 
     Raises:
-        MalformedQueue, MalformedArgument: one of them cannot be.
+        MalformedQueue, MalformedArgument: ``queue`` or ``on_death`` is invalid.
     """
 
     children: Sequence[Item | Flow] = ()
@@ -82,11 +81,13 @@ class Child(Flow):
         if self.queue is not None:
             Keyspace(self.queue)
         if self.on_death not in POLICIES:
-            raise MalformedArgument(f"on_death is {self.on_death!r:.40}: give 'fail', 'ignore' or 'remove'")
+            raise MalformedArgument(
+                f"on_death must be 'fail', 'ignore' or 'remove', not {self.on_death!r:.40}"
+            )
 
 
 class Flows:
-    """The flows of one queue: their topmost jobs wait in it, and the children here or elsewhere.
+    """The flows whose root jobs are in one queue. Their children may be in any queue.
 
     Args:
         conn: an open connector.
@@ -101,37 +102,38 @@ class Flows:
         return f"<Flows of {self._keys.queue} on {self._conn.address}>"
 
     async def enqueue(self, flow: Flow) -> Admission:
-        """Put one flow in; a known one is a duplicate, and what was missing of it is added. Safe to repeat.
+        """Enqueue one flow. It is safe to repeat: a known flow is a duplicate, and only its missing jobs are added.
 
         Raises:
-            ServerRefused: it was not put in; ``code`` says why, as that of :class:`emq.Refused` does.
-            NotSent, Uncertain: as their names say; send the same again.
+            ServerRefused: it was refused; ``code`` is that of :class:`emq.Refused`.
+            NotSent, Uncertain: the connection failed. Send the same flow again.
 
         Source: lua/flow_enqueue.lua
+        Source: lua/flow_link.lua
         """
         (verdict,) = await self.enqueue_many([flow])
         return admitted(flow.job[0], verdict)
 
     async def enqueue_many(self, flows: Iterable[Flow]) -> list[Verdict]:
-        """Put flows in, each on its own; sent again they converge: what runs or was handled does not begin anew.
+        """Enqueue flows independently of each other. Sending a flow again restarts none of its jobs.
 
-        A flow of up to 200 jobs, all in this queue, is there whole or not at all. Of any other the parents are there
-        first, and wait for all their children: one that was cut off must be sent again.
+        A flow of up to 200 jobs in this queue is enqueued atomically. Any other is sent parents first, so an
+        interrupted call must be repeated or the parents keep waiting.
 
         Returns:
-            A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its topmost job is known) or
-            ``Refused(code, message)``: as for :meth:`emq.Queue.enqueue_many`, or ``refused:children`` when it has
-            none, has a job twice, or has one that is there already and not of this flow. ``refused:size`` also
-            means more than 5,000 levels or 1,000,000 jobs; nothing of that flow was sent.
+            A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its root is known) or
+            ``Refused(code, message)``. The codes are those of :meth:`emq.Queue.enqueue_many`, and ``children`` for
+            a flow with no children, a repeated id, or the id of an unrelated job. ``size`` also means more than
+            5,000 levels or 1,000,000 jobs; nothing of that flow was sent.
 
         Raises:
-            EmptyPipeline: there are none.
-            MalformedArgument: one is no flow, or a job of it no pair; nothing was sent.
-            NotSent: no byte left; send the same flows again.
-            Uncertain: bytes left and not every reply came back; ``.verdicts`` has the known ones and ``None``
-                elsewhere. Send the same flows again.
+            EmptyPipeline: ``flows`` is empty.
+            MalformedArgument: an item is not a flow, or a job is not a pair; nothing was sent.
+            NotSent: nothing was sent. Send the same flows again.
+            Uncertain: some replies were lost; ``.verdicts`` has ``None`` for those flows. Send the same flows again.
 
         Source: lua/flow_enqueue.lua
+        Source: lua/flow_link.lua
         """
         roots = [_laid_out(flow, self._keys.queue) for flow in flows]
         if not roots:
@@ -140,7 +142,7 @@ class Flows:
         calls = [
             call for at, root in enumerate(roots) if isinstance(root, _Job) for call in _calls(at, [root])
         ]
-        while calls:  # those of children when their parents are there
+        while calls:  # one round for each level, because a parent must exist before its children
             replies, trouble = await self._send(calls)
             next_calls = []
             for call, reply in zip(calls, replies, strict=True):
@@ -160,36 +162,39 @@ class Flows:
         return cast("list[Verdict]", verdicts)
 
     async def children(self, id: str) -> Children:
-        """What a parent has heard of its children so far; of all, once it runs.
+        """Return the results and failures of a parent's children that have ended so far.
 
         Raises:
-            MalformedId, ServerRefused, NotSent, Uncertain: as their names say.
+            MalformedId: ``id`` is not a branded id.
         """
         asked = [("HGETALL", self._keys.heard(id, outcome)) for outcome in CHILD_OUTCOMES]
         return read_children(*(pairs(checked(reply)) for reply in await self._conn.pipeline(asked)))
 
     async def deliver(self, limit: int = 1_000) -> int:
-        """Tell parents in other queues what their children in this one came to; returns how many were told.
+        """Deliver the outcomes of this queue's children to parents in other queues, and return how many.
 
-        Workers do so; who settles jobs without one calls this, as :meth:`emq.Queue.reap` and ``promote``.
+        It also finishes interrupted cancellations. Workers call it; a program that settles jobs without a worker
+        must call it too, like :meth:`emq.Queue.reap` and ``promote``. It is safe to repeat.
 
         Raises:
-            MalformedArgument, ServerRefused, NotSent, Uncertain: as their names say. Repeating is safe.
+            EmqError: why some signals were not delivered. The others were.
 
         Source: lua/flow_deliver.lua
+        Source: lua/flow_cancel.lua
         """
         async with contextlib.aclosing(Outbox(self._conn, self._keys.queue)) as outbox:
-            return await outbox.deliver(positive(limit, "limit"))
+            delivered = await outbox.deliver(positive(limit, "limit"))
+        await finish_cancellations(self._conn, self._keys.queue)
+        return delivered
 
     async def _send(self, calls: Sequence[_Call]) -> tuple[list[Reply], EmqError | None]:
-        """The reply to each call, ``None`` where there is none, and then why."""
+        """Return the reply to each call, or ``None`` if there is none, and the error that caused that."""
         replies: list[Reply] = [None] * len(calls)
         trouble: EmqError | None = None
-        how = script("flow_enqueue")
-        for queue in dict.fromkeys(call.queue for call in calls):
-            keys = Keyspace(queue)
-            places = [at for at, call in enumerate(calls) if call.queue == queue]
-            packed = [pack_script(how.sha, (keys.pending, keys.base), calls[at].words()) for at in places]
+        for queue, name in dict.fromkeys((call.queue, call.script) for call in calls):
+            keys, how = Keyspace(queue), script(name)
+            places = [at for at, call in enumerate(calls) if call.queue == queue and call.script == name]
+            packed = [pack_script(how.sha, calls[at].keys(keys), calls[at].words()) for at in places]
             longest = max(len(calls[at].jobs) for at in places)
             frames = OnDemand(
                 len(packed), packed.__getitem__, max(UNANSWERED, UNANSWERED * FAMILY // longest)
@@ -217,7 +222,7 @@ def read_children(
 
 @dataclass(slots=True, eq=False)
 class _Job:
-    """One job of a flow as it travels."""
+    """One job of a flow, in the form in which it is sent."""
 
     id: str
     queue: str
@@ -227,6 +232,7 @@ class _Job:
     depth: int
     payload: bytes = b""
     children: list[_Job] = field(default_factory=list)
+    linked: bool = False  # whether its parent in another queue has listed it
 
     def words(self) -> tuple[Word, ...]:
         if self.parent is None:
@@ -237,22 +243,27 @@ class _Job:
 
 @dataclass(slots=True)
 class _Call:
-    """Jobs of one flow that are put into one queue together, parents first."""
+    """Jobs of one flow that are added to one queue together, parents first."""
+
+    script: ClassVar[str] = "flow_enqueue"
 
     flow: int
     queue: str
     jobs: list[_Job]
-    size: int = 0  # bytes of payloads, where more are to be added
+    size: int = 0  # payload bytes so far
 
     @property
     def is_first(self) -> bool:
         return self.jobs[0].parent is None
 
+    def keys(self, keyspace: Keyspace) -> tuple[str, str]:
+        return keyspace.pending, keyspace.base
+
     def words(self) -> list[Word]:
         return [word for job in self.jobs for word in job.words()]
 
     def left(self, reply: Reply) -> list[_Job]:
-        """The children to be sent now: of a parent that was sent alone, those that it has not heard of."""
+        """Return the jobs to send next: the unfinished children of a parent that was sent alone."""
         children = self.jobs[0].children
         if len(self.jobs) > 1 or reply is None or reply == 0 or isinstance(reply, ServerError):
             return []
@@ -260,8 +271,26 @@ class _Call:
         return [child for child in children if child.id not in heard]
 
 
+class _Link(_Call):
+    """Children in other queues, to be listed under their parent before they are added."""
+
+    script = "flow_link"
+
+    def keys(self, keyspace: Keyspace) -> tuple[str, str]:
+        return keyspace.parents, keyspace.base
+
+    def words(self) -> list[Word]:
+        parent = cast("_Job", self.jobs[0].parent)
+        return [parent.id, *(word for job in self.jobs for word in (job.id, job.policy, job.queue))]
+
+    def left(self, reply: Reply) -> list[_Job]:
+        for job in self.jobs:
+            job.linked = True
+        return self.jobs if reply == 1 else []
+
+
 def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
-    """The topmost job of a flow with all below it, or why it cannot be."""
+    """Return the root job of a flow with all its descendants, or the reason why the flow is invalid."""
     jobs: dict[str, _Job] = {}
     payloads: list[object] = []
     parts: list[tuple[Item | Flow, _Job | None]] = [(flow, None)]
@@ -269,7 +298,7 @@ def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
         raise misshapen(flow, "an emq.Flow")
     if isinstance(flow, Child) and flow.queue not in (None, queue):
         raise MalformedArgument(
-            f"the topmost job of a flow waits where the flow is enqueued, in {queue}, not in {flow.queue}"
+            f"the topmost job of a flow must be in the queue it is enqueued on, {queue}, not in {flow.queue}"
         )
     for part, parent in parts:  # which grows meanwhile
         item, children = (part.job, part.children) if isinstance(part, Flow) else (part, ())
@@ -281,12 +310,10 @@ def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
             return NOT_A_JOB
         if id in jobs:
             return Refused(
-                "children", f"{id} is in its flow twice, and is one job; emq.mint('JOB') makes ids"
+                "children", f"{id} occurs twice in the flow; give each job its own emq.mint('JOB')"
             )
         if not children and (parent is None or type(part) is Flow):
-            return Refused(
-                "children", f"there are no children for {id} to wait for: enqueue it as a job of its own"
-            )
+            return Refused("children", f"{id} has no children; enqueue it as a plain job")
         where = part.queue if parent and isinstance(part, Child) else None
         policy = POLICIES[part.on_death if isinstance(part, Child) else "fail"]
         group = part.group if isinstance(part, Flow) else None
@@ -317,10 +344,17 @@ def _laid_out(flow: Flow, queue: str) -> _Job | Refused:
 
 
 def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
-    """The calls that put jobs of a flow in: each job with all that is below it, where one call can have that."""
+    """Return the calls that add siblings. A job is sent with all its descendants if they fit in one call."""
     calls: list[_Call] = []
     unfilled: dict[str, _Call] = {}
     for job in siblings:
+        if job.parent and job.parent.queue != job.queue and not job.linked:
+            link = unfilled.get("")
+            if link is None or len(link.jobs) == FAMILY:
+                link = unfilled[""] = _Link(flow, job.parent.queue, [])
+                calls.append(link)
+            link.jobs.append(job)
+            continue
         family = _family(job)
         size = sum(len(one.payload) for one in family)
         if len(family) == 1 and job.children:
@@ -336,7 +370,7 @@ def _calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
 
 
 def _family(job: _Job) -> list[_Job]:
-    """A job with all below it, parents first; or it alone, where some are in other queues or they are too many."""
+    """Return a job and its descendants, parents first; or the job alone if they span queues or are too many."""
     family = [job]
     for one in family:  # which grows meanwhile
         family += one.children

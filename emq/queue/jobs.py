@@ -19,6 +19,7 @@ from ..results import Admission, Claim, Counts, KeyVerdict, Refused, Verdict
 from ..scripts import script
 from .batches import read_verdict
 from .events import Events
+from .flow_outbox import finish_cancellations
 from .lanes import Lanes
 from .validation import admitted, encoded_all, half_an_item, misshapen, moment_ms, refusals
 from .verbs import QueueVerbs, about
@@ -284,24 +285,27 @@ class Queue(QueueVerbs):
         return await self._claim("pending", size, lease_ms)
 
     async def cancel(self, id: str) -> None:
-        """The job is not to be done any more. It leaves the queue at once, and its id stays taken for ``remember_ms``.
+        """Cancel a job. It leaves the queue at once, and its id stays taken for ``remember_ms``. It is safe to repeat.
 
-        A handler that works on it is cancelled as soon as its worker hears of it: at its next checkpoint, and within a
-        third of a lease in any case. What it has done until then stands. Repeating this is safe.
+        Its worker cancels a running handler; what the handler has already done stands. In a flow, the job follows its
+        ``on_death``, and its unfinished descendants in all queues are cancelled before this returns.
 
         Raises:
-            Gone: there is no such job, or it was completed.
+            Gone: there is no such job, or it has completed.
             WrongState: it is a dead letter.
-            Locked: a worker of a foreign client holds its lock.
-            MalformedId, ServerRefused, NotSent, Uncertain: as their names say.
+            Locked: an EchoMQ worker holds its lock.
+            ServerRefused, NotSent, Uncertain: its queue or a descendant's is unavailable. Call it again.
 
         Source: lua/remove.lua
         """
         k = self._keys
         with about(id):
-            if not await self._conn.run(script("remove"), (k.job(id), k.base), (id, "", self._remember_ms)):
+            reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, "", self._remember_ms))
+            if not reply:
                 raise Gone("there is no such job, or it was completed")
         await self.events.publish("cancelled", id)
+        if reply == 2:
+            await finish_cancellations(self._conn, k.queue)
 
     async def result(self, id: str, *, within_s: float | None = None) -> bytes:
         """What came of a job: what its handler returned as :class:`emq.Result`, empty where it did not.

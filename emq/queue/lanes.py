@@ -17,6 +17,7 @@ from ..keys import Keyspace
 from ..results import Admission, Claim, KeyVerdict, Verdict
 from ..scripts import script
 from .batches import Progress, Source, claim_from, read_verdict
+from .flow_sweep import sweep
 from .validation import NOT_A_GROUP, admitted, encoded_all, misshapen, moment_ms, positive, refusals, whole
 from .verbs import MOVE_SLICE, QueueVerbs, about
 
@@ -326,19 +327,25 @@ class Lanes(QueueVerbs):
         keys = (k.paused, k.lane(group), k.base)
         return bool(await self._conn.run(script("lane_resume"), keys, (group,)))
 
-    async def limit(self, group: str, at_most: int) -> None:
-        """Let no more than ``at_most`` jobs of a lane be in flight from now on; those that are stay.
+    async def limit(self, group: str, at_most: int, *, ordered: bool = False) -> None:
+        """Limit how many jobs of a lane may be in flight. Jobs that are already in flight continue.
 
-        A limit of 1 keeps the order of a lane: the next job is handed out when the last one was settled.
+        Args:
+            group: the lane.
+            at_most: the limit. With 1 its jobs run one at a time, but later jobs pass one that waits for a retry.
+            ordered: keep strict id order: later jobs also wait for an earlier job's retries and delays. It requires
+                a limit of 1. A later call without it turns the ordering off.
 
         Source: lua/lane_limit.lua
         """
         k = self._keys
-        args = (gate_group(group), positive(at_most, "a limit"))
+        args = (gate_group(group), positive(at_most, "a limit"), int(bool(ordered)))
+        if ordered and at_most != 1:
+            raise MalformedArgument(f"an ordered lane must have a limit of 1, not {at_most}")
         await self._conn.run(script("lane_limit"), (k.glimit, k.ring, k.base), args)
 
     async def unlimit(self, group: str) -> bool:
-        """Let any number of jobs of a lane be in flight again. False when it had no limit.
+        """Remove the limit and the ordering of a lane. Return whether it had a limit.
 
         Source: lua/lane_unlimit.lua
         """
@@ -416,27 +423,30 @@ class Lanes(QueueVerbs):
         return limit - left
 
     async def recount(self, *, apply: bool = True) -> int:
-        """Count again, from the jobs themselves, which lanes can be served and how many of their jobs are in flight.
+        """Rebuild the ring, the in-flight counts and the list of waiting parents from the jobs themselves.
 
-        For a queue whose keys somebody has changed by hand, or whose workers keep other books. It looks through the
-        server's keys, by 5,000 a step, so that no other client waits.
+        Use it after another client or an operator has changed the queue's keys. It scans the server's keys, 5,000
+        per step.
 
         Args:
             apply: correct the problems. If false, only count them.
 
         Returns:
-            The number of problems: lanes missing from the ring, and wrong in-flight counts.
+            The number of problems: lanes missing from the ring, wrong in-flight counts, parents that no longer wait,
+            and children that ended without their parent being signalled.
 
         Raises:
             WrongState: more than 10,000 jobs are in flight; nothing was done.
 
         Source: lua/recount.lua
+        Source: lua/flow_sweep.lua
         """
         k = self._keys
         steps = self._conn.scan_with(
             script("recount"), (k.active, k.ring, k.base), (_RECOUNT_STEP, "" if apply else "dry")
         )
-        return sum([int(corrected) async for _, corrected in steps])
+        problems = sum([int(corrected) async for _, corrected in steps])
+        return problems + await sweep(self._conn, k, apply=apply)
 
     async def depth(self, group: str) -> int:
         """How many jobs wait in a lane."""

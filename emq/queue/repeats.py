@@ -1,11 +1,11 @@
-"""Repeats: payloads that are enqueued again and again, at an interval or by a cron expression."""
+"""Repeats: payloads that are enqueued periodically, at an interval or by a cron expression."""
 
 from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
@@ -22,9 +22,9 @@ from .admin import with_scores
 from .validation import encoded, positive
 
 PAGE = 1_000
-"""Repeats that are looked at together."""
+"""Repeats read in one round trip."""
 
-REPEAT_FIELDS = ("every_ms", "cron", "template", "group")
+REPEAT_FIELDS = ("every_ms", "cron", "template", "group", "overlap")
 
 log: logging.Logger = logging.getLogger("emq.repeats")
 log.addFilter(sanitize_record)
@@ -32,15 +32,16 @@ log.addFilter(sanitize_record)
 
 @dataclass(frozen=True, slots=True)
 class Repeat:
-    """Something that is enqueued again and again.
+    """A payload that is enqueued periodically.
 
     Attributes:
-        name: it is unique in its queue.
-        payload: what each of its jobs is given.
-        next_ms: when it is due next, unix milliseconds by the server's clock; the past when nobody fired it yet.
-        every_ms: its interval; 0 for one with a cron expression.
-        cron: the expression, and its time zone behind it; empty for one with an interval.
-        group: whose lane its jobs wait in; empty where they wait outside of lanes.
+        name: unique within its queue.
+        payload: the payload of each of its jobs.
+        next_ms: its next due time, in Unix milliseconds by the server's clock. It is in the past until it is fired.
+        every_ms: its interval, or 0 for a cron repeat.
+        cron: its expression followed by its time zone, or empty for an interval.
+        group: the lane of its jobs, or empty.
+        overlap: whether an occurrence is enqueued while the previous job is unfinished.
     """
 
     name: str
@@ -49,20 +50,21 @@ class Repeat:
     every_ms: int = 0
     cron: str = ""
     group: str = ""
+    overlap: bool = True
 
     def after(self, now_ms: int) -> int:
-        """Its first time after ``now_ms``: what was missed until then is not made up for.
+        """Return its first due time after ``now_ms``, skipping the times in between.
 
         Raises:
-            MalformedArgument: its schedule is none, or has no further time.
-            EmqError: it has a cron expression, and the library for them is not installed.
+            MalformedArgument: its schedule is invalid or has no later time.
+            EmqError: it is a cron repeat and ``cronsim`` is not installed.
         """
         if self.every_ms:
             return self.next_ms + self.every_ms * max(0, (now_ms - self.next_ms) // self.every_ms + 1)
         return _after(self.cron, now_ms)
 
     def times(self, count: int) -> list[datetime]:
-        """Its next ``count`` times, in UTC.
+        """Return its next ``count`` due times, in UTC.
 
         Raises:
             MalformedArgument, EmqError: as for :meth:`after`.
@@ -74,16 +76,15 @@ class Repeat:
 
 
 class Repeats:
-    """The repeats of one queue. Its workers fire them, by the server's clock, and one of them each time.
+    """The repeats of one queue. Its workers fire them by the server's clock, once per occurrence.
 
-    What was missed while no worker ran is made up for by one job, however much it was. A time that comes while the
-    job of the one before still waits or runs makes another. Verbs raise ``ServerRefused``, ``NotSent`` and
-    ``Uncertain``, as their names say, and may be repeated.
+    Occurrences that were missed while no worker ran produce one job together. Every method is safe to repeat. They
+    raise ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
         conn: an open connector.
         queue: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
-        clock: unix milliseconds to go by instead of the server's, for simulations.
+        clock: returns Unix milliseconds to use instead of the server's clock, for simulations.
     """
 
     def __init__(self, conn: Connector, queue: str, *, clock: Callable[[], int] | None = None) -> None:
@@ -96,25 +97,35 @@ class Repeats:
         return f"<Repeats of {self._keys.queue} on {self._conn.address}>"
 
     async def every(
-        self, name: str, every_ms: int, payload: str | bytes, *, group: str | None = None
+        self,
+        name: str,
+        every_ms: int | timedelta,
+        payload: str | bytes,
+        *,
+        group: str | None = None,
+        overlap: bool = True,
     ) -> bool:
-        """Enqueue ``payload`` every ``every_ms`` milliseconds, the first time that long from now.
+        """Enqueue ``payload`` at a fixed interval, starting one interval from now.
 
-        Call it whenever a program starts: a repeat that is there keeps its times, and has this payload from now on.
+        Call it each time the program starts. An existing repeat keeps its next time and takes the new arguments.
 
         Args:
-            group: whose lane its jobs wait in; by default they wait outside of lanes.
+            name: identifies the repeat within the queue.
+            every_ms: the interval, as milliseconds or a ``timedelta`` of at least one millisecond.
+            group: the lane of its jobs. By default they have none.
+            overlap: if false, skip an occurrence while the previous job is waiting, running or being retried.
 
         Returns:
-            Whether it is new, or has another schedule than before.
+            Whether the repeat is new or its schedule changed.
 
         Raises:
-            MalformedArgument, MalformedPayload, MalformedId: nothing was changed.
+            MalformedArgument, MalformedPayload, MalformedId: an argument is invalid; nothing was changed.
 
         Source: lua/repeat_register.lua
         """
-        first = positive(every_ms, "every_ms") + await self._now()
-        return await self._register(name, "every_ms", str(every_ms), first, payload, group)
+        interval_ms = _interval_ms(every_ms)
+        first = interval_ms + await self._now()
+        return await self._register(name, "every_ms", str(interval_ms), first, payload, group, overlap)
 
     async def cron(
         self,
@@ -124,34 +135,35 @@ class Repeats:
         *,
         tz: str = "UTC",
         group: str | None = None,
+        overlap: bool = True,
     ) -> bool:
-        """Enqueue ``payload`` whenever a cron expression says so on the clocks of a time zone. Needs ``cronsim``.
+        """Enqueue ``payload`` on a cron schedule. It requires ``cronsim``.
 
-        When clocks go forward, a time that is skipped comes right after the gap; when they go back, one with a fixed
-        hour comes once.
+        When clocks go forward, a skipped time fires right after the gap. When they go back, an expression with a
+        fixed hour fires once.
 
         Args:
-            name, payload, group: as for :meth:`every`.
-            expression: minute, hour, day of the month, month, day of the week, such as ``0 9 * * 1-5``.
-            tz: such as ``Europe/Berlin``.
+            name, payload, group, overlap: as for :meth:`every`.
+            expression: minute, hour, day of the month, month and day of the week, such as ``0 9 * * 1-5``.
+            tz: the time zone of the expression, such as ``Europe/Berlin``.
 
         Returns:
-            As for :meth:`every`.
+            Whether the repeat is new or its schedule changed.
 
         Raises:
-            MalformedArgument: that is no cron expression or no time zone, or its time will never come.
-            MalformedPayload, MalformedId: as they say; nothing was changed either way.
-            EmqError: the library for them is not installed.
+            MalformedArgument: the expression or the time zone is invalid, or the expression never matches.
+            MalformedPayload, MalformedId: the payload or the group is invalid.
+            EmqError: ``cronsim`` is not installed.
 
         Source: lua/repeat_register.lua
         """
         require_length(expression, REPEAT_CHARS, "a cron expression")
         schedule = " ".join([*expression.split(), tz])
         first = _after(schedule, await self._now())
-        return await self._register(name, "cron", schedule, first, payload, group)
+        return await self._register(name, "cron", schedule, first, payload, group, overlap)
 
     async def cancel(self, name: str) -> bool:
-        """Enqueue it no more; jobs that wait already stay. Whether there was such a repeat."""
+        """Delete a repeat and return whether it existed. Jobs that it has already enqueued stay."""
         k = self._keys
         commands = [("ZREM", k.repeat, name), ("ZREM", k.cron, name), ("DEL", k.record(name))]
         removed = [checked(reply) for reply in await self._conn.pipeline(commands)]
@@ -169,7 +181,7 @@ class Repeats:
     async def schedule(self) -> list[tuple[bytes, int]]:
         """Return the name and next due time of every repeat, soonest first, without reading any payload."""
         times: dict[bytes, int] = {}
-        for index in (self._keys.repeat, self._keys.cron):
+        for index in (self._keys.cron, self._keys.repeat):  # an interval overrides a stale cron entry
             cursor = None
             while cursor != b"0":  # unlike ranks, a scan misses no repeat that fires meanwhile
                 cursor, entries = await self._conn.command("ZSCAN", index, cursor or 0, "COUNT", PAGE)
@@ -177,12 +189,12 @@ class Repeats:
         return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
 
     async def fire(self) -> int:
-        """Make a job of each repeat that is due, as workers do by themselves.
+        """Enqueue a job for each repeat that is due. Workers call it.
 
-        One that cannot be fired costs the others nothing: the log tells of it, once.
+        A repeat that cannot be fired is logged once and does not affect the others.
 
         Returns:
-            How many of the others were due. Of several that fire them at the same time, one makes the job.
+            How many of the others were due, including those that were skipped or fired by another caller.
 
         Source: lua/repeat_fire.lua
         """
@@ -210,7 +222,7 @@ class Repeats:
         return fired
 
     def _complain(self, name: Word, error: EmqError) -> None:
-        """Once: another worker may know what to do, and this one will be asked again on every beat."""
+        """Log a repeat that cannot be fired, only once, because it stays due until some worker can fire it."""
         if name not in self._unreadable:
             self._unreadable.add(name)
             shown = name.decode(errors="replace") if isinstance(name, bytes) else name
@@ -220,11 +232,18 @@ class Repeats:
         return self._clock() if self._clock else await self._conn.clock(self._keys.base)
 
     async def _register(
-        self, name: str, field: str, schedule: str, first: int, payload: str | bytes, group: str | None
+        self,
+        name: str,
+        field: str,
+        schedule: str,
+        first: int,
+        payload: str | bytes,
+        group: str | None,
+        overlap: bool,
     ) -> bool:
         require_length(str(name), REPEAT_CHARS, "the name of a repeat")
         lane = "" if group is None else gate_group(group)
-        args = (name, field, schedule, first, encoded(payload), lane)
+        args = (name, field, schedule, first, encoded(payload), lane, int(bool(overlap)))
         return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
     async def _due(self) -> tuple[int, list[_Entry]]:
@@ -250,7 +269,7 @@ _Entry: TypeAlias = tuple[bytes, int, Reply]
 
 def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Repeat:
     """Build a repeat from the values of `REPEAT_FIELDS`."""
-    every, cron, payload, group = (field or b"" for field in record)
+    every, cron, payload, group, overlap = (field or b"" for field in record)
     return Repeat(
         name.decode(errors="replace"),
         payload,
@@ -258,7 +277,16 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
         int(every) if every.isdigit() else 0,
         cron.decode(errors="replace"),
         group.decode(errors="replace"),
+        overlap != b"0",
     )
+
+
+def _interval_ms(interval: int | timedelta) -> int:
+    if not isinstance(interval, timedelta):
+        return positive(interval, "every_ms")
+    if interval < timedelta(milliseconds=1):
+        raise MalformedArgument(f"the interval must be at least one millisecond, not {interval!r}")
+    return positive(round(interval / timedelta(milliseconds=1)), "every_ms")
 
 
 def _ms(time: Sequence[bytes]) -> int:
@@ -266,7 +294,7 @@ def _ms(time: Sequence[bytes]) -> int:
 
 
 def _after(cron: str, now_ms: int) -> int:
-    """The first time after ``now_ms`` that an expression with its time zone behind it names."""
+    """Return the first time after ``now_ms`` that matches an expression followed by its time zone."""
     try:
         from cronsim import CronSim, CronSimError
     except ModuleNotFoundError as error:

@@ -82,6 +82,7 @@ class LaneRow:
         in_flight: its jobs in the hands of workers.
         limit: how many of them there may be; ``None`` where there is no limit.
         weight: how many jobs it has a turn.
+        ordered: whether later jobs wait for an earlier job's retries.
     """
 
     group: str
@@ -91,6 +92,7 @@ class LaneRow:
     rate: Rate | None
     weight: int
     paused: bool
+    ordered: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,20 +1,28 @@
-"""Keeps a queue moving: reaps expired leases, promotes due jobs and fires repeats."""
+"""Keeps a queue moving: reaps expired leases, promotes due jobs, fires repeats and checks waiting parents."""
 
 from __future__ import annotations
 
 import asyncio
+import logging
 import math
 import random
 import time
 from collections.abc import Awaitable, Callable
 
 from ..backoff import Outage
+from ..keys import Keyspace
+from ..queue.flow_sweep import sweep_page
 from ..queue.jobs import Queue
 
 LIMIT = 1_000
 
 SHORTEST_SLEEP_S = 0.01
 """Between two promotions: where jobs are due one after the other, those of a moment are promoted together."""
+
+SWEEP_BEATS = 5
+"""Beats between two passes over the waiting parents. A pass checks a page per beat, or more if it finds problems."""
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Maintenance:
@@ -41,6 +49,8 @@ class Maintenance:
         self._pause = pause
         self._due_at = math.inf
         self._sooner = asyncio.Event()
+        self._conn, self._keys = queue.conn, Keyspace(queue.name)
+        self._sweep_after, self._sweep_at = b"", -math.inf
         self.reaped: int = 0
         self.promoted: int = 0
 
@@ -58,6 +68,8 @@ class Maintenance:
             if max(reaped, promoted) >= LIMIT:
                 continue
             if on_beat:
+                if await self._sweep():
+                    continue
                 beat_at = time.monotonic() + self.jittered_s()
             await self._sleep_until(beat_at)
 
@@ -83,6 +95,18 @@ class Maintenance:
                     await self._sooner.wait()
             except TimeoutError:
                 return
+
+    async def _sweep(self) -> bool:
+        """Check a page of waiting parents if one is due. Return whether the next page should follow at once."""
+        if not self._sweep_after and time.monotonic() < self._sweep_at:
+            return False
+        self._sweep_at = time.monotonic() + SWEEP_BEATS * self._beat_s
+        try:
+            self._sweep_after, problems = await sweep_page(self._conn, self._keys, self._sweep_after)
+        except Exception as error:  # no job depends on this, and the other steps report an outage
+            log.debug("cannot check the waiting parents of %s: %s", self._keys.queue, error)
+            return False
+        return bool(problems and self._sweep_after)
 
     async def _reap(self) -> tuple[int, float]:
         """How many were reaped, and how many seconds to wait when it failed."""

@@ -1,4 +1,4 @@
-"""Delivers child results to parent queues in a separate task, so that an unavailable one cannot stall the worker."""
+"""Delivers flow signals in a separate task, so that an unavailable queue cannot stall the worker."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 from ..backoff import Outage
 from ..errors import ServerRefused
-from ..queue.flow_outbox import Outbox
+from ..queue.flow_outbox import CancelOutbox, Outbox
 from ..queue.jobs import Queue
 from ..results import Refused
 
@@ -20,13 +20,12 @@ PATIENCE_S = 0.25
 """How long a pass waits for a parent queue before it leaves that delivery running and moves on."""
 
 _RETRY_S = 0.1
-_ACTION = "delivering child results to parent queues"
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Relay:
-    """Empties a queue's outbox periodically, and when woken.
+    """Empties a queue's outboxes periodically, and when woken.
 
     Args:
         queue: the children's queue.
@@ -35,7 +34,8 @@ class Relay:
     """
 
     def __init__(self, queue: Queue, interval_s: Callable[[], float], outage: Outage) -> None:
-        self._outbox = Outbox(queue.conn, queue.name, PATIENCE_S)
+        self._results = Outbox(queue.conn, queue.name, PATIENCE_S)
+        self._cancels = CancelOutbox(queue.conn, queue.name, PATIENCE_S)
         self._interval_s = interval_s
         self._outage = outage
         self._refusals = Outage(f"the worker of {queue.name}", log)
@@ -44,12 +44,12 @@ class Relay:
 
     async def run(self) -> None:
         """Deliver until cancelled."""
-        async with contextlib.aclosing(self._outbox):
+        async with contextlib.aclosing(self._results), contextlib.aclosing(self._cancels):
             while True:
                 self._woken.clear()
                 began = time.monotonic()
                 finished = await self.deliver()
-                if self._outbox.blocked:
+                if self._results.blocked or self._cancels.blocked:
                     # Every pass rereads the blocked signals, so a long backlog needs a longer rest.
                     await asyncio.sleep(_RETRY_S + time.monotonic() - began)
                     if not finished:
@@ -64,20 +64,25 @@ class Relay:
 
     async def deliver(self) -> bool:
         """Make one pass. Return whether everything that this worker may deliver was delivered."""
+        async with self._lock:
+            cancels = await self._empty(self._cancels, "cancelling the descendants of cancelled jobs")
+            results = await self._empty(self._results, "delivering child results to parent queues")
+        return cancels and results
+
+    async def _empty(self, outbox: Outbox, action: str) -> bool:
         try:
-            async with self._lock:
-                while await self._outbox.deliver(LIMIT) >= LIMIT:
-                    pass
+            while await outbox.deliver(LIMIT) >= LIMIT:
+                pass
         except Exception as error:  # the worker must survive any failure here
             if isinstance(error, ServerRefused) and not Refused(error.code).transient:
                 # Not an outage: these signals wait for a worker that has the permission.
-                self._outage.succeeded(_ACTION)
-                self._refusals.failed(_ACTION, error)
+                self._outage.succeeded(action)
+                self._refusals.failed(action, error)
                 return True
-            self._outage.failed(_ACTION, error)
+            self._outage.failed(action, error)
             return False
-        if self._outbox.blocked:
+        if outbox.blocked:
             return False
-        self._outage.succeeded(_ACTION)
-        self._refusals.succeeded(_ACTION)
+        self._outage.succeeded(action)
+        self._refusals.succeeded(action)
         return True

@@ -1,3 +1,5 @@
+-- include: ordered
+
 -- The oldest jobs of a lane, `share` at most, and whether there are more. A key that is no lane counts as an empty one: the
 -- others are served all the same.
 local function oldest(lane, share)
@@ -40,12 +42,16 @@ local function at_the_head(base, groups)
   local limits = redis.call('HMGET', base .. 'glimit', unpack(groups))
   local flying = redis.call('HMGET', base .. 'gactive', unpack(groups))
   local weights = redis.call('HMGET', base .. 'gweight', unpack(groups))
-  local lanes, seen = {}, {}
+  local lanes, seen, blockers = {}, {}, nil
   for at = 1, #groups do
     local in_flight = flying[at] and tonumber(flying[at]) or 0
     local room = (limits[at] and tonumber(limits[at]) or math.huge) - in_flight
     if parked[at] == 1 or seen[groups[at]] or not branded(groups[at]) then
       room = 0
+    end
+    if room > 0 and limits[at] == '1' then -- only such a lane can be ordered
+      blockers = blockers or redis.call('HMGET', base .. 'gordered', unpack(groups))
+      room = blocks_lane(base, groups[at], blockers[at]) and 0 or room
     end
     seen[groups[at]] = true
     lanes[at] = {

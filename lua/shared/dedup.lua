@@ -1,9 +1,23 @@
--- A job that has ended lets its natural key go, unless that was taken for a time; one that was removed does in any case.
--- Another job may have the key by now.
-local function free_key(base, id, dedup, removed)
-  if dedup and redis.pcall('GET', base .. 'de:' .. dedup) == id
-    and (removed or redis.pcall('PTTL', base .. 'de:' .. dedup) == -1)
-  then
-    redis.pcall('DEL', base .. 'de:' .. dedup)
+-- Release the natural key of a job that has ended. A key with a time to live is kept, unless the job was removed.
+-- `after` is the running job that a removed job was waiting for, which takes the key back.
+local function free_key(base, id, dedup, removed, after)
+  local holder = dedup and redis.pcall('GET', base .. 'de:' .. dedup)
+  -- include: unfinished
+  if holder == id then
+    if is_unfinished(base, after) then
+      redis.pcall('SET', base .. 'de:' .. dedup, after)
+    elseif removed or redis.pcall('PTTL', base .. 'de:' .. dedup) == -1 then
+      redis.pcall('DEL', base .. 'de:' .. dedup)
+    end
+  elseif type(holder) == 'string' then
+    -- include: branded
+    -- include: wake
+    -- A debounced job that became due while this one ran can start now.
+    local ended, id = id, holder
+    local successor = branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'after', 'due') or {}
+    if successor[1] == ended and successor[2] then
+      redis.pcall('ZADD', base .. 'schedule', 'XX', successor[2], id)
+      wake(base)
+    end
   end
 end

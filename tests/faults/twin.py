@@ -36,6 +36,10 @@ class Job:
     fatal: bool = False  # its parent dies with it
     left: int = 0  # children that it waits for
     heard: set[str] | None = None  # the others; None for no parent
+    children: set[str] = field(default_factory=set)  # that a cancellation would visit
+    abandoned: bool = False  # it cannot be requeued
+    after: str = ""  # the job with its key that must end first
+    deferred: bool = False  # it became due while that job was unfinished
 
 
 @dataclass
@@ -67,11 +71,11 @@ class Twin:
             return emq.DUPLICATE, holder
         old = self.jobs[holder] if holder is not None else Job(b"", "dead")
         if holder is not None and old.state in ("pending", "scheduled") and old.attempts == old.spent:
-            old.payload, old.ripe = payload, False
+            old.payload, old.ripe, old.deferred = payload, False, False
             self.remembered.add(id)
             return emq.DUPLICATE, holder
         self.keys[key] = id
-        self.jobs[id] = Job(payload, "scheduled" if last_wins else "pending", key=key)
+        self.jobs[id] = Job(payload, "scheduled" if last_wins else "pending", key=key, after=holder or "")
         return emq.ENQUEUED, id
 
     def enqueue_flow(self, parent: str, payload: bytes, children: Sequence[tuple[str, bool]]) -> str:
@@ -85,32 +89,49 @@ class Twin:
         if top is None:
             self.jobs[parent] = Job(payload, "awaiting_children", left=len(children), heard=set())
         for id, fatal in children:
-            if id in self.remembered:
-                self.hear(parent, id)
-            elif id not in self.jobs and self.waits_for(parent, id):
-                self.jobs[id] = Job(payload, parent=parent, fatal=fatal)
+            if id in self.cancelled:
+                self.hear(parent, id, fatal, lost=True)
+            elif id in self.remembered:
+                self.hear_completed(parent, id)
+            elif self.waits_for(parent, id):
+                self.jobs.setdefault(id, Job(payload, parent=parent, fatal=fatal))
+                self.jobs[parent].children.add(id)
         return "duplicate" if top else "enqueued"
 
     def waits_for(self, parent: str, child: str) -> bool:
         job = self.jobs.get(parent)
         return job is not None and job.left > 0 and child not in (job.heard or ())
 
-    def hear(self, parent: str, child: str, fatal: bool = False) -> None:
+    def hear_completed(self, parent: str, child: str) -> None:
+        if self.waits_for(parent, child):
+            self.jobs[parent].children.discard(child)
+        self.hear(parent, child)
+
+    def hear(self, parent: str, child: str, fatal: bool = False, lost: bool = False) -> None:
         """A parent is told that a child has ended."""
         if not self.waits_for(parent, child):
             return
         job = self.jobs[parent]
-        if not fatal:
+        if lost or not fatal:
             job.heard = {*(job.heard or ()), child}
-            job.left -= 1
+            job.left -= not fatal
+            job.abandoned |= fatal
         if job.state == "awaiting_children" and (fatal or not job.left):
             job.state = "dead" if fatal else "pending"
             self.failed += fatal
 
-    def free_key(self, id: str) -> None:
-        key = self.jobs[id].key
-        if self.keys.get(key) == id:
-            del self.keys[key]
+    def is_unfinished(self, id: str) -> bool:
+        return id in self.jobs and self.jobs[id].state != "dead"
+
+    def free_key(self, id: str, removed: bool = False) -> None:
+        job = self.jobs[id]
+        holder = self.keys.get(job.key)
+        if holder == id and removed and job.after != id and self.is_unfinished(job.after):
+            self.keys[job.key] = job.after
+        elif holder == id:
+            del self.keys[job.key]
+        elif holder in self.jobs and self.jobs[holder].after == id and self.jobs[holder].deferred:
+            self.jobs[holder].ripe = True
 
     def claim(self, size: int, review: bool = False) -> list[tuple[str, int, int, bytes]]:
         if self.paused:
@@ -143,7 +164,7 @@ class Twin:
         wrong = self.holds(id, token)
         if not wrong:
             self.free_key(id)
-            self.hear(self.jobs.pop(id).parent, id)
+            self.hear_completed(self.jobs.pop(id).parent, id)
             self.remembered.add(id)
             self.completed += 1
         return wrong or "completed"
@@ -155,11 +176,28 @@ class Twin:
             return "gone"
         if self.jobs[id].state == "dead":
             return "wrong state"
-        self.free_key(id)
-        self.hear(self.jobs.pop(id).parent, id)
-        self.remembered.add(id)
-        self.cancelled.add(id)
+        self.free_key(id, removed=True)
+        job = self.jobs.pop(id)
+        self.hear(job.parent, id, job.fatal, lost=True)
+        gone = {id, *(child for child in job.children if self.cancel_child(id, child))}
+        self.remembered |= gone
+        self.cancelled |= gone
         return ""
+
+    def cancel_child(self, parent: str, id: str) -> bool:
+        """Return whether the id is now remembered as cancelled."""
+        job = self.jobs.get(id)
+        if job is None:
+            return id not in self.remembered
+        if job.parent == parent and job.state == "dead":
+            job.abandoned = True
+        elif job.parent == parent:
+            del self.jobs[id]
+        return id not in self.jobs
+
+    def remove_dead(self, id: str) -> None:
+        job = self.jobs.pop(id)
+        self.hear(job.parent, id, job.fatal, lost=True)
 
     def remove(self, id: str) -> str:
         if id in self.remembered:
@@ -168,13 +206,13 @@ class Twin:
             return ""
         if id not in self.jobs:
             return "gone"
-        self.free_key(id)
+        self.free_key(id, removed=True)
         self.hear(self.jobs.pop(id).parent, id)
         return ""
 
     def requeue(self, id: str) -> str:
         job = self.jobs.get(id)
-        if job is None or job.state != "dead":
+        if job is None or job.state != "dead" or job.abandoned:
             return "wrong state" if job else "gone"
         if job.left:
             job.state = "awaiting_children"
@@ -236,10 +274,13 @@ class Twin:
 
     def move(self, state: str, limit: int) -> int:
         """What reaping (active) and promoting (scheduled) do."""
-        moved = self.ids(state, ripe=True)[:limit]
-        for id in moved:
-            self.jobs[id].state, self.jobs[id].ripe = "pending", False
-        return len(moved)
+        moved = 0
+        for id in self.ids(state, ripe=True)[:limit]:
+            job = self.jobs[id]
+            job.ripe, job.deferred = False, state == "scheduled" and self.is_unfinished(job.after)
+            if not job.deferred:
+                job.state, job.after, moved = "pending", "", moved + 1
+        return moved
 
 
 class Walk:
@@ -287,7 +328,7 @@ class Walk:
         self.steps += 1
         below = [emq.Child((id, payload), on_death="fail" if fatal else "ignore") for id, fatal in children]
         (real,) = await self._jobs.flows.enqueue_many([emq.Flow((parent, payload), below)])
-        assert str(real) == self.twin.enqueue_flow(parent, payload, children)
+        assert str(real) == self.twin.enqueue_flow(parent, payload, children), (real, parent, children)
 
     async def claim(self, size: int, review: bool = False) -> None:
         self.steps += 1
@@ -359,8 +400,20 @@ class Walk:
         self.steps += 1
         assert await self._jobs.reap(limit) == self.twin.move("active", limit)
 
+    async def remove_dead(self, id: str) -> None:
+        self.steps += 1
+        await self._jobs.dead_letters.remove(id)
+        self.twin.remove_dead(id)
+
     async def promote(self, limit: int) -> None:
         self.steps += 1
+        for id, job in self.twin.jobs.items():
+            if job.deferred:  # take real time out of it: due first, or not due during this walk
+                key = f"{self._base}schedule"
+                due_ms = float(await self._conn.command("ZSCORE", key, id))
+                now_ms = await self._conn.clock(self._base)
+                assert due_ms <= now_ms or not job.ripe
+                await self._conn.command("ZADD", key, 1 if job.ripe else now_ms + DELAY_MS, id)
         assert await self._jobs.promote(limit) == self.twin.move("scheduled", limit)
 
     async def pause(self, paused: bool) -> None:
@@ -442,7 +495,7 @@ class Walk:
             case 19:
                 await self.remove(dice.choice(known))
             case 20 | 21 if dead := self.twin.ids("dead"):
-                await (self.requeue if dice.random() < 0.7 else self.remove)(dice.choice(dead))
+                await dice.choice((self.requeue,) * 4 + (self.remove, self.remove_dead))(dice.choice(dead))
             case 23:
                 await self.release(held)
             case 24 if ids := self.twin.ids("active"):

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import emq
 from tests.servers import Kind, ServerProcess, binary_of
 
 
@@ -24,3 +25,14 @@ def own_server_of_redis(starts_processes: None, short_folder: Path) -> Iterator[
     server = ServerProcess(Kind.REDIS7, short_folder).start()
     yield server
     server.stop()
+
+
+@pytest.fixture
+def here(conn: emq.Connector, queue: str) -> emq.Queue:
+    return conn.queue(queue)
+
+
+@pytest.fixture
+def there(conn: emq.Connector, queue: str) -> emq.Queue:
+    """A second queue. In a cluster it may be on another server."""
+    return conn.queue(queue + ".b")

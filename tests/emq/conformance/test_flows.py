@@ -21,19 +21,6 @@ from tests.emq.flows import EchoMQ, job, work_off
 from tests.emq.lanes.books import METRICS, A, B, keys_of, wrong
 from tests.servers import ServerProcess
 
-NOTHING = Children({}, {})
-
-
-@pytest.fixture
-def here(conn: emq.Connector, queue: str) -> emq.Queue:
-    return conn.queue(queue)
-
-
-@pytest.fixture
-def there(conn: emq.Connector, queue: str) -> emq.Queue:
-    """Another queue; in a cluster it may be on another server."""
-    return conn.queue(queue + ".b")
-
 
 async def claimed(queue: emq.Queue) -> emq.Claim:
     claim = await queue.claim()
@@ -65,10 +52,9 @@ async def test_a_parent_waits_for_all_its_children_and_reads_what_they_came_to(h
     assert (claim.id, claim.payload) == (parent[0], b"sum")
     assert await here.flows.children(claim.id) == Children({one[0]: b"one", two[0]: b""}, {})
 
-    # and nothing is left once it is done
+    # and only expiring keys are left once it is done
     await here.complete(claim.id, claim.token)
     assert await keys_of(here.conn, here.name) == ["metrics:completed"]
-    assert await here.flows.children(claim.id) == NOTHING
 
 
 async def test_a_flow_waits_in_the_lane_of_its_group(here: emq.Queue, there: emq.Queue) -> None:
@@ -293,7 +279,9 @@ async def test_a_removed_job_is_one_less_to_wait_for(here: emq.Queue, there: emq
 
 async def test_a_cancelled_child_is_not_begun_anew(here: emq.Queue, there: emq.Queue) -> None:
     parent, near, far = job("p"), job("near"), job("far")
-    flow = emq.Flow(parent, [near, emq.Child(far, queue=there.name)])
+    flow = emq.Flow(
+        parent, [emq.Child(near, on_death="ignore"), emq.Child(far, queue=there.name, on_death="ignore")]
+    )
     await here.flows.enqueue(flow)
 
     await here.cancel(near[0])

@@ -147,6 +147,7 @@ async def test_what_is_worked_on_goes_on_and_the_last_is_a_job_of_its_own(
     assert verdict is emq.ENQUEUED
     await jobs.complete(one, claim.token)
     assert await jobs.admin.dedup_owner(KEY) == two
+    await jobs.promote()
     assert [claim.payload for claim in await jobs.claim_batch(2)] == [b"2"]
 
 

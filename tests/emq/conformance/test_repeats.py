@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from datetime import timedelta
 
 import pytest
 
@@ -14,6 +15,8 @@ from emq.queue.repeats import Repeat, Repeats
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.books import A, wrong
 from tests.emq.lanes.echomq import ignored, misread
+
+NOT_LATER = "EMQARG the next time must be later than the due time, in whole ms"
 
 
 class Clock:
@@ -123,8 +126,8 @@ async def test_a_cancelled_repeat_is_not_fired_any_more(
             1,
             "'Nowhere/Else' is no time zone: use a name such as Europe/Berlin",
         ),
-        (("HSET", "every_ms", "9" * 30, "template", "x"), 1, "EMQARG a repeat goes on to a later time, in whole ms"),
-        (("HSET", "every_ms", "9", "template", "x"), "-inf", "EMQARG a repeat goes on to a later time, in whole ms"),
+        (("HSET", "every_ms", "9" * 30, "template", "x"), 1, NOT_LATER),
+        (("HSET", "every_ms", "9", "template", "x"), "-inf", NOT_LATER),
         (("SET", "x"), 1, "WRONGTYPE Operation against a key holding the wrong kind of value"),
     ],
     ids=["zone", "interval", "time", "type"],
@@ -199,3 +202,62 @@ async def test_what_is_no_schedule_is_refused_with_the_cure(
     with pytest.raises(MalformedArgument, match="every_ms"):
         await repeats.every("digest", 0, "")
     assert await repeats.browse() == []
+
+
+@pytest.mark.parametrize("kind", ["every", "cron"])
+@pytest.mark.parametrize("ending", ["complete", "die", "cancel", "remove"])
+async def test_without_overlap_occurrences_are_skipped_until_the_previous_job_ends(
+    repeats: Repeats, clock: Clock, jobs: emq.Queue, kind: str, ending: str
+) -> None:
+    async def jobs_after_a_period() -> int:
+        # A program registers its repeats each time it starts.
+        if kind == "every":
+            await repeats.every("report", 60_000, "x", overlap=False)
+        else:
+            await repeats.cron("report", "* * * * *", "x", overlap=False)
+        clock.ms += 60_000
+        assert await repeats.fire() == 1
+        (repeat,) = await repeats.browse()
+        assert repeat.next_ms > clock.ms
+        assert not repeat.overlap
+        counts = await jobs.counts()
+        return counts.pending + counts.active + counts.scheduled
+
+    assert [await jobs_after_a_period() for _ in range(6)] == [1] * 6
+    (claim,) = await jobs.claim_batch(9)
+    assert await jobs_after_a_period() == 1
+    await jobs.retry(claim.id, claim.token, delay_ms=0)
+    assert await jobs_after_a_period() == 1
+    await jobs.promote()
+    (claim,) = await jobs.claim_batch(9)
+
+    await {
+        "complete": lambda: jobs.complete(claim.id, claim.token),
+        "die": lambda: jobs.retry(claim.id, claim.token, max_attempts=1),
+        "cancel": lambda: jobs.cancel(claim.id),
+        "remove": lambda: jobs.admin.remove(claim.id),
+    }[ending]()
+
+    assert await jobs_after_a_period() == 1
+
+
+async def test_a_new_schedule_still_waits_for_the_previous_job_until_overlap_is_allowed(
+    repeats: Repeats, clock: Clock, jobs: emq.Queue
+) -> None:
+    pending = []
+    for every_ms, overlap in ((100, False), (200, False), (200, True)):
+        await repeats.every("report", every_ms, "x", overlap=overlap)
+        clock.ms += every_ms
+        await repeats.fire()
+        pending.append(await jobs.pending_size())
+
+    assert pending == [1, 1, 2]
+
+
+async def test_every_accepts_a_timedelta(repeats: Repeats) -> None:
+    assert await repeats.every("report", timedelta(minutes=1), "x")
+    assert not await repeats.every("report", 60_000, "x")
+
+    for too_short in (timedelta(0), timedelta(microseconds=900), timedelta(seconds=-1)):
+        with pytest.raises(MalformedArgument, match="at least one millisecond"):
+            await repeats.every("report", too_short, "x")

@@ -363,14 +363,23 @@ async def test_lanes_are_listed_the_deepest_first_with_what_holds_them(
     await fill(lanes, A, 2)
     await fill(lanes, B, 5)
     await lanes.pause(B)
-    await emq_("limit", A, "1")
+    await emq_("limit", A, "1", "--ordered")
     await emq_("rate", "90", "--per", "1m", "--lane", A)
     await lanes.claim()
 
     found = lines(await emq_("lanes", "--json"))
 
     assert found == [
-        {"group": B, "depth": 5, "in_flight": 0, "limit": None, "rate": None, "weight": 1, "paused": True},
+        {
+            "group": B,
+            "depth": 5,
+            "in_flight": 0,
+            "limit": None,
+            "rate": None,
+            "weight": 1,
+            "paused": True,
+            "ordered": False,
+        },
         {
             "group": A,
             "depth": 1,
@@ -379,11 +388,12 @@ async def test_lanes_are_listed_the_deepest_first_with_what_holds_them(
             "rate": {"jobs": 90, "per_ms": 60_000},
             "weight": 1,
             "paused": False,
+            "ordered": True,
         },
     ]
     shown = (await emq_("lanes")).stdout.splitlines()
     assert [{"PLR:2", "yes"} <= set(row.split()) for row in shown if "PLR:2" in row] == [True]
-    assert [{"PLR:1", "no"} <= set(row.split()) for row in shown if "PLR:1" in row] == [True]
+    assert [{"PLR:1", "ordered", "no"} <= set(row.split()) for row in shown if "PLR:1" in row] == [True]
     assert "PLR:1: none" in (await emq_("limit", "PLR:1", "0")).stdout
     assert await lanes.claim() is not None
 
@@ -396,7 +406,15 @@ async def test_repeats_are_listed_with_their_schedule_and_next_time(
     await made.conn.command("ZADD", made.keys.repeat, 2_000, "sweep")
 
     assert lines(await emq_("repeats", "--json")) == [
-        {"name": "sweep", "payload": "broom", "next_ms": 2_000, "every_ms": 1_500, "cron": "", "group": group}
+        {
+            "name": "sweep",
+            "payload": "broom",
+            "next_ms": 2_000,
+            "every_ms": 1_500,
+            "cron": "",
+            "group": group,
+            "overlap": True,
+        }
     ]
     (shown,) = [row for row in (await emq_("repeats")).stdout.splitlines() if "sweep" in row]
     assert {"CUS:7", "every 1.5 s", "1970-01-01 00:00:02", "broom"} <= {
@@ -531,6 +549,7 @@ async def test_an_error_is_one_sentence_without_a_traceback(
     ("arguments", "words"),
     [
         (("stats",), "argument 'queue'; see emq stats --help"),
+        (("limit", "q", "CUS:7", "2", "--ordered"), "--ordered requires a limit of 1"),
         (("nope",), "No such command 'nope'; see emq --help"),
         (
             ("pause", "q", "--lane", "nobody"),

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import re
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -169,6 +170,7 @@ class Recorder:
         self.reply = reply
         self.remember_ms = 0
         self.there: dict[tuple[Any, ...], Any] = {}
+        self.outboxes: dict[str, bytes] = {}
         self.sent: list[tuple[str, Sequence[str], Sequence[Any]]] = []
 
     async def run(self, script: emq.Script, keys: Sequence[str], args: Sequence[Any], **_: Any) -> Any:
@@ -179,7 +181,7 @@ class Recorder:
         yield await self.run(script, keys, ("0", *args))
 
     async def command(self, *words: Any) -> list[bytes]:
-        return [f"cm\0{ID}\0{ID}\0a result".encode()]  # what an outbox holds
+        return [self.outboxes.pop(words[1])] if words[1] in self.outboxes else []
 
     async def pipeline(self, commands: Sequence[Any]) -> list[Any]:
         return [self.there.get(command[:2], 0) for command in commands]
@@ -216,9 +218,34 @@ async def fire(jobs: emq.Jobs) -> None:
     recorder.there = {
         ("ZRANGE", keys.repeat): [b"x", b"5"],
         ("ZRANGE", keys.cron): [],
-        ("HMGET", keys.record("x").encode()): [b"5", None, b"", None],
+        ("HMGET", keys.record("x").encode()): [b"5", None, b"", None, None],
     }
     await Repeats(jobs._conn, "cm", clock=lambda: 5).fire()
+
+
+async def deliver(jobs: emq.Jobs, outbox: str) -> None:
+    """Deliver one signal from an outbox."""
+    cast(Recorder, jobs._conn).outboxes[outbox] = f"cm\0{ID}\0{ID}\0{5}".encode()
+    await jobs.flows.deliver()
+
+
+@contextlib.contextmanager
+def recording_only(jobs: emq.Jobs, verb: str) -> Iterator[None]:
+    """Record the calls of one script, for a method that runs several."""
+    sent = cast(Recorder, jobs._conn).sent
+    before = len(sent)
+    yield
+    sent[before:] = [call for call in sent[before:] if call[0] == verb]
+
+
+async def link(jobs: emq.Jobs) -> None:
+    with recording_only(jobs, "flow_link"):
+        await jobs.flows.enqueue(emq.Flow((ID, b""), [emq.Child(("JOB0KHTOWnGLuB", b""), queue="other")]))
+
+
+async def recount(jobs: emq.Jobs, verb: str) -> None:
+    with recording_only(jobs, verb):
+        await jobs.lanes.recount()
 
 
 COROUTINES: list[tuple[str, str, Any, Call]] = [
@@ -271,7 +298,9 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("claim", "Lanes.claim_turn", [], lambda jobs, _: jobs.lanes.claim_turn()),
     ("claim", "Lanes.claim_any", [], lambda jobs, _: jobs.lanes.claim_any(5)),
     ("flow_enqueue", "Flows.enqueue_many", 1, lambda jobs, _: jobs.flows.enqueue_many([FLOW])),
-    ("flow_deliver", "Flows.deliver", [1], lambda jobs, _: jobs.flows.deliver()),
+    ("flow_deliver", "Flows.deliver", [1], lambda jobs, _: deliver(jobs, Keyspace("cm").outbox)),
+    ("flow_cancel", "Flows.deliver", [1], lambda jobs, _: deliver(jobs, Keyspace("cm").cancels)),
+    ("flow_link", "Flows.enqueue", 1, lambda jobs, _: link(jobs)),
     ("lane_pause", "Lanes.pause", 1, lambda jobs, _: jobs.lanes.pause(GROUP)),
     ("lane_resume", "Lanes.resume", 1, lambda jobs, _: jobs.lanes.resume(GROUP)),
     ("lane_limit", "Lanes.limit", 1, lambda jobs, _: jobs.lanes.limit(GROUP, 5)),
@@ -280,7 +309,8 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("rate", "Admin.rate", 1, lambda _, admin: admin.rate(5)),
     ("claim", "Lanes.claim_any_and_look", [], lambda jobs, _: jobs.lanes.claim_any_and_look(5)),
     ("lane_weight", "Lanes.weight", 1, lambda jobs, _: jobs.lanes.weight(GROUP, 5)),
-    ("recount", "Lanes.recount", [b"0", 0], lambda jobs, _: jobs.lanes.recount()),
+    ("recount", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "recount")),
+    ("flow_sweep", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "flow_sweep")),
     ("lane_reassign", "Lanes.reassign", 1, lambda jobs, _: jobs.lanes.reassign(ID, GROUP)),
     ("drain", "Lanes.drain", [0, 0], lambda jobs, _: jobs.lanes.drain(GROUP)),
     ("lane_reap", "Lanes.reap_group", [0, 0], lambda jobs, _: jobs.lanes.reap_group(GROUP)),
@@ -288,7 +318,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("counts", "Admin.counts", [0] * 8, lambda _, admin: admin.counts()),
     ("counts", "Queue.counts", [0] * 8, lambda jobs, _: jobs.counts()),
     ("drain", "Admin.drain", [0, 0], lambda _, admin: admin.drain()),
-    ("obliterate", "Admin.obliterate", [b"0", 1], lambda _, admin: admin.obliterate()),
+    ("obliterate", "Admin.obliterate", [b"0", 1, 0], lambda _, admin: admin.obliterate()),
     ("repair", "Admin.repair", [b"0", []], lambda _, admin: admin.repair()),
     ("state", "Admin.state", b"lane", lambda _, admin: admin.state(ID)),
     (

@@ -11,7 +11,7 @@ from emq.keys import Keyspace
 A, B, C = (emq.group("PLR", number) for number in (1, 2, 3))
 
 # As a script with a key it is asked of the node that holds the queue, in a cluster as well.
-# What is remembered of a completed job is left out: a row with its state, and a child's result, which goes by itself.
+# It leaves out the expiring remains of a finished job: its marker, and a parent's record of its children.
 _SCAN = """
 local found = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', 1000)
 local keys = {}
@@ -19,7 +19,9 @@ for _, key in ipairs(found[2]) do
   local remembered = redis.call('PTTL', key) >= 0 and redis.call('TYPE', key).ok == 'hash'
     and (redis.call('HGET', key, 'state') == 'completed' or redis.call('HGET', key, 'state') == 'cancelled')
     and redis.call('HLEN', key) == 1 + redis.call('HEXISTS', key, 'result')
-  if not remembered then
+  local of_parent = string.find(key, ':dependencies$') or string.find(key, ':processed$')
+    or string.find(key, ':unsuccessful$')
+  if not remembered and not (of_parent and redis.call('PTTL', key) >= 0) then
     keys[#keys + 1] = key
   end
 end
@@ -83,7 +85,7 @@ class Books:
                 books.places[key] = [member.decode() for member in members]
             elif key.startswith("job:") and key.count(":") == 1:
                 books.rows[key[4:]] = pairs(await conn.command("HGETALL", base + key))
-            elif key in ("glimit", "gactive", "gweight"):
+            elif key in ("glimit", "gactive", "gweight", "gordered"):
                 books.hashes[key] = pairs(await conn.command("HGETALL", base + key))
         books.ring = [group.decode() for group in await conn.command("LRANGE", base + "ring", 0, -1)]
         books.paused = {group.decode() for group in await conn.command("SMEMBERS", base + "paused")}
@@ -138,8 +140,10 @@ class Books:
     def _wrong_rota(self) -> list[str]:
         servable = self.servable()
         found = [] if len(set(self.ring)) == len(self.ring) else [f"the rota has doubles: {self.ring}"]
-        # A lane that rests may be in the rota, until a claim finds out.
-        if not servable - self.resting <= set(self.ring) <= servable:
+        scheduled, ordered = self.places.get("schedule", []), self.hashes.get("gordered", {})
+        blocked = {group for group, id in ordered.items() if id.decode() in scheduled}
+        # A lane that is resting or blocked may stay in the ring until a claim drops it.
+        if not servable - self.resting - blocked <= set(self.ring) <= servable:
             found.append(f"in the rota are {set(self.ring)}, servable are {servable}")
         if self.groups != self.waiting():
             found.append(f"lanes are known of {self.groups}, and there are those of {self.waiting()}")

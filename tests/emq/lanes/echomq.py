@@ -72,7 +72,7 @@ async def ignored(conn: emq.Connector, queue: str) -> set[str]:
     found = set()
     for key in await keys_of(conn, queue):
         if _type_of(key) is None:
-            found.add("taken:<group>" if key.startswith("taken:") else key)
+            found.add(re.sub(r"^job:\w+", "job:<id>", re.sub("^taken:.+", "taken:<group>", key)))
         if re.fullmatch(r"job:\w{14}", key):
             row = pairs(await conn.command("HGETALL", Keyspace(queue).base + key))
             found |= {f"row {field}" for field in row.keys() - FIELDS}
@@ -108,7 +108,7 @@ async def _inside(conn: emq.Connector, queue: str, key: str, full: str) -> list[
         return [
             f"the repeat {name} is {record}"
             for name, record in records.items()
-            if set(record) - {"group"} != {"every_ms", "template"}
+            if set(record) - {"group", "overlap", "last"} != {"every_ms", "template"}
             or not re.fullmatch(rb"[1-9]\d*", record["every_ms"])
         ]
     if key == "paused":

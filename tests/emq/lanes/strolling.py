@@ -178,7 +178,8 @@ class Stroll:
     async def _steer(self) -> None:
         group, how = self._group(), self._dice.randrange(9)
         if how < 2:
-            await self.lanes.limit(group, self._dice.choice([1, 2, 5]))
+            limit, ordered = self._dice.choice([(1, True), (1, False), (2, False), (5, False)])
+            await self.lanes.limit(group, limit, ordered=ordered)
         elif how == 2:
             await self.lanes.unlimit(group)
         elif how == 3:

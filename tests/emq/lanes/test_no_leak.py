@@ -21,6 +21,7 @@ SEED = int(os.environ.get("EMQ_SEED", "6"))
 
 OURS = {
     "metrics:dropped", "turn", "groups", "wake:emq", "grate", "resting", "taken", "taken:<group>", "parents",
+    "gordered", "job:<id>:children", "flow:cancels", "row abandoned", "row told", "row after", "row due",
     "row dedup", "row untold", "row permit", "row lane_permit", "row strikes", "row excused", "row isolated",
     "row checkpoint", "row traceback", "row history", "row dead_at", "row uncounted", "row spent", "row lapses",
 }  # fmt: skip
@@ -87,7 +88,7 @@ async def test_the_checkers_find_what_is_wrong(real: emq.Connector, queue: str) 
 
 def test_the_page_on_echomq_names_everything_it_ignores() -> None:
     page = (folder().parent / "docs" / "echomq.md").read_text()
-    table = page.split("| ours alone | why |")[1].split("\n\n")[0]
+    table = page.split("| Keys and row fields | Purpose |")[1].split("\n\n")[0]
 
     for ours in OURS:
         assert f"`{ours.removeprefix('row ')}`" in table

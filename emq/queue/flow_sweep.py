@@ -1,0 +1,29 @@
+"""Finds waiting parents that another client has changed without emq's bookkeeping."""
+
+from __future__ import annotations
+
+from ..connection.connector import Connector
+from ..keys import Keyspace
+from ..scripts import script
+
+
+async def sweep_page(
+    conn: Connector, keys: Keyspace, after: bytes, *, apply: bool = True
+) -> tuple[bytes, int]:
+    """Check the parents after an id. Return the id to continue after, empty at the end, and the problem count.
+
+    Source: lua/flow_sweep.lua
+    """
+    args = (after, "" if apply else "dry")
+    after, problems = await conn.run(script("flow_sweep"), (keys.parents, keys.base), args)
+    return after, int(problems)
+
+
+async def sweep(conn: Connector, keys: Keyspace, *, apply: bool) -> int:
+    """Check every parent. Return the number of problems, and correct them if ``apply`` is true."""
+    after, total = b"", 0
+    while True:
+        after, problems = await sweep_page(conn, keys, after, apply=apply)
+        total += problems
+        if not after:
+            return total

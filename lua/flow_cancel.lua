@@ -1,0 +1,63 @@
+--[[
+flow_cancel: continue the cancellation of flows, with children in this queue or with descendants that an earlier call left.
+
+KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
+       2 base       string  emq:{q}:
+ARGV   1.. parent, child, policy, remember    an entry of flow:cancels; the policy is unused, and remember is in ms
+BUILT  job:<id>     hash    the child, or one of its descendants
+       job:<id>:logs list its log
+       job:<id>:lock string a lock held by an EchoMQ worker
+       job:<id>:dependencies string how many children a parent still waits for
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:cancels list    descendants that remain to be cancelled
+       events       channel one event for each cancelled descendant
+       parents      zset    parents that wait for their children
+       g:<group>:pending zset waiting jobs of a lane
+       active       zset    jobs in flight
+       schedule     zset    delayed jobs
+       dead         zset    dead letters
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       de:<dedup>   string  the job that holds a natural key
+       gordered     hash    ordered group -> the scheduled job that blocks its lane
+REPLY  {verdict ...}        one for each entry, in input order; a server error on an entry is its verdict
+       1                    applied; any remaining work is in flow:cancels
+]]
+local pending, base = KEYS[1], KEYS[2]
+
+-- include: number
+-- include: branded
+-- include: wake
+-- include: trouble
+-- include: each
+-- include: signal
+-- include: withdraw
+-- include: cancel
+
+-- A server that is out of memory rejects a script's first write only if that write can allocate.
+redis.call('PERSIST', pending)
+
+-- Whether the id of a cancelled job belongs to a new job by now.
+local function is_reused(id)
+  local job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'abandoned')
+  return job[1] and job[1] ~= 'cancelled' and not job[2]
+end
+
+local function cancel(at)
+  local parent, child, ms = ARGV[4 * at - 3], ARGV[4 * at - 2], whole(ARGV[4 * at]) and ARGV[4 * at] or '0'
+  if (parent == child and not is_reused(child)) or (parent ~= child and cancel_child(base, parent, child, ms)) then
+    cancel_descendants(base, child, ms)
+  end
+  return 1
+end
+
+local verdicts = each(#ARGV / 4, cancel)
+return verdicts

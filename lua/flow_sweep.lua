@@ -1,0 +1,106 @@
+--[[
+flow_sweep: check a page of waiting parents for changes that another client made without emq's bookkeeping.
+
+A parent that no longer waits leaves `parents`. A few children of each waiting parent are sampled, and one in this queue
+that ended without a signal is signalled now.
+
+KEYS   1 parents    zset    parents that wait for their children, all at score 0
+       2 base       string  emq:{q}:
+ARGV   1 after      string  continue after this id; '' at the beginning
+       2 mode       string  'dry' only counts the problems; anything else corrects them
+BUILT  job:<id>     hash    a parent, or a child
+       job:<id>:logs list its log
+       job:<id>:dependencies string how many children a parent still waits for
+       job:<id>:processed hash completed child -> its result
+       job:<id>:failed hash child that failed the parent -> its reason
+       job:<id>:unsuccessful hash ignored or lost child -> its reason
+       job:<id>:children hash child that has not completed -> its on_death and queue
+       flow:outbox  list    signals for parents in other queues
+       pending      zset    waiting jobs without a lane
+       g:<group>:pending zset waiting jobs of a lane
+       dead         zset    dead letters
+       gactive      hash    in-flight count of the group
+       glimit       hash    limit of the group
+       paused       set     paused groups
+       ring         list    groups that can be served
+       groups       set     groups whose lane has jobs
+       wake:emq     list    one token if a worker has something to do
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+       metrics:failed hash the count of dead-lettered jobs
+REPLY  {after, problems}    where to continue, '' after the last page; how many problems were found
+]]
+local parents, base = KEYS[1], KEYS[2]
+local after, mode = ARGV[1], ARGV[2]
+
+-- include: number
+-- include: flow
+-- include: discard
+-- include: clock
+
+local PAGE, SAMPLE = 50, 4
+local apply, problems = mode ~= 'dry', 0
+
+-- Return the outcome and the text of a child that ended without a signal, or nil.
+local function silent_end(parent, id)
+  local job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'parent', 'result', 'stalled', 'attempts', 'spent', 'told')
+  if job[1] == 'completed' then
+    return 'done', job[3] or id
+  elseif job[2] ~= parent then
+    return 'lost', 'it no longer exists'
+  elseif job[1] == 'dead' and job[4] and job[5] ~= job[6] and job[5] ~= job[7] then
+    return 'died', 'it stalled too often', job[5]
+  end
+end
+
+local function note_told(id, token)
+  redis.call('HSET', base .. 'job:' .. id, 'told', token)
+end
+
+local function check_children(id)
+  local children = base .. 'job:' .. id .. ':children'
+  local some = redis.call('HRANDFIELD', children, SAMPLE, 'WITHVALUES')
+  for at = 1, #some, 2 do
+    local child, on_death = some[at], string.match(some[at + 1], '^(%l+) $')
+    local outcome, words, token
+    if on_death and branded(child) then
+      outcome, words, token = silent_end(id, child)
+    end
+    if outcome and left_with(base, id, child) then
+      problems = problems + 1
+      if apply then
+        local policy, text = signal_for(outcome, on_death, words)
+        tell_parent(base, id, 'died', hear(base, id, child, policy, text, now), now)
+        if token then -- once for each death, so that the parent can be requeued before the child
+          note_told(child, token)
+        end
+      end
+    elseif apply and redis.call('HEXISTS', base .. 'job:' .. id .. ':processed', child) == 1 then
+      redis.call('HDEL', children, child)
+    end
+  end
+end
+
+-- Unlist a parent that another client released, failed or deleted.
+local function unlist(id, state)
+  if not state then
+    discard(base, id)
+  elseif state ~= 'dead' then
+    redis.call('DEL', base .. 'job:' .. id .. ':children')
+  end
+end
+
+local page = redis.call('ZRANGEBYLEX', parents, after == '' and '-' or '(' .. after, '+', 'LIMIT', 0, PAGE)
+local signals_pending = redis.call('EXISTS', base .. 'flow:outbox') == 1
+for _, id in ipairs(page) do
+  local state = branded(id) and redis.call('HGET', base .. 'job:' .. id, 'state')
+  if state ~= 'awaiting_children' then
+    -- The score is gone if the parent has just died with a child of this page.
+    problems = problems + (redis.call('ZSCORE', parents, id) and 1 or 0)
+    if apply and redis.call('ZREM', parents, id) == 1 and branded(id) then
+      unlist(id, state)
+    end
+  elseif not signals_pending then
+    check_children(id)
+  end
+end
+return { #page == PAGE and page[PAGE] or '', problems }

@@ -1,0 +1,53 @@
+-- Cancels the descendants of a job. Needs withdraw, signal, branded and wake.
+
+-- One script call visits at most this many descendants. The rest continues through `flow:cancels`.
+local visits_left = 100
+
+-- Cancel one child of `parent`. Return whether its own children must be cancelled too.
+local function cancel_child(base, parent, id, remember)
+  local job = read_job(base, id)
+  if not job.state then
+    note_end(base .. 'job:' .. id, 'cancelled', remember) -- its producer may be about to add it
+  end
+  if not job.live then
+    return job.state ~= 'completed'
+  end
+  if job.parent ~= parent then
+    return false
+  end
+  if job.state == 'dead' then
+    redis.call('HSET', base .. 'job:' .. id, 'abandoned', 'its flow was cancelled')
+  elseif not job.locked then
+    withdraw(base, id, job, remember)
+    redis.pcall('PUBLISH', base .. 'events', '{"event":"cancelled","job":"' .. id .. '"}')
+  end
+  return true
+end
+
+-- Leave the cancellation of `id` to a later call. If `parent` is `id`, only its children remain to be cancelled.
+local function cancel_later(base, queue, parent, id, remember)
+  redis.call('RPUSH', base .. 'flow:cancels', packed_signal(queue, parent, id, '', remember))
+  wake(base)
+end
+
+local function cancel_descendants(base, root, remember)
+  local todo = { root }
+  while #todo > 0 do
+    local id = table.remove(todo)
+    local children = base .. 'job:' .. id .. ':children'
+    local some = visits_left > 0 and redis.call('HRANDFIELD', children, visits_left, 'WITHVALUES') or {}
+    visits_left = visits_left - #some / 2
+    for at = 1, #some, 2 do
+      local child, queue = some[at], string.sub(some[at + 1], 4)
+      if queue ~= '' then
+        cancel_later(base, queue, id, child, remember)
+      elseif branded(child) and cancel_child(base, id, child, remember) then
+        todo[#todo + 1] = child
+      end
+      redis.call('HDEL', children, child)
+    end
+    if redis.call('EXISTS', children) == 1 then
+      cancel_later(base, string.sub(base, 6, -3), id, id, remember)
+    end
+  end
+end

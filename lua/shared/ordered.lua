@@ -1,0 +1,10 @@
+-- An ordered lane is blocked while its current job is scheduled for a retry or a delay. `gordered` maps each ordered group
+-- to that job. The job's own state decides, so an entry that another client left behind blocks nothing.
+
+-- Whether the job `id`, read from `gordered`, blocks the lane of `group`.
+local function blocks_lane(base, group, id)
+  return id
+    and id ~= ''
+    and redis.call('ZSCORE', base .. 'schedule', id)
+    and redis.call('HGET', base .. 'job:' .. id, 'group') == group
+end

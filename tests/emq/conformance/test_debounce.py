@@ -1,0 +1,102 @@
+"""A debounced job does not start while the previous job with its key is unfinished."""
+
+from __future__ import annotations
+
+import pytest
+
+import emq
+from emq.keys import Keyspace
+from tests.emq.core.makers import Maker
+from tests.emq.lanes.books import A, wrong
+
+KEY = "index:42"
+
+
+async def ready(jobs: emq.Queue) -> list[emq.Claim]:
+    await jobs.promote()
+    return await jobs.lanes.claim_any(9)
+
+
+@pytest.fixture
+async def old(jobs: emq.Queue) -> emq.Claim:
+    """A running job that has the key."""
+    await jobs.enqueue("old", key=KEY, debounce_ms=0)
+    (claim,) = await ready(jobs)
+    return claim
+
+
+@pytest.mark.parametrize("in_lane", [False, True])
+@pytest.mark.parametrize("ending", ["complete", "die", "cancel", "remove"])
+async def test_the_new_job_starts_as_soon_as_the_old_one_ends(
+    jobs: emq.Queue, make: Maker, old: emq.Claim, ending: str, in_lane: bool
+) -> None:
+    for payload in ("new", "newest"):
+        if in_lane:
+            await jobs.lanes.enqueue(A, emq.mint("JOB"), payload, key=KEY, debounce_ms=0)
+        else:
+            await jobs.enqueue(payload, key=KEY, debounce_ms=0)
+        assert await ready(jobs) == []
+    await make.unwake()
+
+    await {
+        "complete": lambda: jobs.complete(old.id, old.token),
+        "die": lambda: jobs.retry(old.id, old.token, max_attempts=1),
+        "cancel": lambda: jobs.cancel(old.id),
+        "remove": lambda: jobs.admin.remove(old.id),
+    }[ending]()
+
+    assert await make.wakes() == 1
+    assert [claim.payload for claim in await ready(jobs)] == [b"newest"]
+    assert await wrong(jobs.conn, jobs.name) == []
+
+
+async def test_the_new_job_waits_for_the_retries_of_the_old_one(
+    jobs: emq.Queue, make: Maker, old: emq.Claim
+) -> None:
+    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+
+    await jobs.retry(old.id, old.token, delay_ms=0)
+    assert [claim.id for claim in await ready(jobs)] == [old.id]
+    await make.lapse(old.id)
+    await jobs.reap()
+    assert [claim.id for claim in await ready(jobs)] == [old.id]
+
+
+async def test_the_end_of_the_old_job_does_not_cut_the_quiet_period_short(
+    jobs: emq.Queue, old: emq.Claim
+) -> None:
+    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    assert await ready(jobs) == []
+    await jobs.enqueue("newest", key=KEY, debounce_ms=600_000)
+
+    await jobs.complete(old.id, old.token)
+
+    assert await ready(jobs) == []
+
+
+@pytest.mark.parametrize("how", ["cancel", "drain"])
+async def test_the_old_job_takes_its_key_back_when_the_new_one_is_deleted(
+    jobs: emq.Queue, old: emq.Claim, how: str
+) -> None:
+    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await (jobs.cancel(new) if how == "cancel" else jobs.admin.drain(scheduled=True))
+
+    await jobs.enqueue("third", key=KEY, debounce_ms=0)
+
+    assert await ready(jobs) == []
+    await jobs.complete(old.id, old.token)
+    assert [claim.payload for claim in await ready(jobs)] == [b"third"]
+
+
+async def test_the_new_job_is_checked_again_in_case_another_client_ends_the_old_one(
+    jobs: emq.Queue, make: Maker, old: emq.Claim
+) -> None:
+    keys = Keyspace(jobs.name)
+    _, new = await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    _, next_in_ms = await jobs.lanes.promote_and_look()
+    assert next_in_ms == 5_000
+
+    await jobs.conn.command("DEL", keys.job(old.id), keys.active)
+    await jobs.conn.command("ZADD", keys.schedule, 1, new)
+
+    assert [claim.id for claim in await ready(jobs)] == [new]
