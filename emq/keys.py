@@ -14,7 +14,6 @@ import re
 from .errors import MalformedQueue
 from .ids import gate, gate_group
 from .limits import QUEUE_CHARS
-from .scripts import TWINS as TWINS
 from .scripts import Script as Script  # an import path of earlier releases
 
 SHARED_BASE = "{emq}:"

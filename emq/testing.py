@@ -31,8 +31,8 @@ from .errors import EmqError
 from .ids import mint
 from .keys import Keyspace
 from .queue.admin import with_scores
-from .queue.batches import encoded
 from .queue.jobs import Queue
+from .queue.validation import encoded
 from .results import Children
 from .worker.handlers import BatchHandler, EachHandler
 from .worker.job import HeldJob, JobRecords

@@ -16,7 +16,7 @@ from rich.console import Console, Group
 from rich.live import Live
 
 from ..connection.connector import Connector
-from ..connection.wire import checked
+from ..connection.resp import checked
 from ..display import age, lane_name, moment, notes, rate_words, text
 from ..errors import ServerRefused
 from ..ids import is_valid

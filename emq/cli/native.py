@@ -22,9 +22,9 @@ import typer
 
 from ..connection.connector import Connector, open_connector
 from ..connection.native import has_twins
-from ..connection.wire import ServerError
+from ..connection.resp import ServerError
 from ..errors import NoNative
-from ..keys import TWINS
+from ..scripts import TWINS
 from .shell import Json, echo, say_json
 
 FLAGS = (

@@ -14,8 +14,6 @@ from typing import TYPE_CHECKING, Any
 import hiredis
 
 from .resp import MORE, Reply, reader
-from .resp import ServerError as ServerError
-from .resp import checked as checked
 
 if TYPE_CHECKING:
     from redis.asyncio.connection import AbstractConnection

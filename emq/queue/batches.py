@@ -27,7 +27,6 @@ from ..results import (
     Verdict,
 )
 from ..scripts import Script, script
-from .validation import encoded as encoded
 from .validation import (
     positive,
 )
