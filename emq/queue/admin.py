@@ -1,4 +1,4 @@
-"""One queue and its jobs, as an operator sees and steers them."""
+"""Inspect and control one queue and its jobs."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ _STEP = 1_000  # keys of the server that one step of an obliteration looks at
 
 
 class Admin:
-    """Look at a queue and its jobs, stop its claims, let them go on, empty it, remove it.
+    """Inspect, pause, drain, repair and delete a queue.
 
-    Its verbs raise ``ServerRefused``, ``NotSent`` and ``Uncertain``, as their names say; those that name a job raise
-    ``MalformedId`` when it is no branded id, and nothing was sent. All but ``remove`` and ``add_log`` may be repeated.
+    Every method except ``remove`` and ``add_log`` is safe to repeat. They raise ``MalformedId`` for an invalid id,
+    ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
         conn: an open connector.
@@ -55,14 +55,14 @@ class Admin:
         return f"<Admin of {self._keys.queue} on {self._conn.address}>"
 
     async def pause(self) -> None:
-        """No claim hands out a job until :meth:`resume`; enqueues, settles and leases go on.
+        """Stop claims until :meth:`resume`. Jobs can still be enqueued, extended and settled.
 
         Source: lua/pause.lua
         """
         await self._conn.run(script("pause"), (self._keys.meta, self._keys.base), ())
 
     async def resume(self) -> None:
-        """Claims hand out jobs again, and a parked worker is woken if something waits.
+        """Allow claims again, and wake a worker if jobs are waiting.
 
         Source: lua/resume.lua
         """
@@ -70,36 +70,35 @@ class Admin:
         await self._conn.run(script("resume"), (k.meta, k.pending, k.base), ())
 
     async def paused(self) -> bool:
-        """Whether claims are stopped."""
+        """Return whether the queue is paused."""
         return await self._conn.command("HGET", self._keys.meta, "paused") is not None
 
     async def steering(self) -> tuple[bool, Rate | None]:
-        """Whether claims are stopped, and the rate that :meth:`rate` has set."""
+        """Return whether the queue is paused, and its rate limit."""
         paused, rate = await self._conn.command("HMGET", self._keys.meta, "paused", "rate")
         return paused is not None, rate_of(rate)
 
     async def rate(self, jobs: int, *, per_ms: int = 1_000) -> None:
-        """Let no period of ``per_ms`` milliseconds see more than ``jobs`` jobs handed out; 0 lifts the rate.
+        """Allow at most ``jobs`` claims in any ``per_ms`` milliseconds; 0 removes the limit.
 
-        What is counted is claims, so a job that is tried again counts again; those before this call do not. Workers
-        wait until the next job may go. A job may come up to a fiftieth of the period later than it could.
+        Retries count again, and claims before this call do not count. A job may start up to 2% of the period late.
 
         Args:
-            jobs: of the whole queue, lanes included.
-            per_ms: a day at most.
+            jobs: the limit for the whole queue, including its lanes.
+            per_ms: the period, at most one day.
 
         Raises:
-            MalformedArgument: nothing was sent.
-            ServerRefused: code ``EMQARG``: the period is too long.
+            MalformedArgument: a number is invalid; nothing was sent.
+            ServerRefused: with the code ``EMQARG``, the period is too long.
 
         Source: lua/rate.lua
         """
         await set_rate(self._conn, self._keys, "", jobs, per_ms)
 
     async def counts(self) -> Counts:
-        """How many jobs are in each state, lanes included, in one round trip and at one moment.
+        """Return the number of jobs in each state, including lanes, as one snapshot.
 
-        With more than a thousand lanes these are counted afterwards, by some at a time.
+        With more than 1,000 lanes, their jobs are counted separately afterwards.
 
         Source: lua/counts.lua
         """
@@ -112,7 +111,7 @@ class Admin:
         return Counts(*figures)
 
     async def ages(self) -> Ages:
-        """How old the oldest job of each state is."""
+        """Return the age of the oldest job in each state."""
         k = self._keys
         pending, dead, active, due, time, ring, resting, parents = await self._pipeline(
             ("ZRANGE", k.pending, 0, 0), ("ZRANGE", k.dead, 0, 0), ("ZRANGE", k.active, 0, SAMPLE - 1, "WITHSCORES"),
@@ -146,18 +145,18 @@ class Admin:
         *,
         before: str = "",
     ) -> list[JobRow]:
-        """A page of the jobs in one state, the newest id first, whatever lanes they are in.
+        """Return a page of the jobs in one state, newest id first.
 
-        Those that are scheduled come by their time, the one that is due last first; ``active`` ones by their leases.
+        Scheduled jobs are ordered by due time and active jobs by lease deadline, latest first.
 
         Args:
-            state: a job that waits in a lane is pending, too; ``parents`` are those that wait for their children.
-            limit: jobs on the page, 1,000 at most; a page with fewer is the last.
-            before: the last id of the page before this one.
+            state: ``pending`` includes jobs in lanes. ``parents`` are those waiting for their children.
+            limit: the page size, at most 1,000. A shorter page is the last.
+            before: the last id of the previous page.
 
         Raises:
-            MalformedArgument, MalformedId: nothing was sent.
-            Gone: ``before`` is not scheduled, or active, any more, so its place is not known: begin anew.
+            MalformedArgument, MalformedId: an argument is invalid; nothing was sent.
+            Gone: ``before`` is no longer scheduled or active. Start again from the first page.
         """
         named = await self.browse_ids(state, limit, before=before)
         rows = await self._pipeline(*(("HMGET", self._keys.job(id), *FIELDS) for id in named))
@@ -217,7 +216,7 @@ class Admin:
         ]
 
     async def throughput(self, seconds: float = 1.0) -> Throughput:
-        """How many jobs a second are completed and fail for good, from two looks ``seconds`` apart."""
+        """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
         if not 0 < seconds <= 3_600:
             raise MalformedArgument(f"seconds is {seconds!r}: give more than 0, 3,600 at most")
         before, began = await self.counts(), asyncio.get_running_loop().time()
@@ -229,17 +228,14 @@ class Admin:
     async def drain(
         self, *, scheduled: bool = False, lanes: bool = False, progress: Progress | None = None
     ) -> int:
-        """Remove the jobs that wait, for good; those in flight, the dead and those of flows stay.
+        """Delete the pending jobs, except children of flows, and return how many.
 
-        Removed by 200 a step; what is enqueued meanwhile may go too.
+        It deletes 200 per step, so jobs that are enqueued meanwhile may be deleted too.
 
         Args:
-            scheduled: those that wait for their time as well.
-            lanes: those that wait in lanes as well.
-            progress: called after each step with how many were removed so far.
-
-        Returns:
-            How many were removed.
+            scheduled: delete scheduled jobs too.
+            lanes: delete jobs waiting in lanes too.
+            progress: called after each step with the number deleted so far.
 
         Source: lua/drain.lua
         """
@@ -305,11 +301,11 @@ class Admin:
         return await repair_orphans(self._conn, self._keys, apply, progress)
 
     async def job(self, id: str) -> dict[str, bytes] | None:
-        """The row of a job, field to value; ``None`` when there is none."""
+        """Return the fields of a job's row, or ``None`` if it has none."""
         return pairs(await self._conn.command("HGETALL", self._keys.job(id))) or None
 
     async def state(self, id: str) -> State:
-        """Where a job is, lanes included; told by the sets, not by what its row says.
+        """Return the state of a job, according to the set that holds it.
 
         Source: lua/state.lua
         """
@@ -317,7 +313,7 @@ class Admin:
         return state
 
     async def states(self, ids: Iterable[str]) -> list[State]:
-        """As :meth:`state`, for many in one flush, in input order; each at a moment of its own.
+        """Return the states of several jobs in one round trip, in input order. It is not a snapshot.
 
         Source: lua/state.lua
         """
@@ -327,11 +323,11 @@ class Admin:
         return [_state(checked(reply)) for reply in replies]
 
     async def update_data(self, id: str, payload: str | bytes) -> None:
-        """Give a job another payload; who holds it already works on with the old one.
+        """Replace a job's payload. A worker that already holds the job keeps the old one.
 
         Raises:
-            Gone: it has no row.
-            MalformedPayload: nothing was sent.
+            Gone: there is no such job.
+            MalformedPayload: the payload is invalid; nothing was sent.
 
         Source: lua/update_data.lua
         """
@@ -369,10 +365,10 @@ class Admin:
         return int(reply[0])
 
     async def logs(self, id: str, last: int = LOG_KEEP) -> list[str]:
-        """The last lines of a job's log, oldest first.
+        """Return the last lines of a job's log, oldest first.
 
         Raises:
-            Gone: it has no row.
+            Gone: there is no such job.
         """
         k = self._keys
         asked = (("HEXISTS", k.job(id), "payload"), ("LRANGE", k.logs(id), -positive(last, "last"), -1))
@@ -402,7 +398,7 @@ class Admin:
         require_row(reply, id)
 
     async def dedup_owner(self, dedup_id: str) -> str | None:
-        """The id of the job that a deduplication id names; ``None`` when it is free."""
+        """Return the id of the job that holds a deduplication key, or ``None`` if it is free."""
         owner = await self._conn.command("GET", self._keys.dedup(dedup_id))
         return None if owner is None else bytes(owner).decode(errors="replace")
 
@@ -451,7 +447,7 @@ def _state(reply: Reply) -> State:
 
 
 def require_row(reply: Reply, id: str) -> None:
-    """Raise ``Gone`` where a script answered that there is no such job."""
+    """Raise ``Gone`` if a script replied that there is no such job."""
     if reply == 0:
         raise Gone(f"{id} has no row: it was completed or removed")
 

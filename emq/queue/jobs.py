@@ -1,7 +1,4 @@
-"""One queue: jobs in, jobs out under a lease, jobs settled.
-
-Sending a burst until the queue has it: the same items, in the same order, for as long as their outcome is open.
-"""
+"""A queue and its methods to enqueue, claim and cancel jobs, and `send_until_landed` to retry a batch."""
 
 from __future__ import annotations
 
@@ -35,20 +32,19 @@ log: logging.Logger = logging.getLogger("emq.sending")
 
 
 class Queue(QueueVerbs):
-    """One queue, with the verbs of its jobs; ``conn.queue("mail")`` makes it.
+    """One queue, as returned by ``conn.queue("mail")``.
 
-    Its other sides are attributes: :attr:`lanes`, :attr:`flows`, :attr:`repeats`, :attr:`dead_letters`,
-    :attr:`events`, and :attr:`admin` to look at it and to steer it.
+    Its other features are attributes: :attr:`lanes`, :attr:`flows`, :attr:`repeats`, :attr:`dead_letters`,
+    :attr:`events` and :attr:`admin`.
 
     Args:
         conn: an open connector.
         queue: its name, 1-128 of ``A-Za-z0-9._-``, not ``emq``.
-        chunk: items of a burst in one script call, at most 1,000; 1 sends a call for each, and means the same. By
-            default 100.
-        remember_ms: milliseconds that the id of a completed job stays taken; what the connector says, if not given.
+        chunk: items per script call, 100 by default and at most 1,000. It does not affect the verdicts.
+        remember_ms: how long the id of a completed job stays taken. The default is the connector's.
 
     Raises:
-        MalformedQueue: the name cannot be used.
+        MalformedQueue: the name is invalid.
     """
 
     def __repr__(self) -> str:
@@ -56,40 +52,40 @@ class Queue(QueueVerbs):
 
     @cached_property
     def lanes(self) -> Lanes:
-        """The same queue with a lane for each group, so that none waits for another's flood."""
+        """Fair scheduling, with one lane per group."""
         return Lanes(self._conn, self.name, chunk=self._chunk, remember_ms=self._remember_ms)
 
     @cached_property
     def flows(self) -> Flows:
-        """Jobs that run once others have ended."""
+        """Jobs that run after other jobs have ended."""
         from .flows import Flows  # as `dead_letters`
 
         return Flows(self._conn, self.name)
 
     @cached_property
     def repeats(self) -> Repeats:
-        """Payloads that are enqueued again and again."""
+        """Periodic jobs."""
         from .repeats import Repeats  # as `admin`, nothing that a producer needs
 
         return Repeats(self._conn, self.name)
 
     @cached_property
     def dead_letters(self) -> DeadLetters:
-        """The jobs that were set aside, with what went wrong."""
+        """Jobs that failed permanently, with their reasons."""
         from .dead_letters import DeadLetters  # as `admin`, nothing that a producer or a worker needs
 
         return DeadLetters(self._conn, self.name)
 
     @cached_property
     def admin(self) -> Admin:
-        """Counts, ages, states and single jobs; to pause, drain and remove."""
+        """Inspect, pause, drain and repair the queue."""
         from .admin import Admin
 
         return Admin(self._conn, self.name)
 
     @cached_property
     def events(self) -> Events:
-        """What becomes of jobs, told as it happens."""
+        """Publish and subscribe to job events."""
         return Events(self._conn, self.name)
 
     @cached_property
@@ -133,22 +129,21 @@ class Queue(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> Admission | KeyVerdict:
-        """Put one job in; a known id changes nothing and is a duplicate. Safe to repeat.
+        """Enqueue one job. It is idempotent: a known id is a duplicate and changes nothing.
 
-        With a ``key``, such as ``invoice:42``, there is one job of that key at a time, and the answer says which one
-        has it. The id may be left out then, and is minted: ``await queue.enqueue("…", key="invoice:42")``.
+        With a ``key``, one job holds that key at a time, and the result names it. The id may then be omitted:
+        ``await queue.enqueue("…", key="invoice:42")``. Give an id if a retry must not run a completed job again.
 
         Args:
-            key: what the job is about. It is free again when its job is completed, dead or removed.
-            ttl_ms: instead, it is taken for so many milliseconds, whatever becomes of the job: the first wins.
-            debounce_ms: the last wins, and is due once no other came for so long: a job that waits is given the new
-                payload. One that is worked on already ends as it began, and the new one is a job of its own.
+            key: a deduplication key. It is freed when its job is completed, dead, cancelled or removed.
+            ttl_ms: throttle instead: the first job holds the key for this long, even after it has ended.
+            debounce_ms: debounce instead: a waiting job takes the new payload, and is due after this long without
+                another. If the job is already running, the new one starts after it has ended.
 
         Raises:
-            ServerRefused: it was not put in; ``code`` says why, as that of :class:`emq.Refused` does.
-            MalformedArgument: there is no payload, or the key or a time cannot be; nothing was sent.
-            NotSent, Uncertain: as their names say; send the same again, and under the same id where it matters that
-                a job which was completed meanwhile is not done twice.
+            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            MalformedArgument: an argument is invalid; nothing was sent.
+            NotSent, Uncertain: the connection failed. Send the same id again.
 
         Source: lua/enqueue.lua
         Source: lua/key_enqueue.lua, with a key
@@ -188,27 +183,26 @@ class Queue(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
-        """Put jobs in with one flush, each on its own; a burst sent again converges.
+        """Enqueue jobs in one round trip. It is idempotent, so a batch can be sent again.
 
-        It is never a transaction: a refused item costs its neighbours nothing, and nothing is undone.
+        It is not a transaction: a refused item does not affect the others.
 
         Args:
-            pairs: (JOB id, payload), any number.
-            keys: a natural key for each, in the same order; then each verdict comes with the id of the job that has
-                the key.
-            ttl_ms, debounce_ms: for all of them, as for :meth:`enqueue`.
+            pairs: any number of (JOB id, payload).
+            keys: a deduplication key for each pair. Each verdict then comes with the id of the job that holds it.
+            ttl_ms, debounce_ms: as for :meth:`enqueue`; they apply to all pairs.
 
         Returns:
-            A verdict per pair, in input order: ``ENQUEUED``, ``DUPLICATE`` (the row exists, whatever its
-            state) or ``Refused(code, message)``. An id that is no JOB id is ``refused:kind`` and never becomes
-            a key; a payload that is no text or bytes is ``refused:payload``, one above 512 MiB ``refused:size``.
+            A verdict per pair, in input order: ``ENQUEUED``, ``DUPLICATE`` (the id is known, in any state) or
+            ``Refused(code, message)``. The code is ``kind`` for an invalid id, ``payload`` for a payload that is
+            neither text nor bytes, and ``size`` for one above 512 MiB.
 
         Raises:
-            EmptyPipeline: there are none.
-            MalformedArgument: an item is no pair, or there is not a key for each; nothing was sent.
-            NotSent: no byte left; send the same ids again.
-            Uncertain: bytes left and not every reply came back; ``.verdicts`` has the known ones and ``None``
-                elsewhere. Send the same ids again: those that landed answer ``DUPLICATE``.
+            EmptyPipeline: ``pairs`` is empty.
+            MalformedArgument: an item is not a pair, or ``keys`` has another length; nothing was sent.
+            NotSent: nothing was sent. Send the same ids again.
+            Uncertain: some replies were lost; ``.verdicts`` has ``None`` for those items. Send the same ids again:
+                the jobs that were enqueued are then ``DUPLICATE``.
 
         Source: lua/enqueue.lua
         Source: lua/key_enqueue.lua, with keys
@@ -232,35 +226,32 @@ class Queue(QueueVerbs):
         return await self._flush("enqueue", keys, (ids, bodies), verdicts, read_verdict, bodies)
 
     async def enqueue_at(self, id: str, payload: str | bytes, at_ms: int | datetime) -> Admission:
-        """Put one job in that is due at ``at_ms``, unix milliseconds or a datetime; a past time is due at once.
+        """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime. A past time is due at once.
 
-        ``ENQUEUED`` means that it is scheduled: it is claimed once :meth:`promote` found it due.
+        The job can be claimed after :meth:`promote`, which workers call, finds it due.
 
         Raises:
-            ServerRefused: as for :meth:`enqueue`.
-            MalformedArgument: nothing was sent.
-            NotSent, Uncertain: as their names say; send the same again.
+            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            MalformedArgument: an argument is invalid; nothing was sent.
+            NotSent, Uncertain: the connection failed. Send the same id again.
 
         Source: lua/schedule.lua
         """
         return await self._schedule(id, payload, "at", moment_ms(at_ms))
 
     async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: int) -> Admission:
-        """Put one job in that is due ``delay_ms`` milliseconds (0 or more) from now, by the server's clock.
-
-        Raises and source: as for :meth:`enqueue_at`.
-        """
+        """Schedule a job ``delay_ms`` milliseconds from now, by the server's clock. See :meth:`enqueue_at`."""
         return await self._schedule(id, payload, "in", delay_ms)
 
     async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
-        """Take the oldest waiting job for ``lease_ms`` milliseconds; ``None`` when there is none or in a pause.
+        """Claim the oldest pending job for ``lease_ms``. Return ``None`` if there is none or the queue is paused.
 
-        Members without a row are dropped on the way and counted in ``metrics:dropped``. A claim whose reply
-        was lost is not repeated: its job returns when the lease lapses.
+        Ids without a row are dropped and counted in ``metrics:dropped``.
 
         Raises:
-            MalformedArgument: ``lease_ms`` is out of range; nothing was sent.
-            ServerRefused, NotSent, Uncertain: as their names say.
+            MalformedArgument: a number is out of range; nothing was sent.
+            ServerRefused, NotSent: nothing was claimed.
+            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
 
         Source: lua/claim.lua
         """
@@ -268,17 +259,14 @@ class Queue(QueueVerbs):
         return claims[0] if claims else None
 
     async def claim_batch(self, size: int, *, lease_ms: int = 30_000) -> list[Claim]:
-        """Take up to ``size`` of the oldest waiting jobs, oldest first; none in a pause.
+        """Claim up to ``size`` pending jobs for ``lease_ms``, oldest first. A paused queue returns none.
 
-        Args:
-            size: how many at most; claimed by 200 on the wire, each slice under one lease deadline.
-            lease_ms: milliseconds until the leases lapse.
+        Jobs are claimed 200 per call; if a later call fails, those already claimed are returned.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
-            ServerRefused, NotSent: as their names say.
-            Uncertain: the jobs of a lost reply return when their leases lapse.
-            Once a slice was claimed, later trouble is not raised: what is in hand is returned.
+            ServerRefused, NotSent: nothing was claimed.
+            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
 
         Source: lua/claim.lua
         """
@@ -308,33 +296,28 @@ class Queue(QueueVerbs):
             await finish_cancellations(self._conn, k.queue)
 
     async def result(self, id: str, *, within_s: float | None = None) -> bytes:
-        """What came of a job: what its handler returned as :class:`emq.Result`, empty where it did not.
+        """Wait for a job to end, and return its :class:`emq.Result`, or empty bytes if it had none.
 
-        It waits until the job has ended, without asking again and again: the worker's event says when. The result is
-        kept for as long as the id stays taken, ``remember_ms`` of whoever completes the job.
+        The result is kept for the ``remember_ms`` of the worker that completed the job. It is safe to call again.
 
         Args:
-            within_s: seconds to wait at most; by default there is no limit.
+            within_s: the most seconds to wait. By default there is no limit.
 
         Raises:
-            Died: it is a dead letter; ``reason`` says why.
+            Died: the job is a dead letter; ``reason`` says why.
             Cancelled: it was cancelled.
-            Gone: there is no such job: it was removed, or completed and is forgotten, or never was.
-            TimeoutError: the time is over; ask again when you like.
-            MalformedId, ServerRefused, NotSent, Uncertain: as their names say; repeating is safe.
+            Gone: it never existed, was removed, or its result has expired.
+            TimeoutError: ``within_s`` has passed.
         """
         async with asyncio.timeout(within_s):
             return await self._results.result(id)
 
     async def pending_size(self) -> int:
-        """How many jobs wait in ``pending``, those in lanes not counted."""
+        """Return the number of pending jobs, excluding those in lanes."""
         return int(await self._conn.command("ZCARD", self._keys.pending))
 
     async def counts(self) -> Counts:
-        """How many jobs are in each state, lanes included, and what became of the others; as ``Admin.counts``.
-
-        Raises:
-            ServerRefused, NotSent, Uncertain: as their names say.
+        """Return the number of jobs in each state, including lanes, and the totals of finished jobs.
 
         Source: lua/counts.lua
         """
@@ -350,7 +333,7 @@ Taken = TypeVar("Taken", contravariant=True)
 
 
 class Enqueues(Protocol[Taken]):
-    """Whatever takes a burst: a queue takes (id, payload), its lanes (group, id, payload)."""
+    """Anything with ``enqueue_many``: a queue, its lanes or its flows."""
 
     async def enqueue_many(self, items: Sequence[Taken], /) -> list[Verdict]: ...
 
@@ -358,27 +341,25 @@ class Enqueues(Protocol[Taken]):
 async def send_until_landed(
     queue: Enqueues[Item], items: Iterable[Item], *, within_s: float | None = None
 ) -> list[Verdict]:
-    """Enqueue a burst, and what has no verdict that stands again, until the queue has said what became of each item.
+    """Enqueue a batch, and retry its unresolved items until each has a final verdict.
 
-    An item goes again while its outcome is unknown, while no server can be reached, and while the server is full,
-    loading or failing over; longer pauses each time, 2 s at most. Cancelling it is safe: send the same items
-    another time.
+    An item is retried while its outcome is unknown, and while the server is unreachable, full, loading or failing
+    over. The pauses grow to 2 s. It is safe to cancel the call and send the same items later.
 
     Args:
-        queue: a queue for (JOB id, payload), its lanes for (group, JOB id, payload).
-        items: what its ``enqueue_many`` takes; keep them until this returns.
-        within_s: seconds after which it gives up; by default it never does.
+        queue: a queue for (JOB id, payload), or its lanes for (group, JOB id, payload).
+        items: the argument of its ``enqueue_many``. Do not change them until this returns.
+        within_s: seconds after which to give up. By default it never does.
 
     Returns:
-        A verdict for each item, in input order: ``ENQUEUED``, ``DUPLICATE``, which has landed as well, or a
-        ``Refused`` that sending again would not cure.
+        A verdict per item, in input order: ``ENQUEUED``, ``DUPLICATE`` (also a success) or a permanent ``Refused``.
 
     Raises:
-        EmptyPipeline, MalformedArgument: as ``enqueue_many``; nothing was sent.
-        Closed: the connector was closed; what was not sent never will be.
-        NotSent: the time is over, and no byte has left in it.
-        Uncertain: the time is over; ``.verdicts`` has ``None`` where the outcome is unknown, and a ``Refused`` that is
-            ``transient`` where the server would not take an item.
+        EmptyPipeline, MalformedArgument: as for ``enqueue_many``; nothing was sent.
+        Closed: the connector was closed.
+        NotSent: the time is up, and nothing was sent.
+        Uncertain: the time is up. ``.verdicts`` has ``None`` for an unknown outcome, and a ``transient``
+            ``Refused`` for an item that the server rejected.
     """
     burst = _Burst(queue, list(items))
     outage = Outage(f"a burst of {len(burst.items)} jobs", log)
@@ -394,7 +375,7 @@ async def send_until_landed(
 
 
 class _Burst(Generic[Item]):
-    """Items on their way, and what is known of each."""
+    """The items of a batch, and the verdict of each so far."""
 
     def __init__(self, queue: Enqueues[Item], items: Sequence[Item]) -> None:
         self.items = items
@@ -404,7 +385,7 @@ class _Burst(Generic[Item]):
         self._left = False
 
     async def send(self) -> bool:
-        """Send what is open; whether nothing is any more. ``trouble`` is why not."""
+        """Send the unresolved items. Return whether all are resolved; if not, ``trouble`` says why."""
         places = self._open()
         known = [self.verdicts[place] for place in places]
         left, self._left = self._left, True
@@ -427,7 +408,7 @@ class _Burst(Generic[Item]):
         return not self._open()
 
     def given_up(self, when: str) -> NotSent | Uncertain:
-        """What to raise when there is no more time."""
+        """Return the error to raise when the time is up."""
         reason = reason_of(self.trouble)
         if not self._left:
             return NotSent(f"{when} no byte of the burst has left: {reason}; send the same items again")

@@ -1,7 +1,4 @@
-"""Fair lanes: the jobs of each group wait in a lane of their own, and lanes are served in turn.
-
-Steering lanes: parking one, limiting it, giving it weight, emptying it, moving its jobs.
-"""
+"""Fair lanes: the jobs of each group wait in their own lane, and lanes are served round-robin."""
 
 from __future__ import annotations
 
@@ -42,10 +39,7 @@ async def drain(
     progress: Progress | None = None,
     before: int = 0,
 ) -> int:
-    """Remove the jobs that wait in ``source``, the lane of ``group`` if that is given.
-
-    Returns how many were removed, with those ``before``.
-    """
+    """Delete the jobs in ``source``, which is the lane of ``group`` if given. Return their number plus ``before``."""
     removed, kept = before, 0
     while True:
         args = (group, kept, DRAIN_SLICE)
@@ -59,13 +53,13 @@ async def drain(
 
 
 async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: int) -> None:
-    """Set the rate of the lane of ``group``, or of the queue where that is empty."""
+    """Set the rate limit of a lane, or of the queue if ``group`` is empty."""
     args = (group, whole(jobs, "jobs"), positive(per_ms, "per_ms"))
     await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
 
 def _refusals(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]:
-    """As :func:`refusals`, also for what is no group."""
+    """Like :func:`refusals`, and also refuse invalid groups."""
     verdicts = refusals(ids)
     if surely_valid(groups):
         return verdicts
@@ -74,18 +68,18 @@ def _refusals(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]
 
 
 class Lanes(QueueVerbs):
-    """The lanes of one queue: one flood delays another group by at most one turn.
+    """The lanes of one queue. A flood in one lane delays another by at most one turn.
 
-    A lane exists by having jobs; nothing is declared. It has the settle and extension verbs of
-    :class:`emq.Queue`: a claimed job is settled the same way, wherever it waited.
+    A lane exists while it has jobs. Claimed jobs are settled and extended with the same methods as on
+    :class:`emq.Queue`.
 
     Args:
         conn: an open connector.
         queue: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
-        chunk: items of a burst in one script call, at most 1,000; 1 sends a call for each, and means the same.
+        chunk: items per script call, at most 1,000. It does not affect the verdicts.
 
     Raises:
-        MalformedQueue: the name cannot be used.
+        MalformedQueue: the name is invalid.
     """
 
     @overload
@@ -114,16 +108,15 @@ class Lanes(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> Admission | KeyVerdict:
-        """Put one job into a lane; a known id changes nothing and is a duplicate. Safe to repeat.
+        """Enqueue one job in a lane. It is idempotent: a known id is a duplicate and changes nothing.
 
         Args:
-            key, ttl_ms, debounce_ms: as for :meth:`emq.Queue.enqueue`. A key is of the whole queue: one job has it,
-                in whatever lane.
+            key, ttl_ms, debounce_ms: as for :meth:`emq.Queue.enqueue`. All lanes of a queue share its keys.
 
         Raises:
-            ServerRefused: it was not put in; ``code`` says why, as that of :class:`emq.Refused` does.
-            MalformedArgument: the key or a time cannot be; nothing was sent.
-            NotSent, Uncertain: as their names say; send the same again.
+            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            MalformedArgument: an argument is invalid; nothing was sent.
+            NotSent, Uncertain: the connection failed. Send the same id again.
 
         Source: lua/lane_enqueue.lua
         Source: lua/key_enqueue.lua, with a key
@@ -158,25 +151,25 @@ class Lanes(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
-        """Put jobs into their lanes with one flush, each on its own; a burst sent again converges.
+        """Enqueue jobs in their lanes in one round trip. It is idempotent, so a batch can be sent again.
 
-        It is never a transaction: a refused item costs its neighbours nothing, and nothing is undone. An id
-        that exists is a duplicate whatever lane it is in; it stays there.
+        It is not a transaction: a refused item does not affect the others. A known id is a duplicate, and its job
+        stays in the lane that it is in.
 
         Args:
-            items: (group, JOB id, payload), any number; a group is a branded id of any namespace.
+            items: any number of (group, JOB id, payload). A group is a branded id of any namespace.
             keys, ttl_ms, debounce_ms: as for :meth:`emq.Queue.enqueue_many`.
 
         Returns:
-            A verdict per item, in input order, as for :meth:`emq.Queue.enqueue_many`. A group that is no branded
-            id is ``refused:kind`` at its place too, and never becomes a key.
+            A verdict per item, in input order, as for :meth:`emq.Queue.enqueue_many`. An invalid group is
+            ``refused:kind``.
 
         Raises:
-            EmptyPipeline: there are none.
-            MalformedArgument: an item is no triple, or there is not a key for each; nothing was sent.
-            NotSent: no byte left; send the same ids again.
-            Uncertain: bytes left and not every reply came back; ``.verdicts`` has the known ones and ``None``
-                elsewhere. Send the same ids again: those that landed answer ``DUPLICATE``.
+            EmptyPipeline: ``items`` is empty.
+            MalformedArgument: an item is not a triple, or ``keys`` has another length; nothing was sent.
+            NotSent: nothing was sent. Send the same ids again.
+            Uncertain: some replies were lost; ``.verdicts`` has ``None`` for those items. Send the same ids again:
+                the jobs that were enqueued are then ``DUPLICATE``.
 
         Source: lua/lane_enqueue.lua
         Source: lua/key_enqueue.lua, with keys
@@ -202,36 +195,32 @@ class Lanes(QueueVerbs):
         return await self._flush("lane_enqueue", keys, columns, verdicts, read_verdict, bodies)
 
     async def enqueue_at(self, group: str, id: str, payload: str | bytes, at_ms: int | datetime) -> Admission:
-        """Put one job in that comes into its lane at ``at_ms``, unix milliseconds or a datetime.
+        """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime. A past time is due at once.
 
-        A past time is due at once. ``ENQUEUED`` means that it is scheduled: it comes into its lane once
-        :meth:`promote` found it due.
+        The job enters its lane when :meth:`promote`, which workers call, finds it due.
 
         Raises:
-            ServerRefused: as for :meth:`enqueue`.
-            MalformedArgument: nothing was sent.
-            NotSent, Uncertain: as their names say; send the same again.
+            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            MalformedArgument: an argument is invalid; nothing was sent.
+            NotSent, Uncertain: the connection failed. Send the same id again.
 
         Source: lua/schedule.lua
         """
         return await self._schedule(id, payload, "at", moment_ms(at_ms), group)
 
     async def enqueue_in(self, group: str, id: str, payload: str | bytes, delay_ms: int) -> Admission:
-        """Put one job in that comes into its lane ``delay_ms`` milliseconds (0 or more) from now.
-
-        Raises and source: as for :meth:`enqueue_at`.
-        """
+        """Schedule a job to enter its lane in ``delay_ms`` milliseconds. Otherwise it is like :meth:`enqueue_at`."""
         return await self._schedule(id, payload, "in", delay_ms, group)
 
     async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
-        """Take the oldest job of the lane whose turn it is; ``None`` when no lane can be served or in a pause.
+        """Claim the oldest job of the next lane. Return ``None`` if no lane can be served or the queue is paused.
 
-        A lane with a weight has as many claims in a row as its weight says. A claim whose reply was lost is not
-        repeated: its job returns to its lane when the lease lapses.
+        A lane with weight *n* gets *n* claims in a row.
 
         Raises:
-            MalformedArgument: ``lease_ms`` is out of range; nothing was sent.
-            ServerRefused, NotSent, Uncertain: as their names say.
+            MalformedArgument: a number is out of range; nothing was sent.
+            ServerRefused, NotSent: nothing was claimed.
+            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
 
         Source: lua/claim.lua
         """
@@ -239,30 +228,22 @@ class Lanes(QueueVerbs):
         return claims[0] if claims else None
 
     async def claim_batch(self, size: int, *, lease_ms: int = 30_000) -> list[Claim]:
-        """Take up to ``size`` jobs from as many lanes as have some, turn by turn, the oldest of each first.
+        """Claim up to ``size`` jobs from the lanes in turn, oldest first within each.
 
-        A turn is one job, or the lane's weight; no lane has more in flight than its limit. A turn that ``size``
-        cut short goes on with the next claim, so weights hold for any size.
-
-        Args:
-            size: how many at most; claimed by 100 on the wire, each slice under one lease deadline.
-            lease_ms: milliseconds until the leases lapse.
+        A turn is one job, or the lane's weight. A turn that ``size`` cuts short continues in the next claim. Jobs
+        are claimed 100 per call; if a later call fails, those already claimed are returned.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
-            ServerRefused, NotSent: as their names say.
-            Uncertain: the jobs of a lost reply return when their leases lapse.
-            Once a slice was claimed, later trouble is not raised: what is in hand is returned.
+            ServerRefused, NotSent: nothing was claimed.
+            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
 
         Source: lua/claim.lua
         """
         return await self._claim("lanes", size, lease_ms)
 
     async def claim_turn(self, *, lease_ms: int = 30_000) -> list[Claim]:
-        """Take the whole turn of the lane at the head of the rota: as many jobs as its weight, all of one group.
-
-        Raises:
-            MalformedArgument, ServerRefused, NotSent, Uncertain: as for :meth:`claim_batch`.
+        """Claim the whole turn of the next lane: as many of its jobs as its weight. It raises as :meth:`claim` does.
 
         Source: lua/claim.lua
         """
@@ -271,15 +252,17 @@ class Lanes(QueueVerbs):
     async def claim_any(
         self, size: int, *, lease_ms: int = 30_000, first: Literal["lanes", "pending"] = "lanes"
     ) -> list[Claim]:
-        """Take up to ``size`` jobs, half from lanes and half from outside of them; what one lacks the other gives.
+        """Claim up to ``size`` jobs, half from lanes and half without a lane. Either side fills in for the other.
 
         Args:
-            size: how many at most, claimed by 200 on the wire.
-            lease_ms: milliseconds until the leases lapse.
-            first: who gets the odd one. Who always claims one at a time alternates it.
+            size: the maximum. Jobs are claimed 200 per call.
+            lease_ms: milliseconds until the leases expire.
+            first: the side that gets the odd job. Alternate it if you always claim one at a time.
 
         Raises:
-            As for :meth:`claim_batch`.
+            MalformedArgument: a number is out of range; nothing was sent.
+            ServerRefused, NotSent: nothing was claimed.
+            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
 
         Source: lua/claim.lua
         """
@@ -309,7 +292,7 @@ class Lanes(QueueVerbs):
         return await claim_from(self._conn, self._keys, source, size, lease_ms, review)
 
     async def pause(self, group: str) -> bool:
-        """Park a lane: its jobs wait, those in flight go on. False when it was parked already.
+        """Stop claims from a lane; its active jobs continue. Return false if it was already paused.
 
         Source: lua/lane_pause.lua
         """
@@ -319,7 +302,7 @@ class Lanes(QueueVerbs):
         )
 
     async def resume(self, group: str) -> bool:
-        """Serve a parked lane again and wake a worker if it has work. False when it was not parked.
+        """Allow claims from a paused lane again, and wake a worker. Return false if it was not paused.
 
         Source: lua/lane_resume.lua
         """
@@ -354,16 +337,16 @@ class Lanes(QueueVerbs):
         return bool(await self._conn.run(script("lane_unlimit"), keys, (group,)))
 
     async def rate(self, group: str, jobs: int, *, per_ms: int = 1_000) -> None:
-        """Let no period of ``per_ms`` milliseconds see more than ``jobs`` jobs of a lane handed out; 0 lifts the rate.
+        """Allow at most ``jobs`` claims from a lane in any ``per_ms`` milliseconds; 0 removes the limit.
 
-        As :meth:`emq.queue.admin.Admin.rate`, for one lane; the others are served meanwhile.
+        It works like :meth:`emq.queue.admin.Admin.rate`, and does not slow the other lanes.
 
         Source: lua/rate.lua
         """
         await set_rate(self._conn, self._keys, gate_group(group), jobs, per_ms)
 
     async def weight(self, group: str, jobs_a_turn: int) -> None:
-        """Give a lane ``jobs_a_turn`` (1 to 1,000) jobs a turn; 1 is what every lane has.
+        """Set how many jobs a lane gets per turn, from 1 (the default) to 1,000.
 
         Source: lua/lane_weight.lua
         """
@@ -376,13 +359,11 @@ class Lanes(QueueVerbs):
         )
 
     async def reassign(self, id: str, group: str) -> bool:
-        """Make a job one of another lane; if it waits, it waits there, in the place of its age.
-
-        It may wait in a lane or outside of lanes, be scheduled or dead. False when it was of that lane already.
+        """Move a waiting, scheduled or dead job to another lane, in id order. Return false if it was already there.
 
         Raises:
-            Gone: it has no row.
-            WrongState: it is in flight.
+            Gone: there is no such job.
+            WrongState: it is active.
 
         Source: lua/lane_reassign.lua
         """
@@ -395,19 +376,17 @@ class Lanes(QueueVerbs):
         return bool(reply == 1)
 
     async def drain(self, group: str, *, progress: Progress | None = None) -> int:
-        """Remove the jobs that wait in a lane, for good; those in flight stay. Returns how many were removed.
+        """Delete the jobs waiting in a lane, except children of flows, and return how many.
 
-        Jobs of flows stay: their parents would wait for ever. Removed by 200 a step; what is enqueued meanwhile
-        may go too. ``progress`` is called after each step with how many it were so far.
+        It deletes 200 per step, so jobs that are enqueued meanwhile may be deleted too. ``progress`` is called
+        after each step with the number so far.
 
         Source: lua/drain.lua
         """
         return await drain(self._conn, self._keys, self._keys.lane(group), group, progress)
 
     async def reap_group(self, group: str, limit: int = 100) -> int:
-        """Make up to ``limit`` jobs of one lane whose lease has lapsed wait again; returns how many.
-
-        Lapsed jobs of other lanes are left alone, and do not hide those of this one.
+        """Return up to ``limit`` jobs of one lane whose leases have expired to that lane, and return how many.
 
         Source: lua/lane_reap.lua
         """
@@ -449,13 +428,13 @@ class Lanes(QueueVerbs):
         return problems + await sweep(self._conn, k, apply=apply)
 
     async def depth(self, group: str) -> int:
-        """How many jobs wait in a lane."""
+        """Return the number of jobs waiting in a lane."""
         return int(await self._conn.command("ZCARD", self._keys.lane(group)))
 
     async def depths(self, groups: Iterable[str] | None = None) -> dict[str, int]:
-        """How many jobs wait in each of ``groups``, or in every lane that has any.
+        """Return the number of waiting jobs in each of ``groups``, or in every non-empty lane.
 
-        Not at one moment: by 500 lanes a flush.
+        Lanes are read 500 per round trip, so the result is not a snapshot.
         """
         asked = [gate_group(group) for group in groups] if groups is not None else await self.groups()
         depths: dict[str, int] = {}
@@ -466,12 +445,12 @@ class Lanes(QueueVerbs):
         return depths if groups is not None else {group: depth for group, depth in depths.items() if depth}
 
     async def parked(self) -> list[str]:
-        """The groups whose lanes are paused, in order, whether they have work or not."""
+        """Return the paused groups in sorted order, including those with no jobs."""
         members = await self._conn.command("SMEMBERS", self._keys.paused)
         return sorted(group.decode() for group in members)
 
     async def groups(self) -> list[str]:
-        """Every group that may have a waiting job, those in the rota first, in its order."""
+        """Return every group that may have a waiting job, starting with those in the ring, in its order."""
         k = self._keys
         # More than one list, since a lane may be missing in any of them.
         asked = (
