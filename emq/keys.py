@@ -35,7 +35,9 @@ OF_QUEUES = "emq:{*}:[^j]*"
 
 
 class Keyspace:
-    """The key names of one queue; building them opens nothing.
+    """The key names of one queue. Creating it opens no connection.
+
+    Methods that take an id or a group raise ``MalformedId`` if it is not a branded id.
 
     Raises:
         MalformedQueue: the name is not 1-128 of ``A-Za-z0-9._-``, or it is ``emq``.
@@ -86,58 +88,42 @@ class Keyspace:
         return f"<Keyspace {self.base}*>"
 
     def job(self, id: str) -> str:
-        """The row of a job.
-
-        Raises:
-            MalformedId: ``id`` is not a branded id.
-        """
+        """Return the key of a job's row."""
         return self.row + gate(id)
 
     def lane(self, group: str) -> str:
-        """The backlog of one lane; ``group`` is a branded id of any namespace.
-
-        Raises:
-            MalformedId: ``group`` is not a branded id.
-        """
+        """Return the key of a lane's waiting jobs."""
         return f"{self.lanes}{gate_group(group)}{LANE_END}"
 
     def logs(self, id: str) -> str:
-        """The log of a job.
-
-        Raises:
-            MalformedId: ``id`` is not a branded id.
-        """
+        """Return the key of a job's log."""
         return self.job(id) + ":logs"
 
     def heard(self, id: str, what: str) -> str:
-        """What a parent has heard of its children: ``processed``, ``failed`` or ``unsuccessful``.
-
-        Raises:
-            MalformedId: ``id`` is not a branded id.
-        """
+        """Return the key of a parent's ``processed``, ``failed`` or ``unsuccessful`` children."""
         return f"{self.job(id)}:{what}"
 
     def dedup(self, dedup_id: str) -> str:
-        """Which job a deduplication id names."""
+        """Return the key that names the holder of a deduplication id."""
         return f"{self.base}de:{dedup_id}"
 
     def record(self, name: str) -> str:
-        """What is kept of a repeat."""
+        """Return the key of a repeat's settings."""
         return f"{self.repeat}:{name}"
 
     def metric(self, name: str) -> str:
-        """The counter hash ``completed``, ``failed`` or ``dropped``; its field is ``count``."""
+        """Return the key of the counter ``completed``, ``failed`` or ``dropped``, a hash with the field ``count``."""
         return f"{self.base}metrics:{name}"
 
 
 def queue_of(key: bytes) -> str | None:
-    """The queue that a key belongs to; ``None`` when it is no queue's."""
+    """Return the name of the queue that a key belongs to, or ``None``."""
     found = _queue_key(key)
     return None if found is None or found[1] == b"emq" else found[1].decode()
 
 
 def slot(key: str | bytes) -> int:
-    """The cluster slot of a key: CRC16 of its hash tag, or of all of it when it has none."""
+    """Return the cluster slot of a key: the CRC16 of its hash tag, or of the whole key if it has none."""
     raw = key.encode() if isinstance(key, str) else key
     start = raw.find(b"{")
     if start >= 0:

@@ -19,7 +19,7 @@ _include = re.compile(r"^ *-- include: ([a-z_]+)$", re.MULTILINE)
 
 @dataclass(frozen=True, slots=True)
 class Script:
-    """One transition: its name, its full text, and the SHA-1 that EVALSHA takes."""
+    """A Lua script: its name, its full text, and the SHA-1 that EVALSHA takes."""
 
     name: str
     text: str = field(repr=False)
@@ -27,7 +27,7 @@ class Script:
 
     @classmethod
     def of(cls, name: str, text: str) -> Script:
-        """A script; one of a program's own goes to `Connector.run` like those of the queue."""
+        """Build a script. `Connector.run` runs an application's scripts as it runs the queue's."""
         return cls(name, text, hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest())
 
     @property
@@ -38,7 +38,7 @@ class Script:
 
 @functools.cache
 def folder() -> Path:
-    """Where the Lua files are: inside an installed package, at the top of the tree in a checkout."""
+    """Return the folder of the Lua files: inside an installed package, or at the top of a checkout."""
     here = Path(__file__).resolve().parent
     inside = here / "lua"
     return inside if inside.is_dir() else here.parent / "lua"
@@ -46,7 +46,7 @@ def folder() -> Path:
 
 @functools.cache
 def script(name: str) -> Script:
-    """The transition called ``name``, with its shared blocks put in."""
+    """Return the script called ``name``, with its includes expanded."""
     return Script.of(name, _whole(folder() / f"{name}.lua") + "\n")
 
 

@@ -12,14 +12,14 @@ from ..keys import Keyspace
 from .events import Events
 
 LOOK_S = 5.0
-"""After so long without an event the row is looked at all the same: events may be missed, and not all workers tell."""
+"""Seconds after which the row is read without an event, because events can be missed or turned off."""
 
 
 class ResultWaiter:
-    """Waits until jobs have ended. An event says that one has, and its row says how.
+    """Waits for jobs to end. An event says when to read a job's row, and the row holds the outcome.
 
     Args:
-        conn: an open connector; while somebody waits, one connection more listens.
+        conn: an open connector. One more connection is open while any caller is waiting.
         queue: the queue's name.
     """
 
@@ -32,7 +32,7 @@ class ResultWaiter:
         self._waiting: dict[str, set[asyncio.Event]] = {}
 
     async def result(self, id: str) -> bytes:
-        """What came of a job, once it has ended; as :meth:`emq.Queue.result`."""
+        """Wait for a job to end and return its result. See :meth:`emq.Queue.result`."""
         ended = await self._look(id)
         if ended is not None:
             return ended
@@ -44,11 +44,11 @@ class ResultWaiter:
         return ended
 
     async def _look(self, id: str) -> bytes | None:
-        """The result in its row; ``None`` while the job has not ended."""
+        """Return the result in a job's row, or ``None`` if the job has not ended."""
         asked = ("HMGET", self._keys.job(id), "state", "result", "last_error")
         state, result, error = await self._conn.command(*asked)
         if state is None:
-            raise Gone(f"{id} has no row: it was removed, or completed and is forgotten, or never was")
+            raise Gone(f"{id} has no row: it never existed, was removed, or its result has expired")
         if state == b"cancelled":
             raise Cancelled(f"{id} was cancelled")
         if state == b"dead":
@@ -57,7 +57,7 @@ class ResultWaiter:
 
     @contextlib.asynccontextmanager
     async def _told(self, id: str) -> AsyncIterator[asyncio.Event]:
-        """What is set whenever something was told of a job. The first to come listens for all, the last ends that."""
+        """Yield a flag that each event of a job sets. The first waiter subscribes, and the last unsubscribes."""
         told = asyncio.Event()
         self._waiting.setdefault(id, set()).add(told)
         if self._listener is None:
@@ -81,7 +81,7 @@ class ResultWaiter:
 
 
 async def _within(seconds: float, something: asyncio.Event) -> None:
-    """Wait for it, but not for longer."""
+    """Wait for an event for at most ``seconds``."""
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(seconds):
             await something.wait()

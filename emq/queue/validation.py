@@ -21,14 +21,14 @@ from ..results import (
 
 
 def positive(number: int, what: str) -> int:
-    """``number``, which must be a whole number above 0."""
+    """Return ``number``, which must be an integer above 0."""
     if type(number) is not int or not 0 < number < 10**15:
         raise MalformedArgument(f"{what} is a whole number above 0, not {number!r:.40}")
     return number
 
 
 def whole(number: int, what: str) -> int:
-    """``number``, which must be a whole number, 0 or more."""
+    """Return ``number``, which must be an integer of at least 0."""
     return number if number == 0 and type(number) is int else positive(number, f"{what} (if not 0)")
 
 
@@ -36,10 +36,10 @@ _SECONDS = range(10**9, 10**11)  # of 2001 and far beyond; as milliseconds, of t
 
 
 def moment_ms(moment: int | datetime) -> int:
-    """A moment in unix milliseconds.
+    """Return a time as Unix milliseconds.
 
     Raises:
-        MalformedArgument: it is in seconds, or a datetime without a time zone.
+        MalformedArgument: it looks like seconds, or is a datetime without a time zone.
     """
     if isinstance(moment, datetime):
         if moment.tzinfo is None:
@@ -83,7 +83,7 @@ def _as_bytes(payload: object) -> bytes:
 
 
 def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
-    """Payloads as they travel; one that cannot is refused at its place in ``verdicts``, and empty here."""
+    """Return payloads as bytes. An invalid one becomes empty, and is refused at its index in ``verdicts``."""
     bodies = list(payloads)
     for at, payload in enumerate(payloads if set(map(type, payloads)) != {bytes} else ()):
         if type(payload) is not bytes and not oversized(payload):
@@ -105,23 +105,19 @@ TOO_LARGE = (
 
 
 def admitted(id: str, verdict: Verdict) -> Admission:
-    """The verdict of a single job.
-
-    Raises:
-        ServerRefused: it was refused.
-    """
+    """Return the verdict of a single job, or raise ``ServerRefused`` if it was refused."""
     if isinstance(verdict, Refused):
         raise ServerRefused(verdict.code, f"{id!s:.40}: {verdict.message}")
     return verdict
 
 
 def misshapen(item: object, shape: str) -> MalformedArgument:
-    """The error for an item of a burst that does not have the parts it must have."""
+    """Return the error for a batch item of the wrong shape."""
     return MalformedArgument(f"an item to enqueue is {shape}, not {item!r:.80}; nothing was sent")
 
 
 def half_an_item(given: object) -> MalformedArgument:
-    """The error for a job of which only one part was given, or both in one."""
+    """Return the error for a call that gave only the id or the payload, or both in one tuple."""
     if isinstance(given, tuple):
         return MalformedArgument(
             f"{given!r:.60} is id and payload in one: write enqueue(*task.job(...)), with a star"
@@ -133,7 +129,7 @@ def half_an_item(given: object) -> MalformedArgument:
 
 
 def refusals(ids: Sequence[str]) -> list[Verdict | None]:
-    """A refusal for each of ``ids`` that is no JOB id, ``None`` for the others, which may be sent."""
+    """Return a refusal for each id that is not a JOB id, and ``None`` for the others."""
     if surely_valid(ids, "JOB"):
         return [None] * len(ids)
     return [None if is_valid(id, "JOB") else NOT_A_JOB for id in ids]

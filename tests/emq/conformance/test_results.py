@@ -95,7 +95,7 @@ async def test_many_wait_with_one_subscription_and_leave_none(conn: emq.Connecto
 async def test_there_is_an_end_to_waiting(jobs: emq.Queue, make: Maker) -> None:
     with pytest.raises(TimeoutError):
         await jobs.result(await make.waiting(), within_s=0.01)
-    with pytest.raises(emq.Gone, match="never was"):
+    with pytest.raises(emq.Gone, match="never existed"):
         await jobs.result(emq.mint("JOB"))
 
 
