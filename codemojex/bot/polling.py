@@ -202,7 +202,11 @@ class Poller:
             except StoreDown as error:
                 seconds = retry.next_s()
                 if should_log(retry.failures):
-                    log.warning("cannot commit updates; leaving them at Telegram", error=str(error))
+                    log.warning(
+                        "cannot commit updates; leaving them at Telegram",
+                        event_key="polling.database_unavailable",
+                        error=str(error),
+                    )
                 if self._stop.is_set():
                     return
                 await rest(self._stop, seconds)
@@ -219,13 +223,17 @@ class Poller:
         seconds = self._unmoved.next_s()
         self.trouble = "acknowledged updates keep arriving"
         if should_log(self._unmoved.failures):
-            log.warning("update offset is not advancing", times=self._unmoved.failures)
+            log.warning(
+                "update offset is not advancing",
+                event_key="polling.updates_repeated",
+                times=self._unmoved.failures,
+            )
         await rest(self._stop, seconds)
 
     async def _remove_webhook(self, error: Conflict) -> None:
         """Delete a webhook that blocks polling, after a backoff in case another deployment keeps setting it."""
         self.standby = False
-        await self._back_off(error, "a webhook blocks polling; deleting it")
+        await self._back_off(error, webhook_is_set=True)
         try:
             await self._source.remove_webhook()
         except InvalidToken:
@@ -243,7 +251,9 @@ class Poller:
             return
         self._since = None
         if not self.standby:
-            log.warning("another process is polling with this token; standing by")
+            log.warning(
+                "another process is polling with this token; standing by", event_key="polling.standby"
+            )
             if self._handover:
                 await self._handover.has_left()  # discard the signal of an earlier leader
         self.standby = True
@@ -254,7 +264,7 @@ class Poller:
         while (left := until - time.monotonic()) > 0 and not self._stop.is_set():
             await rest(self._stop, min(left, _LOOK_S))
             if self._handover and await self._handover.has_left():
-                log.info("the polling process is stopping; taking over")
+                log.info("the polling process is stopping; taking over", event_key="polling.handover")
                 self.standby, self._since = False, time.monotonic() - _LEADER_AFTER_S
                 return
             if self._handover and await self._handover.has_gone_silent():
@@ -264,21 +274,32 @@ class Poller:
     def _is_leader(self) -> bool:
         return self._since is not None and time.monotonic() - self._since >= _LEADER_AFTER_S
 
-    async def _back_off(self, error: TelegramError, event: str = "polling failed; retrying") -> None:
+    async def _back_off(self, error: TelegramError, *, webhook_is_set: bool = False) -> None:
         """Wait for as long as Telegram asks, or with exponential backoff."""
         seconds = pause_s(error, self._retry)
         self.trouble = trouble(error)
         if should_log(self._retry.failures):
-            log.warning(event, error=self.trouble, tries=self._retry.failures)
+            tries = self._retry.failures
+            if webhook_is_set:
+                log.warning(
+                    "a webhook blocks polling; deleting it",
+                    event_key="polling.webhook_conflict",
+                    error=self.trouble,
+                    tries=tries,
+                )
+            else:
+                log.warning(
+                    "polling failed; retrying", event_key="polling.failed", error=self.trouble, tries=tries
+                )
         await rest(self._stop, seconds)
 
     def _record_success(self) -> None:
         """Clear the failure state after a successful poll."""
         if self._retry.failures:
-            log.info("polling restored")
+            log.info("polling restored", event_key="polling.recovered")
         # One poll can succeed before the leader polls again, so success alone does not end standby.
         if self.standby and self._is_leader():
-            log.info("the other process stopped polling; taking over")
+            log.info("the other process stopped polling; taking over", event_key="polling.takeover")
             self.standby = False
         self.trouble = ""
         self._retry.succeeded()

@@ -36,11 +36,13 @@ async def introduce(bot: Bot, *, polls: bool) -> None:
         except InvalidToken:
             raise
         except TelegramError as error:
-            log.warning("cannot delete the webhook", error=trouble(error))
+            log.warning("cannot delete the webhook", event_key="webhook.delete_failed", error=trouble(error))
     await asyncio.gather(*(_show(bot, code) for code in LANGUAGES), _best_effort(_show_menu(bot)))
     if not bot.bot.can_read_all_group_messages:
         log.info(
-            "privacy mode is on: in groups the bot sees commands and replies only; @BotFather, /setprivacy changes it"
+            "privacy mode is on: in groups, the bot sees only commands and replies; change it with "
+            "/setprivacy in @BotFather",
+            event_key="bot.privacy_mode",
         )
 
 
@@ -63,7 +65,7 @@ async def _best_effort(shown: Awaitable[None]) -> None:
     try:
         await shown
     except TelegramError as error:
-        log.warning("cannot update the bot's profile", error=trouble(error))
+        log.warning("cannot update the bot's profile", event_key="bot.profile_failed", error=trouble(error))
 
 
 async def _show_commands(
@@ -135,7 +137,7 @@ class BotRecord:
         before = self._bot.username
         await self._bot.get_me()  # `Bot` caches the name, which /command@name is matched against
         if self._bot.username != before:
-            log.info("bot username changed", name=self._bot.username)
+            log.info("bot username changed", event_key="bot.renamed", name=self._bot.username)
         told = await self._bot.get_webhook_info()
         self.pending = told.pending_update_count
         if self._webhook is not None:

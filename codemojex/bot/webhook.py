@@ -189,7 +189,11 @@ class Webhook:
             self.is_set, self.trouble = False, "it was deleted or replaced"
             self._lost += 1
             if should_log(self._lost):  # two deployments with one token would repeat this forever
-                log.warning("webhook was deleted or replaced; registering it again", times=self._lost)
+                log.warning(
+                    "webhook was deleted or replaced; registering it again",
+                    event_key="webhook.lost",
+                    times=self._lost,
+                )
             await self._announce()
             return
         self.checked_at = time.monotonic()
@@ -218,10 +222,14 @@ class Webhook:
                 seconds = pause_s(error, retry)
                 self.trouble = trouble(error)
                 if should_log(retry.failures):
-                    log.warning("webhook registration failed; retrying", error=self.trouble)
+                    log.warning(
+                        "webhook registration failed; retrying",
+                        event_key="webhook.set_failed",
+                        error=self.trouble,
+                    )
                 await rest(self._stop, seconds)
             else:
-                log.info("webhook registered", url=self._address.url)
+                log.info("webhook registered", event_key="webhook.set", url=self._address.url)
                 self.is_set, self.trouble = True, ""
                 self._set_at = self.checked_at = time.monotonic()
                 return
@@ -237,7 +245,11 @@ class Webhook:
         try:
             await self._gathering.ask(await self._read(request))
         except StoreDown as error:
-            self._say_once("cannot commit updates; leaving them at Telegram", error=str(error))
+            self._warn_once(
+                "cannot commit updates; leaving them at Telegram",
+                event_key="webhook.database_unavailable",
+                error=str(error),
+            )
             raise web.HTTPServiceUnavailable(text="database unavailable") from None
         except asyncio.CancelledError:
             # Shutdown cancels pending commits. Propagate only a cancellation of the request itself.
@@ -250,10 +262,10 @@ class Webhook:
 
     def _check_secret(self, reported: str | None) -> None:
         if reported is None:
-            self._say_once("webhook request rejected: missing secret")
+            self._warn_once("webhook request rejected: missing secret", event_key="webhook.secret_missing")
             raise web.HTTPUnauthorized(text="no secret")
         if not hmac.compare_digest(reported.encode("utf-8", "replace"), self._address.secret.encode()):
-            self._say_once("webhook request rejected: wrong secret")
+            self._warn_once("webhook request rejected: wrong secret", event_key="webhook.secret_wrong")
             raise web.HTTPForbidden(text="wrong secret")
 
     async def _read(self, request: web.Request) -> RawUpdate:
@@ -265,7 +277,7 @@ class Webhook:
         try:
             return read_update(body)
         except Unreadable as error:
-            self._say_once("webhook request rejected: invalid update")
+            self._warn_once("webhook request rejected: invalid update", event_key="webhook.bad_request")
             raise web.HTTPBadRequest(text=str(error)) from None
 
     async def _commit(self, batch: Sequence[RawUpdate]) -> list[None]:
@@ -276,8 +288,8 @@ class Webhook:
             self._said.clear()
         return [None] * len(batch)
 
-    def _say_once(self, event: str, **about: str) -> None:
+    def _warn_once(self, message: str, *, event_key: str, **fields: str) -> None:
         """Log a warning at most once between commits, so that hostile requests cannot flood the log."""
-        if event not in self._said:
-            self._said.add(event)
-            log.warning(event, **about)
+        if event_key not in self._said:
+            self._said.add(event_key)
+            log.warning(message, event_key=event_key, **fields)

@@ -60,7 +60,7 @@ class _Answers:
                 f"the handler returned {len(unknown)} ids that it was not given, such as {unknown[0]!r:.80}; "
                 "the jobs missing from its result are retried"
             )
-            log.error(sentence, extra={"event_key": "emq.worker.unknown_ids"})
+            log.error("invalid batch result: %s", sentence, extra={"event_key": "emq.worker.unknown_ids"})
             unnamed = Again(error=sentence)
         return {job.id: self.outcome(answer.get(job.id, unnamed)) for job in jobs}
 

@@ -98,7 +98,7 @@ async def test_a_telegram_that_takes_no_commands_is_no_reason_not_to_start(teleg
         await introduce(bot, polls=True)
 
     # then
-    assert sum(line["event"] == "cannot update the bot's profile" for line in said) == 2
+    assert sum(line["event_key"] == "bot.profile_failed" for line in said) == 2
 
 
 async def test_a_token_that_is_refused_ends_the_start(telegram):

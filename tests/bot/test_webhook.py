@@ -23,6 +23,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.settings import WEBHOOK_SECRET, BadSettings
 from codemojex.store.errors import StoreDown
 from tests.emq.core.constellations import free_ports
+from tests.log_events import events
 from tests.system.deployment import until
 
 SECRET = "aSecretOfThisTest"
@@ -244,9 +245,7 @@ async def test_while_the_database_is_down_nothing_is_confirmed_and_all_comes_aga
 
     # then
     assert [delivery.status for delivery in telegram.deliveries][:1] == [503]
-    assert [line["event"] for line in said if "cannot commit" in line["event"]] == [
-        "cannot commit updates; leaving them at Telegram"
-    ]
+    assert len(events(said, "webhook.database_unavailable")) == 1
 
 
 async def test_a_fault_of_the_intake_confirms_nothing_and_ends_nothing(telegram):
@@ -297,7 +296,7 @@ async def test_an_address_that_is_taken_is_said_in_one_sentence(telegram):
         door = WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
 
         # then
-        with pytest.raises(BadSettings, match=rf"WEBHOOK_LISTEN: nothing can listen on 127.0.0.1:{port}"):
+        with pytest.raises(BadSettings, match=rf"WEBHOOK_LISTEN: cannot listen on 127.0.0.1:{port}"):
             await Webhook(None, Book().handle, door).run()  # type: ignore[arg-type]
 
 

@@ -7,6 +7,7 @@ import pytest
 from codemojex.cli.audit_fixes import FIXES
 from codemojex.upkeep.audit import PROMISES
 from tests.reference.audit import database_rules
+from tests.reference.log_advice import ADVICE
 from tests.reference.log_events import log_calls
 from tests.reference.pages import FOLDER, PAGES
 
@@ -25,3 +26,7 @@ def test_an_event_key_identifies_one_message():
     calls = [call for package in ("codemojex", "emq") for call in log_calls(package) if call.key]
     messages = {call.key: call.message for call in calls}
     assert [call.place for call in calls if call.message != messages[call.key]] == []
+
+
+def test_log_advice_refers_to_existing_events():
+    assert set(ADVICE) <= {call.key for package in ("codemojex", "emq") for call in log_calls(package)}

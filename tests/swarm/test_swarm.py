@@ -130,7 +130,7 @@ async def test_a_bot_that_is_killed_is_soon_replaced_by_the_one_in_reserve(sqlit
         bot = next(member for member in system.members if member.role == "bot")
         await asyncio.sleep(11)  # from then on it does not give way to another
         system.members.append(reserve := bot.again())
-        await system.until(lambda: "standing by" in reserve.said(), "the second bot did not stand by")
+        await system.until(lambda: "polling.standby" in reserve.said(), "the second bot did not stand by")
         await asyncio.sleep(1)
         system.members.remove(bot)
         bot.process.kill()

@@ -316,7 +316,7 @@ async def test_privacy_mode_is_told_at_the_start_by_doctor_and_in_the_greeting(d
     finding = privacy_finding(me["can_read_all_group_messages"])
 
     # then
-    assert any("privacy mode is on" in line["event"] and "/setprivacy" in line["event"] for line in logged)
+    assert any(line["event_key"] == "bot.privacy_mode" and "/setprivacy" in line["event"] for line in logged)
     assert "/setprivacy" in finding.cure
     greeting = await desk.last(FRUIT)
     assert "privacy mode" in greeting
@@ -354,8 +354,8 @@ async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
     assert (await loser.ready()).of("updates") == (False, "standing by")
     assert "another process is polling" in answer.reason("updates")
     assert (await office.ready()).status == 200
-    assert second.said.count("standing by") == 1
-    assert "standing by" not in first.said
+    assert second.said.count("polling.standby") == 1
+    assert "polling.standby" not in first.said
     assert (await loser.figures())["codemojex_ready{updates}"] == 0
 
     # and when: the one in office leaves
@@ -366,7 +366,7 @@ async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
     # then
     await ada.hears("I'm here")
     await loser.waits_for(200, "updates", "polling")
-    assert second.said.count("polling now") == 1
+    assert second.said.count("polling.handover") + second.said.count("polling.takeover") == 1
     assert (await loser.figures())["codemojex_ready{updates}"] == 1
 
 

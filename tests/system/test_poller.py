@@ -113,7 +113,7 @@ async def test_a_batch_that_could_not_be_committed_is_confirmed_to_nobody_and_tr
 
     # then
     assert len(book.taken) == 1
-    assert any("cannot commit updates" in line["event"] for line in said)
+    assert any(line["event_key"] == "polling.database_unavailable" for line in said)
 
 
 @pytest.mark.parametrize(
@@ -207,9 +207,9 @@ async def test_a_webhook_that_somebody_sets_meanwhile_is_taken_away_again(telegr
 
     # then: nobody is told of another process that polls
     assert not poller.standby
-    assert {line["event"] for line in said} == {
-        "a webhook blocks polling; deleting it",
-        "polling restored",
+    assert {line["event_key"] for line in said} == {
+        "polling.webhook_conflict",
+        "polling.recovered",
     }
 
 
@@ -360,7 +360,7 @@ async def test_of_two_one_polls_and_the_other_stands_by_until_it_leaves(telegram
             await until(lambda: _true(not waits.standby), "the one that waited takes over")
             await ada.send("hello again")
             await until(lambda: _true(len(set(first.taken + second.taken)) >= 2), "it takes the update")
-        assert [line["event"] for line in said] == ["the other process stopped polling; taking over"]
+        assert [line["event_key"] for line in said] == ["polling.takeover"]
 
 
 async def _true(value: bool) -> bool:
