@@ -88,7 +88,7 @@ class Claim(NamedTuple):
         id: the JOB id.
         payload: the enqueued bytes.
         token: the fencing token, which is the number of this claim (1 for the first).
-        group: the lane it belongs to, if any.
+        group: the job's lane, if any.
         uncounted: how many of its claims do not count as attempts: delayed, released, excused, or before a requeue.
     """
 

@@ -21,22 +21,22 @@ Call: TypeAlias = (
 )
 """Keys and arguments, and the columns of items if there are any, as :func:`pack_items` takes them."""
 
-# hiredis' stub speaks of a tuple of one.
+# hiredis's type stub wrongly declares a one-element tuple.
 _pack: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
 
 # fakeredis' server puts ERR in front of an error that a script raised or returned.
 _RAISED_IN_SCRIPTS = ("EMQ", "WRONGTYPE ")
 
-# How servers word, without its class, that a script may not do what it does for its caller: Redis 7, then all others.
+# A script's ACL errors lack the NOPERM code. The first prefix is Redis 7's, the second all other servers'.
 _DENIED_IN_SCRIPTS = ("The user executing the script", "ACL failure in script")
 
 MORE = object()
-"""What a reader answers when the next reply is not complete yet."""
+"""Returned by a reader when the next reply is incomplete."""
 
 
 @dataclass(frozen=True, slots=True)
 class ServerError:
-    """An error reply, as a value: one item's error must not cost its neighbours theirs.
+    """An error reply. It is returned rather than raised, so that one item's error does not hide other replies.
 
     Attributes:
         code: its first word, such as ``WRONGTYPE``.
@@ -48,7 +48,7 @@ class ServerError:
 
     @classmethod
     def read(cls, text: str) -> ServerError:
-        """Split an error line of the wire."""
+        """Parse an error reply."""
         code, _, message = text.partition(" ")
         if code == "ERR" and message.startswith(_RAISED_IN_SCRIPTS) and not message.startswith("EMQ."):
             code, _, message = message.partition(" ")
@@ -58,33 +58,33 @@ class ServerError:
 
 
 def reader() -> Any:
-    """A fresh hiredis reader: bytes stay bytes, error replies become :class:`ServerError`."""
-    # hiredis only calls replyError; that it makes an exception is a habit, not a need.
+    """Return a hiredis reader that leaves strings as bytes and returns errors as :class:`ServerError`."""
+    # hiredis only calls replyError; the result need not be an exception.
     as_value: Any = ServerError.read
     return hiredis.Reader(protocolError=hiredis.ProtocolError, replyError=as_value, notEnoughData=MORE)
 
 
 def pack(words: Sequence[Word]) -> bytes:
-    """One command as the bytes that travel."""
+    """Encode one command."""
     return _pack(tuple(words))
 
 
 def pack_script(sha: str, keys: Sequence[str], args: Iterable[Word]) -> bytes:
-    """One EVALSHA as the bytes that travel."""
+    """Encode one EVALSHA command."""
     return _pack(("EVALSHA", sha, len(keys), *keys, *args))
 
 
 def pack_items(
     verb: Sequence[str], keys: Sequence[str], first: Sequence[Any], columns: Sequence[Column] = ()
 ) -> bytes:
-    """One call of many items: its arguments are the first of each column, then the second of each, and so on.
+    """Encode one call with many items. The arguments are the first value of each column, then the second, and so on.
 
-    Takes half the time of :func:`pack` for many, because nothing is asked of a word but its length.
+    For large batches this takes half the time of :func:`pack`, because it only needs each word's length.
 
     Args:
         verb: ``EVALSHA`` and a script, or a native command.
         first: the arguments before those of the items.
-        columns: all as long as the first; a column is all ASCII or all bytes.
+        columns: of equal length. Each column is either all ASCII strings or all bytes.
     """
     count, width = len(columns[0]) if columns else 0, 2 * len(columns)
     if count < 2:
@@ -109,7 +109,7 @@ def _in_bytes(words: Column) -> Sequence[bytes]:
 
 
 def _sizes(words: Column, size: Any) -> list[Any]:
-    """What goes before each word on the wire."""
+    """Return the length prefix of each word."""
     lengths = list(map(len, words))
     if lengths.count(lengths[0]) == len(lengths):
         return [size % lengths[0]] * len(lengths)
@@ -118,12 +118,12 @@ def _sizes(words: Column, size: Any) -> list[Any]:
 
 
 def packed_text(*words: str | int) -> str:
-    """Words without the command's head, to be put together with others; plain ASCII only."""
+    """Encode ASCII words without a command header, for concatenation with others."""
     return "".join(f"${len(str(word))}\r\n{word}\r\n" for word in words)
 
 
 def refusal(error: ServerError) -> Exception:
-    """The exception for an error reply; the one place where the classes of the scripts are mapped."""
+    """Return the exception for an error reply. Only this function maps the scripts' error codes."""
     if error.code == "EMQSTALE":
         return Stale(error.message)
     if error.code == "EMQIDLE":
@@ -138,10 +138,10 @@ def refusal(error: ServerError) -> Exception:
 
 
 def checked(reply: Reply) -> Reply:
-    """``reply``, unless it is an error reply.
+    """Return ``reply``, or raise if it is an error reply.
 
     Raises:
-        Stale, NotActive, WrongKind, WrongState, Locked, ServerRefused: it is one.
+        Stale, NotActive, WrongKind, WrongState, Locked, ServerRefused: depending on the error code.
     """
     if isinstance(reply, ServerError):
         raise refusal(reply)
@@ -149,6 +149,6 @@ def checked(reply: Reply) -> Reply:
 
 
 def pairs(reply: Reply) -> dict[str, bytes]:
-    """A hash reply of either protocol."""
+    """Convert a RESP2 or RESP3 hash reply to a dict."""
     fields = reply.items() if isinstance(reply, Mapping) else zip(reply[::2], reply[1::2], strict=True)
     return {name.decode(errors="replace"): value for name, value in fields}

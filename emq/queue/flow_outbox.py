@@ -204,7 +204,12 @@ class Outbox:
         k = self._keys
         kept: list[tuple[Word, ...]] = []
         for raw in poison:
-            log.error("cannot deliver a flow signal; it is kept in %s: %.200r", k.poison, raw)
+            log.error(
+                "cannot deliver a flow signal; it is kept in %s: %.200r",
+                k.poison,
+                raw,
+                extra={"event_key": "emq.flows.delivery_failed"},
+            )
             kept += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -POISON_KEEP, -1)]
         for commands in (kept, [("LREM", self._key, 1, raw) for raw in (*delivered, *poison)]):
             for reply in await self._conn.pipeline(commands) if commands else ():

@@ -226,7 +226,13 @@ class Repeats:
         if name not in self._unreadable:
             self._unreadable.add(name)
             shown = name.decode(errors="replace") if isinstance(name, bytes) else name
-            log.warning("%s: cannot fire the repeat %s: %s", self._keys.queue, shown, error)
+            log.warning(
+                "%s: cannot fire the repeat %s: %s",
+                self._keys.queue,
+                shown,
+                error,
+                extra={"event_key": "emq.repeats.fire_failed"},
+            )
 
     async def _now(self) -> int:
         return self._clock() if self._clock else await self._conn.clock(self._keys.base)

@@ -104,7 +104,12 @@ class Maintenance:
         try:
             self._sweep_after, problems = await sweep_page(self._conn, self._keys, self._sweep_after)
         except Exception as error:  # no job depends on this, and the other steps report an outage
-            log.debug("cannot check the waiting parents of %s: %s", self._keys.queue, error)
+            log.debug(
+                "cannot check the waiting parents of %s: %s",
+                self._keys.queue,
+                error,
+                extra={"event_key": "emq.flows.check_failed"},
+            )
             return False
         return bool(problems and self._sweep_after)
 
