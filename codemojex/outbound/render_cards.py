@@ -77,6 +77,7 @@ def show(
     topic = _topic(card, view, refreshes, results)
     how = [notice.data for notice in refreshes]
     tells = bool(results) or cards_.LAST in how
+    # Only a result or a request moves the card; a tap would move it from under the player's finger.
     anew = (view.game.open and cards_.ANEW in how) or (tells and (view.far or topic != view.topic))
     face = texts.card(view, now, sees_all=chat.sees_all)
     return Outgoing(
@@ -90,6 +91,7 @@ def show(
         guess_ids=guesses_of(results),
         card_id=card.id,
         edits=None if anew else card.message_id,
+        # The old message is deleted first, so that a crash leaves no stale buttons.
         replaces=card.message_id if anew else None,
         reaction=reaction(results[0]) if len(results) == 1 and _reacts(view, chat) else None,
         housekeeping=_housekeeping(card, view, results, chat, new=anew or card.message_id is None)
