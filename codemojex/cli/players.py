@@ -65,7 +65,8 @@ def _identify(tx: Connection, name: str) -> int:
 
     if re.fullmatch(r"[0-9]{1,18}", name) and is_known(tx, int(name)):
         return int(name)
-    found = find_players(tx, name, 2)
+    matches = find_players(tx, name, 2)
+    found = [player for player in matches if player.is_named(name)] or matches
     if not found:
         raise BadSettings(f"No player matches {name!r}.")
     if len(found) > 1:

@@ -56,10 +56,18 @@ async def test_trace_shows_progress_without_revealing_a_correct_guess(cli, store
     as_json = await cli("player", "trace", "lovelace", "--json")
     text = await cli("player", "trace", str(ADA.id), "--limit", str(2**63 - 1))
 
-    found = [(row["id"], row["status"], row["scored_ms"]) for row in _rows(as_json)]
-    assert found == [(second.id, "admitted", None), (first.id, "scored", 4_000)]
+    found = [(row["id"], row["status"], row["queued_ms"], row["scored_ms"]) for row in _rows(as_json)]
+    assert found == [(second.id, "admitted", None, None), (first.id, "scored", None, 4_000)]
     assert second.id in text.stdout
     assert set(SECRET).isdisjoint(text.stdout + as_json.stdout)
+
+
+async def test_trace_prefers_the_only_exact_name(cli, store):
+    table = await seat(store)
+    guess = await table.guess(seconds=1)
+    await _add(store, Person(1, "Ada Lovelace II"))
+
+    assert [row["id"] for row in _rows(await cli("player", "trace", "ada lovelace", "--json"))] == [guess.id]
 
 
 async def test_bans_lists_each_ban_once_whatever_the_token(cli, store):

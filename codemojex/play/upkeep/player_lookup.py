@@ -27,6 +27,10 @@ class FoundPlayer:
     seen_at: datetime
     banned_at: datetime | None
 
+    def is_named(self, name: str) -> bool:
+        """Return whether ``name`` is this player's whole name or username."""
+        return _fold(name) in (_fold(self.name), _fold(self.username or ""))
+
 
 @dataclass(frozen=True, slots=True)
 class Ban:

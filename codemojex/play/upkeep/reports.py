@@ -202,7 +202,8 @@ def player_guesses(tx: Connection, player_id: int, limit: int) -> list[GuessProg
             "queued": row.enqueued_at,
         }
         status = next((stage for stage, at in stages.items() if at), "admitted")
-        times = row.enqueued_at, row.scored_at, row.told_at
+        # The enqueue time of a guess that is scored promptly is never recorded: scoring stores its own time there.
+        times = None if row.enqueued_at == row.scored_at else row.enqueued_at, row.scored_at, row.told_at
         delays = (at and (at - row.admitted_at) // timedelta(milliseconds=1) for at in times)
         found.append(GuessProgress(row.id, row.game_id, row.admitted_at, status, *delays))
     return found
