@@ -1,12 +1,21 @@
-"""One of each refusal, with the worst that a player can have typed."""
+"""An instance of every refusal. Those that quote a player get the most hostile input possible."""
 
 from __future__ import annotations
+
+import inspect
 
 from codemojex.game import refusals
 from codemojex.game.refusals import GameRefused, GuessRefused
 from tests.texts import makers
 
+_WITHOUT_ARGUMENTS = [
+    kind()
+    for _, kind in inspect.getmembers(refusals, inspect.isclass)
+    if kind not in (GuessRefused, GameRefused) and "__init__" not in vars(kind)
+]
+
 REFUSED: list[GuessRefused | GameRefused] = [
+    *_WITHOUT_ARGUMENTS,
     refusals.NotSix(7, 6),
     refusals.Empty(4),
     refusals.TooLong(4_000, 256, 5),
@@ -15,9 +24,6 @@ REFUSED: list[GuessRefused | GameRefused] = [
     refusals.Repeated(4, 1, "🍎"),
     refusals.NotAName(["<b>" * 90]),
     refusals.NotAName(["orange", "\u202e@ada"] * 9),
-    refusals.NoGame(),
-    refusals.Forwarded(),
-    refusals.GameOver(),
     refusals.OutOfGuesses(12),
     refusals.AlreadyTried(3),
     refusals.AlreadyTried(3, total=480),
@@ -25,11 +31,8 @@ REFUSED: list[GuessRefused | GameRefused] = [
     refusals.TooFast(1.0, tell=True),
     refusals.TooMuch(tell=True),
     refusals.Banned(tell=True),
-    refusals.NotAPlayer(),
     refusals.GameRunning(makers.NOON),
     *(refusals.GameRunning(makers.NOON, "hard pegs fruit", alone=alone) for alone in (True, False)),
-    refusals.NothingToGiveUp(),
-    refusals.NotYoursToGiveUp(),
     refusals.BadOption("<i>\u202e&" * 10),
     refusals.OneOfAKind("level", "easy", "hard"),
     refusals.OneOfAKind("mode", "pegs", "blind"),
@@ -37,34 +40,19 @@ REFUSED: list[GuessRefused | GameRefused] = [
     refusals.OneOfAKind("minutes", "10", "20"),
     refusals.NotFilling(4, 6, 3),
     refusals.NotFilling(4, 6, 0),
-    refusals.AlreadySolved(),
-    refusals.DailyNotGivenUp(),
     refusals.VoteCounted(2, 3),
-    refusals.OpenedByAdmins(),
     refusals.NoHintsLeft(2),
-    refusals.NothingToReview(),
     refusals.NotCoached("daily"),
     refusals.NotCoached("link"),
     refusals.NotCoached("group"),
-    refusals.BlindToCoach(),
     refusals.BadPosition("<" * 200, 6),
     refusals.NotOneSymbol(2),
     refusals.NotOnKeyboard("<b>&\u202e"),
     refusals.PinTaken("🍎", 2),
-    refusals.StaleDraft(),
     refusals.UnknownArgument("/stats", "<b>@ada" * 20),
     refusals.UnknownArgument("/top", "<b>\u202e", ("today", "all")),
-    refusals.AdminsOnly(),
-    refusals.RoomNotYours(),
-    refusals.NotASetting(),
     refusals.NoSuchRoom("</code>" * 50),
     refusals.NoSuchChallenge("x"),
-    refusals.CodeKnown(),
-    refusals.NoSuchGame(),
-    refusals.NotYourGame(),
-    refusals.PrivateOnly(),
-    refusals.UnderMaintenance(),
-    refusals.NothingToShare(),
     refusals.DayOver("2026-11-29"),
     refusals.BadMinutes("9" * 4_000, 1, 1_440),
 ]
