@@ -73,7 +73,7 @@ def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
 
 
 def lock_guesses_of(tx: Connection, game_ids: Collection[int]) -> None:
-    """Lock every guess of these games; see `store.statements`. A SQLite transaction holds the whole file anyway."""
+    """Lock every guess of these games; see `store.locks`. A SQLite transaction holds the whole file anyway."""
     if tx.dialect.name == "postgresql":
         tx.execute(_GUESSES, {"games": game_ids})
 
