@@ -21,6 +21,7 @@ from bench.growth.filling import LAST_MESSAGE, fill, somebody
 from bench.rig import Line, Section
 from codemojex.background import runtime
 from codemojex.local.telegram import Person
+from codemojex.play.people.players import is_known
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import requests
@@ -93,12 +94,12 @@ class Veteran:
             rows = None if held is None else held["rows"]
             self.waits[kind] = Waits(_latency(crowd, rested), _latency(crowd, worked), worked_s, rows)
         if held is not None:  # whoever is half forgotten has to be known as such
-            await self._store.transact(lambda tx: tx.execute(insert(requests), held))
+            await self._store.transact(lambda tx: _resume(tx, held))
 
     async def _go_on(self, person: Person, kind: RequestKind, held: Row | None) -> Row | None:
         """Have a request worked on for a while, from where it was; how far it is, None when it is done."""
-        if held is not None:
-            await self._store.transact(lambda tx: tx.execute(insert(requests), held))
+        if held is not None and not await self._store.transact(lambda tx: _resume(tx, held)):
+            return None
         until, before = time.monotonic() + self._turn_s, len(person.inbox)
         await person.say(None, _ASKED[kind][0])
         await person.heard(lambda _: True, since=before)
@@ -123,6 +124,14 @@ def _hold(tx: Connection) -> Row | None:
     row = _request(tx)
     tx.execute(delete(requests))
     return row
+
+
+def _resume(tx: Connection, held: Row) -> bool:
+    """Put a held request back. Return False if a page that was in flight has since deleted the player."""
+    if not is_known(tx, held["player_id"]):
+        return False
+    tx.execute(insert(requests), held)
+    return True
 
 
 def _latency(crowd: Players, during: Sequence[Span]) -> Latency:
