@@ -10,7 +10,7 @@ from codemojex.process.server_guard import ServerGuard
 from codemojex.process.watchdog import watchdog_fed
 from codemojex.scoring.guess_lanes import shard_names
 from codemojex.settings import Settings
-from emq.cli.work import serve
+from emq.cli.console import serve
 from emq.console.site import Site
 
 

@@ -16,9 +16,11 @@ from .. import __version__
 from ..errors import EmqError
 from ..keys import VERSION
 from . import inspect, native, operate
+from .console import console
 from .repair import repair
+from .server import server
 from .shell import echo
-from .work import console, server, work
+from .work import work
 
 app: typer.Typer = typer.Typer(
     name="emq",

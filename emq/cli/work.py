@@ -1,17 +1,9 @@
-"""`emq work|server|console`: what runs until a signal ends it.
-
-A worker's handler is a function of yours; it also ends when nothing is left to do, if asked to.
-
-`emq server`: a queue server on this machine, for as long as the command runs.
-
-`emq console`: pages about queues, for a browser, for as long as the command runs.
-"""
+"""`emq work`: run a handler on a queue."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
 import importlib
 import logging
 import os
@@ -21,28 +13,22 @@ import threading
 import traceback
 from collections.abc import AsyncIterator, Callable
 from operator import attrgetter
-from pathlib import Path
 from types import FrameType
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 import typer
 
-from ..backoff import Backoff, exponential, fixed, until_reached
-from ..connection.connector import Connector, connect, open_connector
+from ..backoff import Backoff, exponential, fixed
+from ..connection.connector import Connector, connect
 from ..connection.urls import parse_url
-from ..embedded.server import EmbeddedServer
-from ..errors import EmqError, MalformedArgument, NoServer
+from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
 from ..queue.metrics import Metric, of_queue, of_worker
 from ..results import described
 from ..worker.handlers import require_async
 from ..worker.options import LONGEST_MS, MAX_ATTEMPTS, WorkerOptions
 from ..worker.worker import Worker
-from .shell import HERE, Json, Queue, Url, echo, host_and_port, say_json, start_logging, tell
-
-if TYPE_CHECKING:
-    from ..console.site import Site
-
+from .shell import HERE, Json, Queue, Url, echo, host_and_port, say_json, start_logging
 
 GRACE_MS = 7_000
 LEAVE_WITHIN_S = 9.0
@@ -243,100 +229,3 @@ async def _watched(
     async with serving(port, figures, host=host) as at:
         log.info("answering Prometheus on port %d", at)
         yield
-
-
-LOOK_EVERY_S = 1.0
-
-
-def server(
-    port: Annotated[
-        int, typer.Option(min=1, max=65_535, help="Where it listens, on this machine alone.")
-    ] = 6379,
-    folder: Annotated[Path, typer.Option("--dir", help="Where its jobs are kept.")] = Path(
-        "~/.local/share/emq"
-    ),
-    as_json: Json = False,
-) -> None:
-    """Serve queues to the programs of this machine until Ctrl-C or SIGTERM. Jobs are kept for the next time."""
-    try:
-        folder = folder.expanduser()
-    except RuntimeError as error:
-        raise typer.BadParameter(f"cannot find the home directory in {folder}", param_hint="--dir") from error
-    asyncio.run(_serve(port, folder, as_json))
-
-
-async def _serve(port: int, folder: Path, as_json: bool) -> None:
-    running = await EmbeddedServer.start(folder, port=port)
-    try:
-        if not running.owned:
-            raise NoServer(f"process {running.pid} serves the jobs of {folder} already: choose another --dir")
-        told = asyncio.Event()
-        for number in (signal.SIGINT, signal.SIGTERM):
-            asyncio.get_running_loop().add_signal_handler(number, told.set)
-        url = f"redis://127.0.0.1:{port}"
-        sentence = f"serving {url}, jobs are kept in {folder}; Ctrl-C ends it"
-        tell(as_json, sentence, {"url": url, "folder": str(folder)}, "serving")
-        while not told.is_set():
-            await running.ensure()  # it may have been killed
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(LOOK_EVERY_S):
-                    await told.wait()
-    finally:
-        await running.stop()
-
-
-Listen = Annotated[
-    str, typer.Option(metavar="[HOST:]PORT", help="Where it listens; for this machine alone without a host.")
-]
-
-_CONNECT_FIRST_S = 2.0
-
-_console_log: logging.Logger = logging.getLogger("emq.console")
-
-
-def console(
-    queues: Annotated[
-        list[str] | None,
-        typer.Argument(metavar="[QUEUE]...", help="The only queues to show and manage.", show_default="all"),
-    ] = None,
-    url: Url = HERE,
-    listen: Listen = "9280",
-    as_json: Json = False,
-) -> None:
-    """Show queues in a browser, live: charts, lanes, leases, dead jobs to be sent back. Until Ctrl-C or SIGTERM.
-
-    Whoever comes from another machine has to know a token: EMQ_CONSOLE_TOKEN, or the one that is printed.
-    """
-    from ..console.site import Site  # no other verb needs it
-
-    for name in queues or ():
-        Keyspace(name)  # one that cannot be is said before anything is served
-    start_logging(logging.WARNING, "emq: %(message)s")
-    token = os.environ.get("EMQ_CONSOLE_TOKEN", "")
-    asyncio.run(serve(Site(None, queues or []), url, listen, token, as_json))
-
-
-async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) -> None:
-    """Serve the pages of ``site`` until Ctrl-C or SIGTERM, with the queues at ``url`` as soon as they are reached."""
-    from ..console.server import serving
-
-    host, port = host_and_port(listen, "--listen")
-    told, shown = asyncio.Event(), parse_url(url).shown
-    for number in (signal.SIGINT, signal.SIGTERM):
-        asyncio.get_running_loop().add_signal_handler(number, told.set)
-    opening = functools.partial(open_connector, url, 4, check_eviction=True)
-    async with serving(site, port, host=host, token=token) as address:
-        reaching = asyncio.create_task(
-            until_reached(opening, f"the queue server at {shown}", _console_log, None)
-        )
-        waiting = asyncio.create_task(told.wait())
-        # Connect first if that is quick, so that the first page does not report a false outage.
-        await asyncio.wait((reaching, waiting), timeout=_CONNECT_FIRST_S, return_when=asyncio.FIRST_COMPLETED)
-        if reaching.done():
-            site.known.conn = reaching.result()
-        tell(as_json, f"the console is at {address} and Ctrl-C ends it", {"url": address}, "serving")
-        await asyncio.wait((reaching, waiting), return_when=asyncio.FIRST_COMPLETED)
-        if reaching.done():
-            async with reaching.result() as site.known.conn:  # a wrong password is no reason to wait
-                await waiting
-        reaching.cancel()
