@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import fcntl
 import importlib
 import importlib.machinery
 import inspect
@@ -16,7 +15,6 @@ import pickle
 import signal
 import socket
 import sys
-import threading
 import traceback
 from collections.abc import Awaitable
 from functools import cache
@@ -24,6 +22,7 @@ from types import ModuleType
 from typing import Any
 
 from ...results import Again, Dead, Later, described
+from ..subprocesses import die_with_parent
 from .arguments import parse_payload
 from .definition import Task
 from .processes import LENGTH, Failure, Location
@@ -31,9 +30,9 @@ from .processes import LENGTH, Failure, Location
 
 def main() -> None:
     """Run jobs until the worker kills this process or dies."""
-    channel, lifeline = (socket.socket(fileno=int(fd)) for fd in sys.argv[1:3])
+    channel = socket.socket(fileno=int(sys.argv[1]))
     channel.set_inheritable(False)
-    _die_with_worker(lifeline)
+    die_with_parent(int(sys.argv[2]))
     # systemd sends SIGTERM to every process of a service, but the worker decides when a running job ends.
     signal.signal(signal.SIGTERM, lambda *_: None)
     os.register_at_fork(after_in_child=lambda: _leave_to_parent(channel))
@@ -46,22 +45,6 @@ def main() -> None:
             continue
         _send(channel, None)
         _send(channel, _run(task, _receive(channel)))
-
-
-def _die_with_worker(lifeline: socket.socket) -> None:
-    """Kill this process group once the worker's end of the lifeline closes."""
-
-    def watch() -> None:
-        with contextlib.suppress(OSError):
-            lifeline.recv(1)
-        os.killpg(0, signal.SIGKILL)
-
-    if sys.platform == "linux":  # the kernel does it, even while a C extension holds the GIL
-        fcntl.fcntl(lifeline, fcntl.F_SETOWN, -os.getpid())
-        fcntl.fcntl(lifeline, fcntl.F_SETSIG, signal.SIGKILL)
-        fcntl.fcntl(lifeline, fcntl.F_SETFL, os.O_ASYNC)
-    else:
-        threading.Thread(target=watch, name="emq-lifeline", daemon=True).start()
 
 
 def _leave_to_parent(channel: socket.socket) -> None:

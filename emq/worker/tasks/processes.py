@@ -20,6 +20,7 @@ from typing import Any, NamedTuple
 
 from ...errors import MalformedArgument, ProcessDied
 from ...results import Again
+from ..subprocesses import describe_exit
 from .definition import Task
 
 START_WITHIN_S = 60
@@ -188,7 +189,7 @@ class _Child:
                 part = b""
             if not part:
                 await self.kill()
-                raise ProcessDied(f"the task's process {_ending(self._process.returncode)}")
+                raise ProcessDied(f"the task's process {describe_exit(self._process.returncode)}")
             data += part
         return data
 
@@ -206,12 +207,6 @@ def _reap(owner: int, process: subprocess.Popen[bytes], *sockets: socket.socket)
             process.wait(1)
     for one in sockets:
         one.close()
-
-
-def _ending(returncode: int) -> str:
-    if returncode >= 0:
-        return f"exited with status {returncode}"
-    return f"was killed by signal {-returncode} ({signal.strsignal(-returncode)})"
 
 
 def _exception(failure: Failure) -> Exception:
