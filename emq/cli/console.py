@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 Listen = Annotated[
-    str, typer.Option(metavar="[HOST:]PORT", help="Where it listens; for this machine alone without a host.")
+    str, typer.Option(metavar="[HOST:]PORT", help="Address to listen on. The default host is 127.0.0.1.")
 ]
 
 _CONNECT_FIRST_S = 2.0
@@ -39,40 +39,40 @@ def console(
     listen: Listen = "9280",
     as_json: Json = False,
 ) -> None:
-    """Show queues in a browser, live: charts, lanes, leases, dead jobs to be sent back. Until Ctrl-C or SIGTERM.
+    """Serve a web console with live charts, lanes, leases and dead letters, until Ctrl-C or SIGTERM.
 
-    Whoever comes from another machine has to know a token: EMQ_CONSOLE_TOKEN, or the one that is printed.
+    Access from another machine needs a token: EMQ_CONSOLE_TOKEN, or else the one printed at startup.
     """
-    from ..console.site import Site  # no other verb needs it
+    from ..console.site import Site  # the other commands start faster without it
 
     for name in queues or ():
-        Keyspace(name)  # one that cannot be is said before anything is served
+        Keyspace(name)  # reject an invalid name before listening
     start_logging(logging.WARNING, "emq: %(message)s")
     token = os.environ.get("EMQ_CONSOLE_TOKEN", "")
     asyncio.run(serve(Site(None, queues or []), url, listen, token, as_json))
 
 
 async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) -> None:
-    """Serve the pages of ``site`` until Ctrl-C or SIGTERM, with the queues at ``url`` as soon as they are reached."""
+    """Serve ``site`` until Ctrl-C or SIGTERM. Its queues appear once the server at ``url`` is reachable."""
     from ..console.server import serving
 
     host, port = host_and_port(listen, "--listen")
-    told, shown = asyncio.Event(), parse_url(url).shown
+    stopping, shown = asyncio.Event(), parse_url(url).shown
     for number in (signal.SIGINT, signal.SIGTERM):
-        asyncio.get_running_loop().add_signal_handler(number, told.set)
+        asyncio.get_running_loop().add_signal_handler(number, stopping.set)
     opening = functools.partial(open_connector, url, 4, check_eviction=True)
     async with serving(site, port, host=host, token=token) as address:
         reaching = asyncio.create_task(
             until_reached(opening, f"the queue server at {shown}", _console_log, None)
         )
-        waiting = asyncio.create_task(told.wait())
+        waiting = asyncio.create_task(stopping.wait())
         # Connect first if that is quick, so that the first page does not report a false outage.
         await asyncio.wait((reaching, waiting), timeout=_CONNECT_FIRST_S, return_when=asyncio.FIRST_COMPLETED)
         if reaching.done():
             site.known.conn = reaching.result()
-        tell(as_json, f"the console is at {address} and Ctrl-C ends it", {"url": address}, "serving")
+        tell(as_json, f"the console is at {address} (press Ctrl-C to stop)", {"url": address}, "serving")
         await asyncio.wait((reaching, waiting), return_when=asyncio.FIRST_COMPLETED)
         if reaching.done():
-            async with reaching.result() as site.known.conn:  # a wrong password is no reason to wait
+            async with reaching.result() as site.known.conn:  # raises if the password is wrong
                 await waiting
         reaching.cancel()

@@ -14,19 +14,17 @@ from ..embedded.server import EmbeddedServer
 from ..errors import NoServer
 from .shell import Json, tell
 
-LOOK_EVERY_S = 1.0
+CHECK_EVERY_S = 1.0
 
 
 def server(
     port: Annotated[
-        int, typer.Option(min=1, max=65_535, help="Where it listens, on this machine alone.")
+        int, typer.Option(min=1, max=65_535, help="Port to listen on, on 127.0.0.1 only.")
     ] = 6379,
-    folder: Annotated[Path, typer.Option("--dir", help="Where its jobs are kept.")] = Path(
-        "~/.local/share/emq"
-    ),
+    folder: Annotated[Path, typer.Option("--dir", help="Data directory.")] = Path("~/.local/share/emq"),
     as_json: Json = False,
 ) -> None:
-    """Serve queues to the programs of this machine until Ctrl-C or SIGTERM. Jobs are kept for the next time."""
+    """Run a local queue server until Ctrl-C or SIGTERM. Jobs persist across restarts."""
     try:
         folder = folder.expanduser()
     except RuntimeError as error:
@@ -38,17 +36,17 @@ async def _serve(port: int, folder: Path, as_json: bool) -> None:
     running = await EmbeddedServer.start(folder, port=port)
     try:
         if not running.owned:
-            raise NoServer(f"process {running.pid} serves the jobs of {folder} already: choose another --dir")
-        told = asyncio.Event()
+            raise NoServer(f"process {running.pid} is already serving {folder}; choose another --dir")
+        stopping = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):
-            asyncio.get_running_loop().add_signal_handler(number, told.set)
+            asyncio.get_running_loop().add_signal_handler(number, stopping.set)
         url = f"redis://127.0.0.1:{port}"
-        sentence = f"serving {url}, jobs are kept in {folder}; Ctrl-C ends it"
+        sentence = f"serving {url} with data in {folder}; press Ctrl-C to stop"
         tell(as_json, sentence, {"url": url, "folder": str(folder)}, "serving")
-        while not told.is_set():
-            await running.ensure()  # it may have been killed
+        while not stopping.is_set():
+            await running.ensure()  # restart it if it was killed
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(LOOK_EVERY_S):
-                    await told.wait()
+                async with asyncio.timeout(CHECK_EVERY_S):
+                    await stopping.wait()
     finally:
         await running.stop()
