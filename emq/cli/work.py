@@ -1,46 +1,42 @@
-"""`emq work`: run a handler on a queue."""
+"""`emq work`: its arguments and output. The processes that it starts are in `emq.cli.runner`."""
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import importlib
-import logging
+import math
 import os
-import signal
-import sys
-import threading
-import traceback
-from collections.abc import AsyncIterator, Callable
-from operator import attrgetter
-from types import FrameType
-from typing import Annotated, Any
+from enum import StrEnum
+from typing import Annotated
 
 import typer
 
-from ..backoff import Backoff, exponential, fixed
-from ..connection.connector import Connector, connect
 from ..connection.urls import parse_url
-from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
-from ..queue.metrics import Metric, of_queue, of_worker
-from ..results import described
-from ..worker.handlers import require_async
-from ..worker.options import LONGEST_MS, MAX_ATTEMPTS, WorkerOptions
-from ..worker.worker import Worker
-from .shell import HERE, Json, Queue, Url, echo, host_and_port, say_json, start_logging
+from ..worker.options import LONGEST_MS, MAX_ATTEMPTS
+from .runner.config import Config
+from .runner.group import Totals
+from .runner.loading import LoadError
+from .runner.process import run_process
+from .runner.supervisor import Supervisor
+from .shell import HERE, Json, Url, host_and_port, say_json
 
-GRACE_MS = 7_000
-LEAVE_WITHIN_S = 9.0
-"""From a signal on, whatever a handler or the server does meanwhile; Python takes a moment of its own to end."""
+MOST_PROCESSES = 1_024
+"""Every process leases one of this many node ids."""
 
-log: logging.Logger = logging.getLogger("emq.worker")
+
+class LogLevel(StrEnum):
+    """The values of ``--log-level``."""
+
+    DEBUG = "debug"
+    INFO = "info"
+    WARNING = "warning"
+    ERROR = "error"
 
 
 def _in_range(value: float | None) -> float | None:
     """Refuse a number that would overflow. Typer's ``max`` would clutter the help with the bound."""
     largest = LONGEST_MS // 1_000
-    if value is not None and value > largest:
+    if value is not None and (value > largest or math.isnan(value)):
         raise typer.BadParameter(f"must be at most {largest:,}, not {value}")
     return value
 
@@ -49,183 +45,167 @@ def work(
     handler: Annotated[
         str,
         typer.Argument(
-            metavar="MODULE:HANDLER", help="An async function, or an emq.task.", show_default=False
+            metavar="MODULE:HANDLER",
+            help="An async function, a task, or the result of emq.tasks().",
+            show_default=False,
         ),
     ],
-    queue: Queue,
+    queues: Annotated[
+        list[str],
+        typer.Argument(metavar="QUEUE", help="Queue names. Each gets its own worker.", show_default=False),
+    ],
     url: Url = HERE,
     until_empty: Annotated[
         bool,
         typer.Option(
             "--until-empty",
-            help="End once nothing can be claimed: what is due later, or held by another worker, stays.",
+            help="Exit when no job can be claimed. Jobs that are due later or held by another worker remain.",
         ),
     ] = False,
+    processes: Annotated[
+        int | None,
+        typer.Option(
+            min=1, max=MOST_PROCESSES, help="Run N worker processes under a supervisor that restarts them."
+        ),
+    ] = None,
     concurrency: Annotated[
-        int | None, typer.Option(min=1, help="Calls at once; 16, with --batch 1.", show_default=False)
+        int | None,
+        typer.Option(
+            min=1, help="Handler calls at once, per queue and process.", show_default="16, or 1 with --batch"
+        ),
     ] = None,
     batch: Annotated[
         int | None,
+        typer.Option(min=1, callback=_in_range, help="Call the handler with a list of up to N jobs."),
+    ] = None,
+    prefetch: Annotated[
+        int | None,
         typer.Option(
-            min=1, callback=_in_range, help="Call it with a list of at most so many jobs.", show_default=False
+            min=0, help="Most jobs claimed but not started; 0 turns prefetching off.", show_default="400"
         ),
     ] = None,
     lease: Annotated[
-        float, typer.Option(min=0.1, callback=_in_range, help="Seconds until a lost worker's jobs come back.")
+        float,
+        typer.Option(min=0.1, callback=_in_range, help="Seconds until a dead worker's jobs are requeued."),
     ] = 30,
     timeout: Annotated[
         float | None,
         typer.Option(
-            min=0.001,
-            callback=_in_range,
-            help="Seconds after which a call has failed; none if not said.",
-            show_default=False,
+            min=0.001, callback=_in_range, help="Seconds after which a call is cancelled and fails."
         ),
     ] = None,
-    attempts: Annotated[int, typer.Option(min=1, help="A job that failed so often is dead.")] = MAX_ATTEMPTS,
+    grace: Annotated[
+        float,
+        typer.Option(
+            min=0, callback=_in_range, help="Seconds that running jobs may continue during a shutdown."
+        ),
+    ] = 7,
+    attempts: Annotated[
+        int, typer.Option(min=1, help="Failed attempts before a job is dead-lettered.")
+    ] = MAX_ATTEMPTS,
     backoff: Annotated[
         str,
         typer.Option(
-            metavar="FIRST[:MOST]", help="Seconds until the second attempt, doubled each time up to MOST."
+            metavar="FIRST[:MOST]", help="Seconds before a retry. With MOST, the delay doubles up to that."
         ),
     ] = "1:60",
+    middleware: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="MODULE:NAME", help="An async function around the handler. Repeatable, outermost first."
+        ),
+    ] = None,
+    lifespan: Annotated[
+        str | None,
+        typer.Option(
+            metavar="MODULE:NAME",
+            help="An async context manager function, entered once per process. Its value is job.state.",
+        ),
+    ] = None,
     metrics: Annotated[
-        str, typer.Option(metavar="[HOST:]PORT", help="Answer Prometheus there.", show_default=False)
+        str,
+        typer.Option(
+            metavar="[HOST:]PORT",
+            help="Serve Prometheus metrics. Further processes use the following ports.",
+            show_default=False,
+        ),
     ] = "",
+    log_level: Annotated[
+        LogLevel | None,
+        typer.Option(case_sensitive=False, help="The lowest level to log.", show_default="info"),
+    ] = None,
     as_json: Json = False,
 ) -> None:
-    """Have a function of yours work on a queue. SIGTERM or Ctrl-C ends it within ten seconds, a second one at once."""
-    Keyspace(queue)  # a name that cannot be is said before any server is waited for
-    metrics_address = host_and_port(metrics, "--metrics") if metrics else None
-    with contextlib.suppress(ValueError):  # another thread than the main one has no signals
-        signal.signal(signal.SIGINT, signal.SIG_DFL)  # until there is something in hand
-    function = _load(handler)
-    start_logging(logging.INFO, "%(asctime)s %(levelname)s %(name)s: %(message)s")
-    options = WorkerOptions(
-        lease_ms=round(lease * 1_000),
-        batch=batch or WorkerOptions().batch,
+    """Run a handler on the jobs of one or more queues.
+
+    SIGTERM or Ctrl-C starts a graceful shutdown. A second signal exits at once.
+    """
+    for queue in queues:
+        Keyspace(queue)  # reject an invalid name before waiting for the server
+    parse_url(url)
+    config = Config(
+        handler=handler,
+        queues=tuple(dict.fromkeys(queues)),
+        url=url,
+        until_empty=until_empty,
         concurrency=concurrency,
-        max_attempts=attempts,
-        backoff=_backoff(backoff),
+        batch=batch,
+        prefetch=prefetch,
+        lease_ms=round(lease * 1_000),
         timeout_ms=None if timeout is None else round(timeout * 1_000),
-        grace_ms=GRACE_MS,
+        grace_ms=round(grace * 1_000),
+        attempts=attempts,
+        backoff_ms=_backoff_ms(backoff),
+        middleware=tuple(middleware or ()),
+        lifespan=lifespan,
+        metrics=_metrics_address(metrics, processes or 1) if metrics else None,
+        log_level=log_level and log_level.value,
+        supervised=processes is not None,
     )
-
-    async def run() -> None:
-        _stop_on_signals(lambda: sys.exit(0))  # nothing is in hand yet
-        async with connect(url, within_s=None) as conn:
-            worker = Worker(conn.queue(queue), **{"batch" if batch else "handler": function}, options=options)
-            _stop_on_signals(worker.stop)
-            async with _watched(metrics_address, conn, queue, worker):
-                log.info("working on %s at %s", queue, parse_url(url).shown)
-                await worker.run(until_empty=until_empty)
-            did = worker.stats
-            log.info("jobs done: %d, tried again: %d, dead: %d", did.completed, did.retried, did.dead)
-            if as_json:
-                figures = {name: getattr(did, name) for name in ("completed", "retried", "dead")}
-                say_json({"queue": queue, "lane": None, "outcome": "ended", **figures})
-
-    asyncio.run(run())
+    try:
+        totals, failed = (run_process(config), False) if processes is None else _supervise(config, processes)
+    except LoadError as error:
+        raise typer.BadParameter(str(error)) from error
+    if as_json:
+        for queue, counts in (totals or {}).items():
+            outcomes = {name: counts[name] for name in ("completed", "retried", "dead")}
+            say_json({"queue": queue, "lane": None, "outcome": "ended", **outcomes})
+    if failed:
+        raise typer.Exit(1)
 
 
-def _backoff(typed: str) -> Backoff:
-    """``1:60`` waits a second, then two, up to a minute; ``5`` waits as long each time."""
-    first, colon, most = typed.partition(":")
+def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
+    if os.name != "posix":
+        raise typer.BadParameter("needs Linux, macOS or another Unix", param_hint="--processes")
+    if processes > 1 and os.environ.get("EMQ_NODE"):
+        raise typer.BadParameter(
+            "must be 1 while EMQ_NODE is set, because processes with one node id mint the same job ids",
+            param_hint="--processes",
+        )
+    config.start_logging()
+    supervisor = Supervisor(config, processes)
+    asyncio.run(supervisor.run())
+    return supervisor.totals, supervisor.failed
+
+
+def _backoff_ms(text: str) -> tuple[int, int | None]:
+    """Parse ``FIRST[:MOST]``, in seconds."""
+    first, colon, most = text.partition(":")
     try:
         first_ms = round(float(first) * 1_000)
-        return exponential(first_ms, round(float(most) * 1_000)) if colon else fixed(first_ms)
-    except (ValueError, OverflowError) as error:
-        raise typer.BadParameter(f"{typed!r} is no backoff in seconds, as 5 or 1:60") from error
+        most_ms = round(float(most) * 1_000) if colon else None
+        if first_ms >= 0 and (most_ms is None or most_ms >= first_ms):
+            return first_ms, most_ms
+    except (ValueError, OverflowError):
+        pass
+    raise typer.BadParameter(f"must be in seconds, like 5 or 1:60, not {text!r:.60}", param_hint="--backoff")
 
 
-def _load(path: str) -> Any:
-    """The handler at ``path``; what is in the current folder can be imported.
-
-    Raises:
-        BadParameter: there is none.
-    """
-    module, _, name = path.partition(":")
-    if not module or not name:
-        raise typer.BadParameter(f"{path!r} is no MODULE:HANDLER; app.letters:send would be one")
-    if module.startswith(".") or "/" in module:
-        raise typer.BadParameter(f"{module!r} must be a module name such as app.letters, not a file path")
-    sys.path.insert(0, os.getcwd())
-    try:
-        found = importlib.import_module(module)
-    except Exception as error:
-        if isinstance(error, ModuleNotFoundError) and f"{module}.".startswith(f"{error.name}."):
-            raise typer.BadParameter(f"no module {error.name} is installed or in {os.getcwd()}") from error
-        echo(_of_the_module(error), err=True)
-        raise typer.BadParameter(f"{module} cannot be imported: {described(error)}") from error
-    try:
-        handler = attrgetter(name)(found)
-    except AttributeError as error:
-        raise typer.BadParameter(f"{getattr(found, '__file__', None) or module} has no {name}") from error
-    from ..worker.tasks import Task, tasks  # no other verb needs them
-
-    try:
-        handler = tasks(handler) if isinstance(handler, Task) else handler
-        require_async(handler, name)
-    except MalformedArgument as error:
-        raise typer.BadParameter(str(error)) from error
-    return handler
-
-
-def _of_the_module(error: Exception) -> str:
-    """The traceback of an import from the module's own first line on."""
-    trace = error.__traceback__
-    while trace is not None and trace.tb_frame.f_code.co_name != "<module>":
-        trace = trace.tb_next
-    return "".join(traceback.format_exception(type(error), error, trace)).rstrip()
-
-
-def _stop_on_signals(end: Callable[[], object]) -> None:
-    loop, worker = asyncio.get_running_loop(), os.getpid()
-
-    def stop(number: int, frame: FrameType | None) -> None:
-        for name in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(name, signal.SIG_DFL)  # so the second one ends the process
-        if (
-            os.getpid() != worker
-        ):  # one that a handler forked: it has nothing in hand, and ends with the first
-            os.kill(os.getpid(), number)
-            return
-        timer = threading.Timer(LEAVE_WITHIN_S, _leave)
-        timer.daemon = True
-        timer.start()
-        loop.call_soon_threadsafe(end)
-
-    # Not those of the loop: a handler that blocks it would keep them waiting.
-    with contextlib.suppress(ValueError):
-        for name in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(name, stop)
-
-
-def _leave() -> None:
-    log.warning("a handler does not end; leaving without it: its jobs come back when their leases lapse")
-    os._exit(0)
-
-
-@contextlib.asynccontextmanager
-async def _watched(
-    address: tuple[str, int] | None, conn: Connector, queue: str, worker: Worker
-) -> AsyncIterator[None]:
-    """Answer Prometheus on ``address``, if there is one."""
-    if not address:
-        yield
-        return
-    host, port = address
-    try:
-        from ..prometheus import serving
-    except ModuleNotFoundError as error:
-        raise EmqError("--metrics needs prometheus-client: pip install prometheus-client") from error
-
-    async def figures() -> list[Metric]:
-        found = of_worker(queue, worker.stats)
-        with contextlib.suppress(EmqError):  # without its server, the worker still has something to tell
-            found += await of_queue(conn.queue(queue))
-        return found
-
-    async with serving(port, figures, host=host) as at:
-        log.info("answering Prometheus on port %d", at)
-        yield
+def _metrics_address(text: str, processes: int) -> tuple[str, int]:
+    host, port = host_and_port(text, "--metrics")
+    if port + processes - 1 > 65_535:
+        raise typer.BadParameter(
+            f"the port must be at most {65_536 - processes} for {processes} processes, not {port}",
+            param_hint="--metrics",
+        )
+    return host, port

@@ -69,10 +69,11 @@ def _placeholder(parameter: Any) -> str:
     kind = parameter.type_descriptor.annotation
     if isinstance(kind, EnumType):
         return "|".join(choice.value for choice in kind)
+    if parameter.param_type_name == "argument":
+        name = parameter.metavar or parameter.name.upper()
+        return name.removesuffix("...") + "..." if parameter.nargs == -1 else name
     if parameter.metavar:
         return parameter.metavar
-    if parameter.param_type_name == "argument":
-        return parameter.name.upper() + ("..." if parameter.nargs == -1 else "")
     return "N" if kind in (int, float) else parameter.opts[0].lstrip("-").upper()
 
 

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator
+from pathlib import Path
 
 import pytest
 
 import emq
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
+from tests.emq.control.work_command import Work, work_command
 
 
 @pytest.fixture
@@ -26,3 +28,9 @@ def admin(conn: emq.Connector, queue: str) -> Admin:
 @pytest.fixture
 def letters(conn: emq.Connector, queue: str) -> DeadLetters:
     return conn.queue(queue).dead_letters
+
+
+@pytest.fixture
+async def work(starts_processes: None, tmp_path: Path, valkey_url: str, queue: str) -> AsyncIterator[Work]:
+    async with work_command(tmp_path, valkey_url, queue) as work:
+        yield work

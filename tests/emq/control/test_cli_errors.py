@@ -22,7 +22,7 @@ from tests.emq.control.test_cli import run_here
         ("console --listen a..b:0", "host name"),
         ("work ./app/letters.py:send mail", "not a file path"),
         pytest.param(f"console --listen {'9' * 5_000}", "must include a port", id="5,000 digits"),
-        ("work sys:send mail", "sys has no send"),
+        ("work sys:send mail", "sys does not define send"),
     ],
 )
 async def test_bad_argument_is_one_line(

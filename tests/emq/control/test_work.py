@@ -1,148 +1,82 @@
-"""`emq work`: a function of one's own works on a queue until it is empty, or until a signal."""
+"""`emq work` in one process."""
 
 from __future__ import annotations
 
 import asyncio
-import os
+import json
+import shutil
 import signal
-import subprocess
 import sys
 from pathlib import Path
 from urllib.request import urlopen
 
 import pytest
 import typer
+from typer.main import get_command
 
 import emq
-from emq.cli.work import _backoff, _load
-from emq.cli.work import work as work_on
+from emq.cli import work as command
+from emq.cli.main import app
+from emq.cli.runner.config import Config
+from emq.cli.runner.loading import LoadError, load_handler, load_options
 from emq.testing import held_job
+from tests.emq.control.work_command import LETTERS, Work
 from tests.emq.core.makers import pairs
 from tests.proxy import FaultProxy
 
-LETTERS = """
-import asyncio, multiprocessing, time
-import emq
 
-async def send(job):
-    print("sent", job.payload.decode(), flush=True)
-
-async def count(jobs):
-    print("counted", len(jobs), flush=True)
-
-async def fail(job):
-    raise RuntimeError("no address")
-
-async def hang(job):
-    print("begun", flush=True)
-    await asyncio.sleep(3600)
-
-async def block(job):
-    print("begun", flush=True)
-    time.sleep(3600)
-
-def sleep(begun):
-    begun.set()
-    time.sleep(3600)
-
-async def compute(job):
-    fork = multiprocessing.get_context("fork")
-    begun = fork.Event()
-    child = fork.Process(target=sleep, args=(begun,))
-    child.start()
-    await asyncio.to_thread(begun.wait)  # Python forgets a signal that comes while it forks
-    child.terminate()
-    await asyncio.to_thread(child.join)
-    print("ended by", -child.exitcode, flush=True)
-
-async def take_a_moment(job):
-    print("begun", flush=True)
-    await asyncio.sleep(0.1)
-    print("ended", flush=True)
-
-@emq.task
-async def greet(name: str):
-    print("hello", name, flush=True)
-
-several = emq.tasks(greet)
-
-def plain(job): ...
-"""
-
-
-class Work:
-    """Runs `emq work` in a folder with a module `letters`."""
-
-    def __init__(self, folder: Path, url: str, queue: str) -> None:
-        (folder / "letters.py").write_text(LETTERS)
-        self.program = [str(Path(sys.executable).with_name("emq"))]
-        self._folder = folder
-        self._queue = queue
-        self._environment = {**os.environ, "REDIS_URL": url}
-
-    def start(self, handler: str, *more: str) -> subprocess.Popen[str]:
-        return subprocess.Popen(
-            [*self.program, "work", handler, self._queue, *more],
-            cwd=self._folder,
-            env=self._environment,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-            text=True,
-        )
-
-    def __call__(self, handler: str, *more: str) -> tuple[int, list[str], str]:
-        """Until it ends: its exit code, its lines and its log."""
-        process = self.start(handler, *more)
-        out, err = process.communicate(timeout=100)
-        return process.returncode, out.splitlines(), err
-
-
-async def begun(process: subprocess.Popen[str]) -> None:
-    assert process.stdout is not None
-    assert await asyncio.to_thread(process.stdout.readline) == "begun\n"
-
-
-@pytest.fixture
-def work(starts_processes: None, tmp_path: Path, valkey_url: str, queue: str) -> Work:
-    return Work(tmp_path, valkey_url, queue)
-
-
-async def test_it_works_until_nothing_is_left_and_leaves_what_is_due_later(
-    work: Work, jobs: emq.Jobs, queue: str
-) -> None:
-    # given
+async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.Jobs, queue: str) -> None:
     await jobs.enqueue_many([(id, f"letter {n}") for n, (id, _) in enumerate(pairs(3))])
     await jobs.enqueue_in(*pairs(1)[0], delay_ms=600_000)
 
-    # when
-    code, lines, log = await asyncio.to_thread(work, "letters:send", "--until-empty", "--concurrency", "1")
+    code, lines, log = await work("letters:send", "--until-empty", "--concurrency", "1")
 
-    # then
     assert (code, lines) == (0, ["sent letter 0", "sent letter 1", "sent letter 2"])
     assert f"working on {queue}" in log
     assert "jobs done: 3" in log
     assert (await jobs.counts()).scheduled == 1
 
 
+async def test_until_empty_follows_jobs_between_queues(work: Work, jobs: emq.Jobs, queue: str) -> None:
+    other = f"{queue}.other"
+    await jobs.enqueue(emq.mint("JOB"), f"!{other} {queue} {other}")
+
+    code, lines, _ = await work("letters:forward", other, queue, "--until-empty", "--json")
+
+    assert code == 0
+    assert [json.loads(line) for line in lines[4:]] == [
+        {"queue": name, "lane": None, "outcome": "ended", "completed": 2, "retried": 0, "dead": 0}
+        for name in (queue, other)
+    ]
+
+
+@pytest.mark.parametrize("handler", ["letters:hang_in_thread", "letters:ignore_cancellation"])
+async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
+    work: Work, jobs: emq.Jobs, handler: str
+) -> None:
+    await jobs.enqueue_many(pairs(1))
+    code, _, _ = await work(handler, "--until-empty", "--timeout", "0.1", "--attempts", "1", "--grace", "0")
+
+    assert (code, (await jobs.counts()).dead) == (0, 1)
+
+
 async def test_a_process_that_a_handler_forks_ends_with_its_first_signal(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
-    code, lines, _ = await asyncio.to_thread(work, "letters:compute", "--until-empty")
+    code, lines, _ = await work("letters:compute", "--until-empty")
 
     assert (code, lines) == (0, [f"ended by {signal.SIGTERM.value}"])
 
 
-async def test_a_handler_may_take_lists(work: Work, jobs: emq.Jobs) -> None:
+async def test_batch_calls_the_handler_with_lists(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(3))
-    code, lines, _ = await asyncio.to_thread(work, "letters:count", "--until-empty", "--batch", "2")
+    code, lines, _ = await work("letters:count", "--until-empty", "--batch", "2")
 
     assert (code, lines) == (0, ["counted 2", "counted 1"])
 
 
-async def test_a_job_that_fails_too_often_is_dead(
-    work: Work, conn: emq.Connector, jobs: emq.Jobs, queue: str
-) -> None:
-    await jobs.enqueue_many(pairs(1))
-    code, _, log = await asyncio.to_thread(work, "letters:fail", "--until-empty", "--attempts", "1")
+async def test_a_job_that_fails_too_often_is_dead(work: Work, conn: emq.Connector, queue: str) -> None:
+    await conn.queue(queue).enqueue_many(pairs(1))
+    code, _, log = await work("letters:fail", "--until-empty", "--attempts", "1")
 
     assert code == 0
     assert "dead: 1" in log
@@ -150,120 +84,189 @@ async def test_a_job_that_fails_too_often_is_dead(
     assert "no address" in letter.reason
 
 
-async def test_a_signal_lets_the_job_in_hand_end(work: Work, jobs: emq.Jobs) -> None:
-    # given
+async def test_middleware_runs_outermost_first_and_the_log_level_applies(work: Work, jobs: emq.Jobs) -> None:
+    await jobs.enqueue(emq.mint("JOB"), "it")
+    middleware = ("--middleware", "letters:outer", "--middleware", "letters:inner")
+    code, lines, log = await work("letters:send", "--until-empty", *middleware, "--log-level", "WARNING")
+
+    assert (code, lines) == (0, ["outer", "inner", "sent it"])
+    assert " INFO " not in log
+
+
+async def test_the_lifespan_is_entered_once_and_shared_by_all_queues(
+    work: Work, conn: emq.Connector, queue: str
+) -> None:
+    queues = [queue, f"{queue}.other"]
+    for name in queues:
+        await conn.queue(name).enqueue_many(pairs(1))
+
+    running = await work.start("letters:show_state", queues[1], "--lifespan", "letters:lifespan")
+    startup, *handled = [await running.line() for _ in range(3)]
+    code, lines, _ = await running.ended(signal.SIGTERM)
+
+    pid = running.process.pid
+    assert (startup, code, lines) == (f"startup {pid}", 0, [f"shutdown {pid}"])
+    assert sorted(handled) == [f"{name} {pid}" for name in queues]
+
+
+async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
-    process = work.start("letters:take_a_moment")
-    await begun(process)
+    (work.folder / "broken").touch()
+    code, lines, log = await work("letters:send", "--lifespan", "letters:lifespan")
 
-    # when
-    process.send_signal(signal.SIGTERM)
-    out, log = await asyncio.to_thread(process.communicate, timeout=100)
+    assert (code, lines, (await jobs.counts()).pending) == (1, [], 1)
+    assert 'letters.py", line' in log
+    assert log.endswith("emq: the lifespan failed during startup: ConnectionRefusedError: no database\n")
 
-    # then
-    assert (process.returncode, out) == (0, "ended\n")
+
+async def test_a_signal_interrupts_the_startup(work: Work) -> None:
+    running = await work.start("letters:send", "--lifespan", "letters:endless_startup")
+    assert await running.line() == "begun"
+
+    assert await running.ended(signal.SIGTERM) == (0, [], "")
+
+
+async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) -> None:
+    await jobs.enqueue_many(pairs(1))
+    running = await work.start("letters:wait_for_file", "--grace", "60")
+    assert await running.line() == "begun"
+
+    running.process.send_signal(signal.SIGTERM)
+    (work.folder / "go").touch()
+    code, lines, log = await running.ended()
+
+    assert (code, lines) == (0, ["ended"])
     assert "jobs done: 1" in log
 
 
+async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs: emq.Jobs) -> None:
+    await jobs.enqueue_many(pairs(1))
+    running = await work.start("letters:hang", "--grace", "0", "--attempts", "1")
+    assert await running.line() == "begun"
+
+    code, _, _ = await running.ended(signal.SIGTERM)
+
+    assert (code, (await jobs.claim()).attempt) == (0, 1)
+
+
 @pytest.mark.parametrize("handler", ["letters:hang", "letters:block"])
-async def test_a_second_signal_ends_it_at_once(work: Work, jobs: emq.Jobs, handler: str) -> None:
-    # given
+async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler: str) -> None:
     await jobs.enqueue_many(pairs(1))
-    process = work.start(handler)
-    await begun(process)
+    running = await work.start(handler)
+    assert await running.line() == "begun"
 
-    # when
-    process.send_signal(signal.SIGINT)
-    while process.poll() is None:
-        process.send_signal(signal.SIGTERM)
-        await asyncio.sleep(0.01)
-    process.communicate()
+    running.process.send_signal(signal.SIGINT)
+    code, _, _ = await running.ended_by_repeating(signal.SIGTERM)
 
-    # then
-    assert process.returncode == -signal.SIGTERM
-    assert (await jobs.counts()).active == 1
+    assert (code, (await jobs.counts()).active) == (-signal.SIGTERM, 1)
 
 
-async def test_a_handler_that_blocks_the_loop_is_left_in_time(work: Work, jobs: emq.Jobs) -> None:
-    # given
+async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
-    work.program = [
-        sys.executable,
-        "-c",
-        "from emq.cli import main, work; work.LEAVE_WITHIN_S = 0.1; main.main()",
-    ]
-    process = work.start("letters:block")
-    await begun(process)
+    running = await work.start("letters:block", "--grace", "0")
+    assert await running.line() == "begun"
 
-    # when
-    process.send_signal(signal.SIGTERM)
-    _, log = await asyncio.to_thread(process.communicate, timeout=100)
+    code, _, log = await running.ended(signal.SIGTERM)
 
-    # then
-    assert process.returncode == 0
-    assert "leaving without it" in log
+    assert code == 0
+    assert "exiting anyway" in log
 
 
-async def test_it_waits_for_a_server_that_is_not_there_yet(
-    work: Work, valkey_url: str, jobs: emq.Jobs
-) -> None:
-    # given
-    await jobs.enqueue_many([(id, "a letter") for id, _ in pairs(1)])
+async def test_it_waits_for_an_unavailable_server(work: Work, valkey_url: str, jobs: emq.Jobs) -> None:
+    await jobs.enqueue(emq.mint("JOB"), "a letter")
     async with FaultProxy(valkey_url) as proxy:
         await proxy.stop()
-        process = work.start("letters:send", "--until-empty", "--url", proxy.url)
-        assert process.stderr is not None
-        assert "retrying" in await asyncio.to_thread(process.stderr.readline)
+        running = await work.start("letters:send", "--until-empty", "--url", proxy.url)
+        await running.logged("retrying")
 
-        # when
         await proxy.start()
-
-        # then
-        out, _ = await asyncio.to_thread(process.communicate, timeout=100)
-    assert (process.returncode, out) == (0, "sent a letter\n")
+        code, lines, _ = await running.ended()
+    assert (code, lines) == (0, ["sent a letter"])
 
 
-async def test_a_signal_ends_it_while_it_waits_for_its_server(work: Work) -> None:
-    process = work.start("letters:send", "--url", "redis://127.0.0.1:1")
-    assert process.stderr is not None
-    assert "retrying" in await asyncio.to_thread(process.stderr.readline)
-    process.send_signal(signal.SIGTERM)
-    _, log = await asyncio.to_thread(process.communicate, timeout=100)
-    assert (process.returncode, log) == (0, "")
+async def test_a_signal_ends_the_wait_for_the_server(work: Work) -> None:
+    running = await work.start("letters:send", "--url", f"unix://{work.folder}/none")
+    await running.logged("retrying")
+
+    assert await running.ended(signal.SIGTERM) == (0, [], "")
 
 
-async def test_it_answers_prometheus(work: Work, queue: str) -> None:
-    process = work.start("letters:send", "--metrics", "0")
-    assert process.stderr is not None
-    while "on port" not in (line := await asyncio.to_thread(process.stderr.readline)):
-        assert line
-    port = int(line.split()[-1])
+async def test_metrics_cover_every_queue(work: Work, queue: str) -> None:
+    running = await work.start("letters:send", f"{queue}.other", "--metrics", "0")
+    port = int((await running.logged("on port")).split()[-1])
+    await running.logged("working on")
 
     text = await asyncio.to_thread(lambda: urlopen(f"http://127.0.0.1:{port}/metrics").read().decode())
-    process.send_signal(signal.SIGTERM)
-    await asyncio.to_thread(process.communicate, timeout=100)
+    code, _, _ = await running.ended(signal.SIGTERM)
 
-    assert f'emq_jobs{{queue="{queue}",state="pending"}} 0.0' in text
-    assert process.returncode == 0
+    assert code == 0
+    for name in (queue, f"{queue}.other"):
+        assert f'emq_jobs{{queue="{name}",state="pending"}} 0.0' in text
+        assert f'emq_worker_held{{queue="{name}"}} 0.0' in text
 
 
-async def test_a_handler_that_is_not_there_is_told_in_a_sentence(work: Work) -> None:
-    code, lines, log = await asyncio.to_thread(work, "lettres:send")
+@pytest.mark.parametrize("more", [(), ("--processes", "3")])
+async def test_a_missing_handler_is_a_usage_error_of_one_line(work: Work, more: tuple[str, ...]) -> None:
+    code, lines, log = await work("lettres:send", *more)
 
     assert (code, lines) == (2, [])
     assert log.startswith("emq: ")
+    assert "module lettres is not installed" in log
     assert len(log.splitlines()) == 1
 
 
-def test_a_queue_that_cannot_be_is_said_before_its_server_is_waited_for() -> None:
+def parsed(*arguments: str) -> Config:
+    """Return the settings that a command line produces, without running it."""
+    configs: list[Config] = []
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(command, "run_process", configs.append)
+        get_command(app)(["work", "letters:send", *arguments], standalone_mode=False)
+    return configs[0]
+
+
+def test_flags_become_worker_options() -> None:
+    default, given = parsed("mail"), parsed("mail", "--prefetch", "0", "--grace", "1.5", "--backoff", "5")
+
+    def summary(options: emq.WorkerOptions) -> tuple[object, ...]:
+        return options.prefetch, options.grace_ms, repr(options.backoff)
+
+    assert summary(default.options()) == (None, 7_000, "exponential(1000, 60000)")
+    assert summary(given.options()) == (0, 1_500, "fixed(5000)")
+    assert default.shutdown_s == 9
+
+
+def test_every_queue_name_is_checked_before_connecting() -> None:
     with pytest.raises(emq.errors.MalformedQueue):
-        work_on("letters:send", "my queue", "redis://127.0.0.1:1")
+        parsed("mail", "my queue")
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        *(f"--backoff {wrong}" for wrong in ("soon", "60:1", "-1", ":", "inf", "nan")),
+        *(f"--grace {wrong}" for wrong in ("-1", "inf", "nan")),
+        "--prefetch -1",
+        "--processes 0",
+        "--log-level loud",
+        "--metrics 65535 --processes 2",
+    ],
+)
+def test_an_invalid_value_is_a_usage_error_that_names_its_flag(arguments: str) -> None:
+    with pytest.raises(typer.BadParameter) as raised:
+        parsed("mail", *arguments.split())
+    assert arguments.split()[0] in raised.value.format_message()
+
+
+def test_several_processes_cannot_share_a_fixed_node_id(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("EMQ_NODE", "7")
+    with pytest.raises(typer.BadParameter, match="EMQ_NODE"):
+        parsed("mail", "--processes", "2")
 
 
 @pytest.fixture
 def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The current folder, with a module `letters` that nobody has imported."""
-    (tmp_path / "letters.py").write_text(LETTERS)
+    """The current folder, with a module `letters` that has not been imported."""
+    shutil.copy(LETTERS, tmp_path)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "path", sys.path[:])
     monkeypatch.delitem(sys.modules, "letters", raising=False)
@@ -271,27 +274,42 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 @pytest.mark.parametrize("handler", ["letters:greet", "letters:several"])
-async def test_a_task_is_a_handler_as_several_are(
+async def test_the_handler_can_be_one_task_or_several(
     here: Path, capsys: pytest.CaptureFixture[str], handler: str
 ) -> None:
-    await _load(handler)(held_job('{"task":"greet","arguments":{"name":"Ada"}}'))
+    await load_handler(handler)(held_job('{"task":"greet","arguments":{"name":"Ada"}}'))
     assert capsys.readouterr().out == "hello Ada\n"
 
 
 @pytest.mark.parametrize(
-    ("handler", "sentence"),
+    ("handler", "message"),
     [
-        ("letters", "'letters' is no MODULE:HANDLER"),
-        ("lettres:send", "no module lettres is installed or in {folder}"),
-        ("letters.more:send", "no module letters.more is installed"),
-        ("letters:sned", "{folder}/letters.py has no sned"),
+        ("letters", "must be MODULE:NAME"),
+        ("./letters.py:send", "not a file path"),
+        ("lettres:send", "module lettres is not installed, and is not in {folder}"),
+        ("letters.more:send", "module letters.more is not installed"),
+        ("letters:sned", "{folder}/letters.py does not define sned"),
         ("letters:plain", "must be an async function"),
     ],
 )
-def test_what_is_wrong_with_a_handler_is_said(here: Path, handler: str, sentence: str) -> None:
-    with pytest.raises(typer.BadParameter) as raised:
-        _load(handler)
-    assert sentence.format(folder=here) in raised.value.message
+def test_an_unusable_handler_is_explained(here: Path, handler: str, message: str) -> None:
+    with pytest.raises(LoadError) as raised:
+        load_handler(handler)
+    assert message.format(folder=here) in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ("--middleware letters", "--middleware must be MODULE:NAME"),
+        ("--middleware letters:plain", "must be an async function"),
+        ("--lifespan letters:send", "asynccontextmanager"),
+        ("--lifespan letters:plain", "without arguments"),
+    ],
+)
+def test_an_unusable_middleware_or_lifespan_is_explained(here: Path, arguments: str, message: str) -> None:
+    with pytest.raises(LoadError, match=message):
+        load_options(parsed("mail", *arguments.split()))
 
 
 @pytest.mark.parametrize(
@@ -301,20 +319,12 @@ def test_what_is_wrong_with_a_handler_is_said(here: Path, handler: str, sentence
         ("1 +", "SyntaxError"),
     ],
 )
-def test_a_module_that_cannot_be_imported_shows_where_in_its_own_lines(
+def test_a_failed_import_shows_the_traceback_of_the_module(
     here: Path, capsys: pytest.CaptureFixture[str], text: str, reason: str
 ) -> None:
     (here / "broken.py").write_text(text)
-    with pytest.raises(typer.BadParameter, match=f"broken cannot be imported: .*{reason}"):
-        _load("broken:send")
+    with pytest.raises(LoadError, match=f"cannot import broken: .*{reason}"):
+        load_handler("broken:send")
     shown = capsys.readouterr().err
     assert f'{here}/broken.py", line 1' in shown
     assert "importlib" not in shown
-
-
-@pytest.mark.parametrize(("typed", "waits"), [("5", "fixed(5000)"), ("0.5:60", "exponential(500, 60000)")])
-def test_a_backoff_is_typed_in_seconds(typed: str, waits: str) -> None:
-    assert repr(_backoff(typed)) == waits
-    for wrong in ("soon", "60:1", "-1", ":", "inf"):
-        with pytest.raises(typer.BadParameter, match="as 5 or 1:60"):
-            _backoff(wrong)

@@ -1,0 +1,1 @@
+"""The processes behind `emq work`: a worker process, and a supervisor for several of them."""

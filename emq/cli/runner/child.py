@@ -1,0 +1,37 @@
+"""The entry point of a supervised worker process.
+
+It reads its pickled `Config` from a socket and answers with JSON lines: ``ready`` once startup has succeeded, then
+``totals`` after a clean end, or ``error`` with a message.
+"""
+
+from __future__ import annotations
+
+import json
+import pickle
+import socket
+import sys
+
+from ...errors import EmqError
+from ...worker.subprocesses import die_with_parent
+from .loading import LoadError
+from .process import run_process
+
+USAGE_ERROR = 2
+
+
+def main() -> None:
+    """Run a worker process for the supervisor whose sockets are named on the command line."""
+    channel = socket.socket(fileno=int(sys.argv[1]))
+    channel.set_inheritable(False)
+    die_with_parent(int(sys.argv[2]))
+    with channel.makefile("rb") as stream:
+        config, sys.argv = pickle.load(stream)  # noqa: S301 - written by our own supervisor
+
+    def report(**message: object) -> None:
+        channel.sendall(json.dumps(message).encode() + b"\n")
+
+    try:
+        report(totals=run_process(config, lambda: report(ready=True)))
+    except (EmqError, OSError) as error:
+        report(error=str(error))
+        sys.exit(USAGE_ERROR if isinstance(error, LoadError) else 1)

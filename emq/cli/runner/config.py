@@ -1,0 +1,65 @@
+"""The settings of a worker process."""
+
+from __future__ import annotations
+
+import logging
+from dataclasses import dataclass, field
+
+from ...backoff import exponential, fixed
+from ...worker.options import WorkerOptions
+from ..shell import start_logging
+
+CLEANUP_S = 2.0
+"""The time after the grace period in which handlers are cancelled and their jobs released."""
+
+LIFESPAN_S = 5.0
+"""The additional time for a lifespan's shutdown code."""
+
+
+@dataclass(frozen=True, slots=True)
+class Config:
+    """The arguments of `emq work`. User code appears only as import paths, so a supervisor never imports it."""
+
+    handler: str
+    queues: tuple[str, ...]
+    url: str = field(repr=False)
+    until_empty: bool
+    concurrency: int | None
+    batch: int | None
+    prefetch: int | None
+    lease_ms: int
+    timeout_ms: int | None
+    grace_ms: int
+    attempts: int
+    backoff_ms: tuple[int, int | None]
+    middleware: tuple[str, ...]
+    lifespan: str | None
+    metrics: tuple[str, int] | None
+    log_level: str | None
+    supervised: bool
+
+    @property
+    def shutdown_s(self) -> float:
+        """The longest time from a stop signal until the process exits."""
+        return self.grace_ms / 1_000 + CLEANUP_S + (LIFESPAN_S if self.lifespan else 0)
+
+    def options(self) -> WorkerOptions:
+        """Return the options of each queue's worker, without middleware and lifespan."""
+        first_ms, most_ms = self.backoff_ms
+        return WorkerOptions(
+            lease_ms=self.lease_ms,
+            batch=self.batch or WorkerOptions().batch,
+            concurrency=self.concurrency,
+            prefetch=self.prefetch,
+            max_attempts=self.attempts,
+            backoff=fixed(first_ms) if most_ms is None else exponential(first_ms, most_ms),
+            timeout_ms=self.timeout_ms,
+            grace_ms=max(1, self.grace_ms),
+        )
+
+    def start_logging(self) -> None:
+        """Log to stderr unless the application has configured logging. An explicit level applies either way."""
+        process = " [%(process)d]" if self.supervised else ""
+        start_logging(logging.INFO, f"%(asctime)s{process} %(levelname)s %(name)s: %(message)s")
+        if self.log_level is not None:
+            logging.getLogger().setLevel(self.log_level.upper())

@@ -1,0 +1,102 @@
+"""Runs one worker for each queue of a process."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections import Counter
+from collections.abc import Callable, Coroutine, Sequence
+from typing import Any, TypeAlias
+
+from ...errors import EmqError
+from ...queue.jobs import Queue
+from ...queue.metrics import Metric, of_queue, of_worker
+from ...worker.worker import Worker
+
+COUNTED = ("claimed", "completed", "retried", "dead")
+
+RECHECK_S = 0.25
+"""How often a drained queue is checked for new jobs while another queue is busy."""
+
+Totals: TypeAlias = dict[str, Counter[str]]
+"""For each queue, the number of jobs by outcome."""
+
+
+class WorkerGroup:
+    """Workers that start and stop together. If one fails, the others shut down gracefully.
+
+    Attributes:
+        totals: the counts of the workers that have ended.
+    """
+
+    def __init__(self, queues: Sequence[Queue], make_worker: Callable[[Queue], Worker]) -> None:
+        self.totals: Totals = {queue.name: Counter() for queue in queues}
+        self._queues = queues
+        self._make_worker = make_worker
+        self._workers: dict[str, Worker] = {}
+        self._busy: set[str] = set()
+        self._stopping = False
+
+    async def run(self, *, until_empty: bool) -> None:
+        """Process jobs until ``stop()``, or with ``until_empty`` until no queue has a job to claim."""
+        if not until_empty or len(self._queues) == 1:
+            await self._for_each_queue(lambda queue: self._run_worker(queue, until_empty=until_empty))
+            return
+        # A job can add work to a queue that has been drained, so finish with a pass that finds nothing.
+        while True:
+            before = self._claimed()
+            await self._for_each_queue(self._drain)
+            if self._claimed() == before:
+                return
+
+    def stop(self) -> None:
+        """Start a graceful shutdown of every worker."""
+        self._stopping = True
+        for worker in self._workers.values():
+            worker.stop()
+
+    async def metrics(self) -> list[Metric]:
+        """Return the metrics of the workers, and of their queues if the server is reachable."""
+        found = [metric for name, worker in self._workers.items() for metric in of_worker(name, worker.stats)]
+        with contextlib.suppress(EmqError):
+            for queue in self._queues:
+                found += await of_queue(queue)
+        return found
+
+    def _claimed(self) -> int:
+        return sum(counts["claimed"] for counts in self.totals.values())
+
+    async def _for_each_queue(self, work: Callable[[Queue], Coroutine[Any, Any, None]]) -> None:
+        tasks = [asyncio.create_task(work(queue)) for queue in self._queues]
+        done, running = await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
+        if running:
+            self.stop()
+            await asyncio.gather(*running, return_exceptions=True)
+        await asyncio.gather(*done)
+
+    async def _drain(self, queue: Queue) -> None:
+        """Drain a queue, and again while others are busy: one of their jobs may be waiting for a job in this one."""
+        await self._run_worker(queue, until_empty=True)
+        while self._busy:
+            await asyncio.sleep(RECHECK_S)
+            if self._busy and not self._stopping and await _has_jobs(queue):
+                await self._run_worker(queue, until_empty=True)
+
+    async def _run_worker(self, queue: Queue, *, until_empty: bool) -> None:
+        if self._stopping:
+            return
+        worker = self._workers[queue.name] = self._make_worker(queue)
+        self._busy.add(queue.name)
+        try:
+            await worker.run(until_empty=until_empty)
+        finally:
+            self._busy.discard(queue.name)
+            self.totals[queue.name].update({name: getattr(worker.stats, name) for name in COUNTED})
+
+
+async def _has_jobs(queue: Queue) -> bool:
+    try:
+        counts = await queue.counts()
+    except (EmqError, OSError):  # the busy workers report the outage
+        return False
+    return bool(counts.waiting or counts.scheduled)

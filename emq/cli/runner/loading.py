@@ -1,0 +1,76 @@
+"""Imports the handler, middleware and lifespan that the command line names."""
+
+from __future__ import annotations
+
+import importlib
+import os
+import sys
+import traceback
+from dataclasses import replace
+from operator import attrgetter
+from typing import Any
+
+from ...errors import EmqError, MalformedArgument
+from ...results import described
+from ...worker.handlers import require_async
+from ...worker.options import WorkerOptions
+from ..shell import echo
+from .config import Config
+
+
+class LoadError(EmqError):
+    """An import path does not lead to a usable object. The command reports it as a usage error."""
+
+
+def load_handler(path: str) -> Any:
+    """Return the handler at ``MODULE:NAME``. A single task is wrapped in a handler."""
+    from ...worker.tasks import Task, tasks  # the other commands start faster without it
+
+    handler = _load(path, "the handler")
+    try:
+        handler = tasks(handler) if isinstance(handler, Task) else handler
+        require_async(handler, path)
+    except MalformedArgument as error:
+        raise LoadError(str(error)) from error
+    return handler
+
+
+def load_options(config: Config) -> WorkerOptions:
+    """Return the workers' options, with the middleware and lifespan imported."""
+    middleware = [_load(path, "--middleware") for path in config.middleware]
+    lifespan = None if config.lifespan is None else _load(config.lifespan, "--lifespan")
+    try:
+        for path, function in zip(config.middleware, middleware, strict=True):
+            require_async(function, f"--middleware {path}")
+        return replace(config.options(), middleware=middleware, lifespan=lifespan)
+    except MalformedArgument as error:
+        raise LoadError(str(error)) from error
+
+
+def _load(path: str, role: str) -> Any:
+    module, _, name = path.partition(":")
+    if not module or not name:
+        raise LoadError(f"{role} must be MODULE:NAME, like app.letters:send, not {path!r}")
+    if module.startswith(".") or "/" in module:
+        raise LoadError(f"{module!r} must be a module name such as app.letters, not a file path")
+    if sys.path[:1] != [os.getcwd()]:
+        sys.path.insert(0, os.getcwd())
+    try:
+        found = importlib.import_module(module)
+    except Exception as error:
+        if isinstance(error, ModuleNotFoundError) and f"{module}.".startswith(f"{error.name}."):
+            raise LoadError(f"module {error.name} is not installed, and is not in {os.getcwd()}") from error
+        echo(_module_traceback(error), err=True)
+        raise LoadError(f"cannot import {module}: {described(error)}") from error
+    try:
+        return attrgetter(name)(found)
+    except AttributeError as error:
+        raise LoadError(f"{getattr(found, '__file__', None) or module} does not define {name}") from error
+
+
+def _module_traceback(error: Exception) -> str:
+    """Format the traceback of a failed import without importlib's frames."""
+    trace = error.__traceback__
+    while trace is not None and trace.tb_frame.f_code.co_name != "<module>":
+        trace = trace.tb_next
+    return "".join(traceback.format_exception(type(error), error, trace)).rstrip()

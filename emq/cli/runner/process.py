@@ -1,0 +1,144 @@
+"""A worker process: it imports the application, connects, and serves its queues until it is stopped."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import threading
+from collections import Counter
+from collections.abc import AsyncIterator, Callable
+from dataclasses import replace
+from typing import Any
+
+from ...connection.connector import connect
+from ...connection.urls import parse_url
+from ...errors import EmqError
+from ...queue.jobs import Queue
+from ...results import described
+from ...worker.options import Lifespan, WorkerOptions
+from ...worker.worker import Worker
+from .config import Config
+from .group import Totals, WorkerGroup
+from .loading import load_handler, load_options
+from .shutdown import Shutdown, restore_default_signals
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+
+def run_process(config: Config, on_ready: Callable[[], object] = lambda: None) -> Totals | None:
+    """Serve the queues in this process. Return the job counts, or ``None`` if it was stopped during startup.
+
+    Args:
+        on_ready: called when startup has succeeded, before the first claim.
+
+    Raises:
+        LoadError: the handler, a middleware or the lifespan cannot be imported.
+        EmqError: the server refused the connection, the metrics port is in use, or the lifespan failed.
+    """
+    restore_default_signals()  # no job is held yet
+    handler, options = load_handler(config.handler), load_options(config)
+    config.start_logging()
+    shutdown = Shutdown(config.shutdown_s, escalate=not config.supervised)
+
+    async def main() -> Totals | None:
+        try:
+            return await _serve(config, handler, options, shutdown, on_ready)
+        except asyncio.CancelledError:
+            return None
+        except BaseException:
+            shutdown.exit_code = 1
+            raise
+        finally:
+            if _has_abandoned_work():
+                shutdown.start_deadline()
+
+    return asyncio.run(main())
+
+
+def _has_abandoned_work() -> bool:
+    """Return whether the thread or task of a job is still alive. Python would wait for it at exit, perhaps forever."""
+    threads, tasks = threading.enumerate(), asyncio.all_tasks()
+    names = [*(thread.name for thread in threads), *(task.get_name() for task in tasks)]
+    return any(name.startswith(("emq-job", "emq-JOB")) for name in names)
+
+
+async def _serve(
+    config: Config, handler: Any, options: WorkerOptions, shutdown: Shutdown, on_ready: Callable[[], object]
+) -> Totals:
+    def make_worker(queue: Queue) -> Worker:
+        shared = replace(options, lifespan=lambda: contextlib.nullcontext(state))
+        if config.batch:
+            return Worker(queue, batch=handler, options=shared)
+        return Worker(queue, handler, options=shared)
+
+    def stop() -> None:
+        if group is not None:
+            group.stop()
+        if not started and startup is not None and not startup.cancelling():
+            startup.cancel()
+
+    startup, started = asyncio.current_task(), False
+    group: WorkerGroup | None = None
+    shutdown.on_signal(stop)
+    async with connect(config.url, within_s=None) as conn:
+        group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
+        async with _metrics_server(config.metrics, group), _entered(options.lifespan) as state:
+            started = True
+            on_ready()
+            queues, server = ", ".join(config.queues), parse_url(config.url).shown
+            log.info("working on %s at %s", queues, server, extra={"event_key": "emq.work.started"})
+            await group.run(until_empty=config.until_empty)
+    total = sum(group.totals.values(), Counter[str]())
+    log.info(
+        "jobs done: %d, retried: %d, dead: %d",
+        total["completed"],
+        total["retried"],
+        total["dead"],
+        extra={"event_key": "emq.work.finished"},
+    )
+    return group.totals
+
+
+@contextlib.asynccontextmanager
+async def _entered(lifespan: Lifespan | None) -> AsyncIterator[object]:
+    """Enter the lifespan. Its shutdown code always runs, and its errors are reported as its own."""
+    stack, state = contextlib.AsyncExitStack(), None
+    if lifespan is not None:
+        try:
+            state = await stack.enter_async_context(lifespan())
+        except Exception as error:
+            raise _lifespan_error("startup", error) from error
+    try:
+        yield state
+    finally:
+        try:
+            await stack.aclose()
+        except Exception as error:
+            raise _lifespan_error("shutdown", error) from error
+
+
+def _lifespan_error(phase: str, error: Exception) -> EmqError:
+    log.error(
+        "the lifespan failed during %s",
+        phase,
+        exc_info=error,
+        extra={"event_key": "emq.work.lifespan_failed"},
+    )
+    return EmqError(f"the lifespan failed during {phase}: {described(error)}")
+
+
+@contextlib.asynccontextmanager
+async def _metrics_server(address: tuple[str, int] | None, group: WorkerGroup) -> AsyncIterator[None]:
+    if address is None:
+        yield
+        return
+    try:
+        from ...prometheus import serving
+    except ModuleNotFoundError as error:
+        raise EmqError("--metrics needs prometheus-client: pip install prometheus-client") from error
+    async with serving(address[1], group.metrics, host=address[0]) as port:
+        log.info(
+            "serving Prometheus metrics on port %d", port, extra={"event_key": "emq.work.metrics_listening"}
+        )
+        yield

@@ -1,0 +1,80 @@
+"""Turns SIGINT and SIGTERM into a graceful shutdown with a deadline."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import os
+import signal
+import threading
+from collections.abc import Callable
+from types import FrameType
+
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class Shutdown:
+    """Ends a worker process in time, whatever its handlers or the server do.
+
+    Args:
+        within_s: the time from the first signal until the process exits.
+        escalate: let a second signal kill the process. A supervised process must not, because it can receive one stop
+            request twice: from systemd, which signals the whole service, and from its supervisor.
+
+    Attributes:
+        exit_code: the exit code at the deadline.
+    """
+
+    def __init__(self, within_s: float, *, escalate: bool) -> None:
+        self.exit_code: int = 0
+        self._escalate = escalate
+        self._pid = os.getpid()
+        self._deadline = threading.Timer(min(within_s, threading.TIMEOUT_MAX), self._exit)
+        self._deadline.daemon = True
+        self._deadline_started = False
+
+    def on_signal(self, stop: Callable[[], object]) -> None:
+        """Call ``stop`` on the running event loop when a signal arrives."""
+        loop = asyncio.get_running_loop()
+
+        def handle(number: int, frame: FrameType | None) -> None:
+            forked = os.getpid() != self._pid  # by a handler; such a process holds no jobs
+            if forked or self._escalate:
+                restore_default_signals()
+            if forked:
+                os.kill(os.getpid(), number)
+                return
+            self.start_deadline()
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                loop.call_soon_threadsafe(stop)
+
+        # Not loop.add_signal_handler: the deadline must start even while a handler blocks the loop.
+        _set_handlers(handle)
+
+    def start_deadline(self) -> None:
+        """Start the countdown, unless it is running."""
+        if not self._deadline_started:
+            self._deadline_started = True
+            self._deadline.start()
+
+    def _exit(self) -> None:
+        log.warning(
+            "a handler, a thread or the lifespan did not stop in time; exiting anyway. "
+            "Any jobs still held return when their leases expire",
+            extra={"event_key": "emq.work.forced_exit"},
+        )
+        os._exit(self.exit_code)
+
+
+def restore_default_signals() -> None:
+    """Let SIGINT and SIGTERM kill the process."""
+    _set_handlers(signal.SIG_DFL)
+
+
+def _set_handlers(handler: Callable[[int, FrameType | None], None] | signal.Handlers) -> None:
+    with contextlib.suppress(ValueError):  # only the main thread can handle signals
+        for number in STOP_SIGNALS:
+            signal.signal(number, handler)

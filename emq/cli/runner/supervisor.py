@@ -1,0 +1,191 @@
+"""Runs several worker processes, restarts those that crash, and stops them together."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import logging
+import os
+import pickle
+import signal
+import socket
+import sys
+import time
+from collections import Counter
+from dataclasses import dataclass, replace
+
+from ...backoff import doubling
+from ...errors import EmqError
+from ...worker.subprocesses import describe_exit
+from .child import USAGE_ERROR
+from .config import Config
+from .group import Totals
+from .loading import LoadError
+from .shutdown import STOP_SIGNALS
+
+RESTART_DELAY_MS = doubling(250, 30_000)
+
+STABLE_S = 10.0
+"""A process that has worked for this long is restarted with the shortest delay."""
+
+KILL_AFTER_S = 1.0
+"""How long a process may overrun its own shutdown deadline. It misses that only if it is frozen or holds the GIL."""
+
+# A new interpreter, not a fork, so that no connection or thread is shared. It gets the path to find the same emq.
+_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.cli.runner.child import main; main()"
+
+log: logging.Logger = logging.getLogger("emq.supervisor")
+
+
+@dataclass(slots=True)
+class _Run:
+    """What is known about one worker process."""
+
+    pid: int = 0
+    ready_at: float | None = None
+    totals: Totals | None = None
+    error: str | None = None
+    code: int = 0
+
+    def __str__(self) -> str:
+        if not self.pid:
+            return f"cannot start a worker process: {self.error}"
+        reason = f" ({self.error})" if self.error else ""
+        return f"worker process {self.pid} {describe_exit(self.code)}{reason}"
+
+
+class Supervisor:
+    """Keeps ``size`` worker processes running.
+
+    Attributes:
+        totals: the job counts of the processes that ended cleanly.
+        failed: whether a crash may have left jobs unfinished, during shutdown or with ``until_empty``.
+    """
+
+    def __init__(self, config: Config, size: int) -> None:
+        self.totals: Totals = {queue: Counter() for queue in config.queues}
+        self.failed: bool = False
+        self._config = config
+        self._size = size
+        self._processes: set[asyncio.subprocess.Process] = set()
+        self._startup_error: EmqError | None = None
+        self._first_started = asyncio.Event()
+        self._stopping = asyncio.Event()
+
+    async def run(self) -> None:
+        """Run until a signal arrives, or with ``until_empty`` until every process has finished.
+
+        Raises:
+            EmqError: a process could not start. The others have been shut down.
+        """
+        for number in STOP_SIGNALS:
+            asyncio.get_running_loop().add_signal_handler(number, self._on_signal)
+        await asyncio.gather(*map(self._keep_running, range(self._size)))
+        if self._startup_error is not None:
+            raise self._startup_error
+
+    def _on_signal(self) -> None:
+        for number in STOP_SIGNALS:  # a second signal kills this process, and with it the others
+            signal.signal(number, signal.SIG_DFL)
+        self._stop()
+
+    def _stop(self) -> None:
+        if not self._stopping.is_set():
+            self._stopping.set()
+            self._first_started.set()
+            self._signal_all(signal.SIGTERM)
+            limit_s = self._config.shutdown_s + KILL_AFTER_S
+            asyncio.get_running_loop().call_later(limit_s, self._signal_all, signal.SIGKILL)
+
+    def _signal_all(self, number: int) -> None:
+        for process in self._processes:
+            if process.returncode is None:
+                # Not process.send_signal, which can reap the process before asyncio reads its exit code.
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(process.pid, number)
+
+    async def _keep_running(self, index: int) -> None:
+        if index:  # the first process starts alone, so that a mistake in the application is reported once
+            await self._first_started.wait()
+        until_empty, has_worked, crashes = self._config.until_empty, False, 0
+        while not self._stopping.is_set():
+            run = await self._run_process(index)
+            for queue, counts in (run.totals or {}).items():
+                self.totals[queue].update(counts)
+            if self._stopping.is_set():
+                self._note_shutdown(run)
+                return
+            if run.ready_at is None and (until_empty or not has_worked):
+                message = run.error if run.pid and run.error else f"startup failed: {run}"
+                usage = run.error is not None and run.code == USAGE_ERROR
+                self._startup_error = LoadError(message) if usage else EmqError(message)
+                self._stop()
+                return
+            if until_empty and run.totals is not None:
+                return
+            has_worked, self.failed = True, self.failed or until_empty
+            stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_S
+            crashes = 1 if stable else crashes + 1
+            await self._wait_to_restart(run, RESTART_DELAY_MS(crashes) / 1_000)
+
+    def _note_shutdown(self, run: _Run) -> None:
+        # A process that is still importing has no signal handler yet, and holds no jobs.
+        if run.code and run.ready_at is not None:
+            self.failed = True
+            log.error("shutdown failed: %s", run, extra={"event_key": "emq.work.shutdown_failed"})
+
+    async def _wait_to_restart(self, run: _Run, delay_s: float) -> None:
+        log.error("%s; restarting in %g s", run, delay_s, extra={"event_key": "emq.work.restarting"})
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(delay_s):
+                await self._stopping.wait()
+
+    async def _run_process(self, index: int) -> _Run:
+        """Start a worker process and wait until it exits."""
+        run = _Run()
+        with contextlib.ExitStack() as sockets:
+            try:
+                channel, their_channel = map(sockets.enter_context, socket.socketpair())
+                _lifeline, their_lifeline = map(sockets.enter_context, socket.socketpair())
+                fds = (their_channel.fileno(), their_lifeline.fileno())
+                process = await asyncio.create_subprocess_exec(
+                    *(sys.executable, "-c", _BOOTSTRAP, *map(str, fds), *sys.path),
+                    stdin=asyncio.subprocess.DEVNULL,
+                    pass_fds=fds,
+                    start_new_session=True,
+                )
+            except OSError as error:  # such as a lack of memory, which may pass
+                return _Run(code=1, error=str(error))
+            their_channel.close()
+            their_lifeline.close()
+            run.pid = process.pid
+            self._processes.add(process)
+            if self._stopping.is_set():
+                self._signal_all(signal.SIGTERM)
+            listening = asyncio.create_task(self._listen(channel, self._config_of(index), run))
+            run.code = await process.wait()
+            self._processes.discard(process)
+            # A process that a handler forked can keep the channel open.
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(listening, 1)
+        return run
+
+    async def _listen(self, channel: socket.socket, config: Config, run: _Run) -> None:
+        """Send a process its settings, and record its reports in ``run``."""
+        reader, writer = await asyncio.open_connection(sock=channel, limit=sys.maxsize)
+        with contextlib.closing(writer), contextlib.suppress(ConnectionError):
+            writer.write(pickle.dumps((config, sys.argv)))
+            while (line := await reader.readline()).endswith(b"\n"):
+                report = json.loads(line)
+                run.totals, run.error = report.get("totals"), report.get("error")
+                if "ready" in report:
+                    run.ready_at = time.monotonic()
+                    self._first_started.set()
+
+    def _config_of(self, index: int) -> Config:
+        """Give each process its own metrics port, which stays the same across restarts."""
+        if self._config.metrics is None:
+            return self._config
+        host, port = self._config.metrics
+        return replace(self._config, metrics=(host, port and port + index))
