@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Iterable, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overload
 
 from ..backoff import Outage
+from ..durations import as_ms
 from ..errors import Closed, EmptyPipeline, Gone, NotSent, ServerRefused, Uncertain, reason_of
 from ..ids import is_valid, mint
 from ..results import Admission, Claim, Counts, KeyVerdict, Refused, Verdict
@@ -239,9 +240,9 @@ class Queue(QueueVerbs):
         """
         return await self._schedule(id, payload, "at", moment_ms(at_ms))
 
-    async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: int) -> Admission:
+    async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: int | timedelta) -> Admission:
         """Schedule a job ``delay_ms`` milliseconds from now, by the server's clock. See :meth:`enqueue_at`."""
-        return await self._schedule(id, payload, "in", delay_ms)
+        return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"))
 
     async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
         """Claim the oldest pending job for ``lease_ms``. Return ``None`` if there is none or the queue is paused.

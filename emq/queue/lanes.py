@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Literal, overload
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
+from ..durations import as_ms
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
 from ..keys import Keyspace
@@ -208,9 +209,11 @@ class Lanes(QueueVerbs):
         """
         return await self._schedule(id, payload, "at", moment_ms(at_ms), group)
 
-    async def enqueue_in(self, group: str, id: str, payload: str | bytes, delay_ms: int) -> Admission:
+    async def enqueue_in(
+        self, group: str, id: str, payload: str | bytes, delay_ms: int | timedelta
+    ) -> Admission:
         """Schedule a job to enter its lane in ``delay_ms`` milliseconds. Otherwise it is like :meth:`enqueue_at`."""
-        return await self._schedule(id, payload, "in", delay_ms, group)
+        return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"), group)
 
     async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
         """Claim the oldest job of the next lane. Return ``None`` if no lane can be served or the queue is paused.

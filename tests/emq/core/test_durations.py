@@ -24,3 +24,11 @@ def test_backoffs_and_outcomes_accept_a_timedelta():
     assert emq.Again(MINUTE).delay_ms == emq.Later(MINUTE).delay_ms == 60_000
     with pytest.raises(ValueError, match="at least 0"):
         emq.Later(-SECOND)
+
+
+async def test_enqueue_in_accepts_a_timedelta(jobs):
+    before = await jobs.conn.clock(emq.Keyspace(jobs.name).base)
+    await jobs.enqueue_in(emq.mint("JOB"), "", 60 * MINUTE)
+    await jobs.lanes.enqueue_in(emq.group("USR", 7), emq.mint("JOB"), "", 60 * MINUTE)
+
+    assert [(row.due_ms - before) // 3_600_000 for row in await jobs.admin.browse("scheduled")] == [1, 1]

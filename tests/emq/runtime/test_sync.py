@@ -8,6 +8,7 @@ import sys
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 
 import pytest
 
@@ -226,8 +227,10 @@ def test_status_cancel_and_counts(producer: sync.Producer, queue: str) -> None:
 
 def test_repeats_are_registered_listed_and_cancelled(producer: sync.Producer, queue: str) -> None:
     repeats = producer.queue(queue).repeats
-    assert repeats.every("sweep", 3_600_000, "a")
+    assert repeats.every("sweep", timedelta(hours=1), "a", overlap=False)
     assert repeats.cron("report", "0 9 * * *", "b", tz="Europe/Berlin")
+
+    assert {repeat.name: repeat.overlap for repeat in repeats.browse()} == {"sweep": False, "report": True}
 
     assert repeats.cancel("sweep")
 
