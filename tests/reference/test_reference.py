@@ -30,3 +30,10 @@ def test_an_event_key_identifies_one_message():
 
 def test_log_advice_refers_to_existing_events():
     assert set(ADVICE) <= {call.key for package in ("codemojex", "emq") for call in log_calls(package)}
+
+
+@pytest.mark.parametrize("package", ["codemojex", "emq"])
+def test_every_log_call_has_an_event_key(package):
+    calls = log_calls(package)
+    assert calls
+    assert [call.place for call in calls if call.key is None] == []

@@ -116,7 +116,7 @@ async def test_a_user_for_whom_no_connection_is_left_is_told_so(stranger, own_po
     ("part", "said"),
     [
         ({"username": "nobody_of_that_name"}, "rejected the login. Check"),
-        ({"database": "no_such_game"}, "is not there. Create it (`createdb no_such_game`)"),
+        ({"database": "no_such_game"}, "does not exist. Create it (`createdb no_such_game`)"),
     ],
 )
 async def test_a_connection_that_is_refused_names_what_is_wrong_in_the_url(postgres_url, part, said):
