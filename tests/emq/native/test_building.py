@@ -108,7 +108,7 @@ def test_a_running_server_takes_the_module_if_its_configuration_says_so(
         assert "loadmodule " in loaded.stdout
     found = emq_native("check", REDIS_URL=server.url)
     assert found.returncode == 0
-    assert "with native commands" in found.stdout
+    assert "by native commands" in found.stdout
     server.stop()
 
 
