@@ -10,7 +10,7 @@
  *       The leases are counted from that reading of the server's clock, which many calls may share; from now without.
  *
  * Either may also answer ERR (wrong number of arguments), EMQARG (the shape, the lease), NOPERM or WRONGTYPE;
- * then nothing was written. docs/native.md compares the commands with the scripts.
+ * then nothing was written. docs/emq/internals/native.md compares the commands with the scripts.
  *
  * Loads in Redis 7.0 and later and in Valkey 8 and later. It needs no header of the server and no library: what
  * it calls is looked up by name when it is loaded, so one file serves every server, whatever libc that has.

@@ -2,7 +2,7 @@
 
 A test is named by its folder, its file and its sentence: "conformance/claim: an empty queue hands out nothing" is
 ``core/test_claim.py::test_an_empty_queue_hands_out_nothing``. `test_scenarios.py` holds both to it. Streams are
-EchoMQ's alone (docs/echomq.md); repeats, rates and cancellation have their own tests in ``conformance/``.
+EchoMQ's alone (docs/emq/internals/echomq.md); repeats, rates and cancellation have their own tests in ``conformance/``.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Flows, repeats, natural keys and the rest, in step with EchoMQ.
 
 After each verb a queue is as EchoMQ's own scripts would have left it: key by key and field by field, but for what an
-EchoMQ node never looks at. Where emq is stricter a comment says so; docs/echomq.md has the reasons.
+EchoMQ node never looks at. Where emq is stricter a comment says so; docs/emq/internals/echomq.md has the reasons.
 """
 
 from __future__ import annotations

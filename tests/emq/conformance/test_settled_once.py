@@ -22,13 +22,13 @@ async def test_a_job_that_was_retried_and_promoted_is_stale_to_a_second_settle(
     assert await jobs.promote() == 1
 
     # when the same holder settles it a second time (a re-sent retry whose first reply was lost)
-    # then that is stale, as docs/state-machine.md says of a job that its holder scheduled again
+    # then that is stale, as docs/emq/internals/state-machine.md says of a job that its holder scheduled again
     with pytest.raises(emq.Stale):
         await getattr(jobs, verb)(claim.id, claim.token)
 
 
 async def test_a_retry_without_delay_is_tried_again_at_once(conn: emq.Connector, queue: str) -> None:
-    # docs/keys.md: a retry without delay makes something ready and leaves a wake token
+    # docs/emq/internals/keys.md: a retry without delay makes something ready and leaves a wake token
     jobs, again = emq.Jobs(conn, queue), asyncio.Event()
 
     async def each(job: emq.HeldJob) -> None:

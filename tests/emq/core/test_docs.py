@@ -1,4 +1,4 @@
-"""docs/keys.md and docs/state-machine.md say what the code does, or these tests say that they do not."""
+"""The tables of the key list and the state machine match the Lua headers and the code."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from emq.keys import Keyspace
 from emq.scripts import folder
 from tests.emq.core.test_scripts import COROUTINES, VERBS, header
 
-DOCS = folder().parent / "docs"
+DOCS = folder().parent / "docs/emq/internals"
 KEYS = (DOCS / "keys.md").read_text()
 MACHINE = (DOCS / "state-machine.md").read_text()
 

@@ -87,7 +87,7 @@ async def test_the_checkers_find_what_is_wrong(real: emq.Connector, queue: str) 
 
 
 def test_the_page_on_echomq_names_everything_it_ignores() -> None:
-    page = (folder().parent / "docs" / "echomq.md").read_text()
+    page = (folder().parent / "docs/emq/internals/echomq.md").read_text()
     table = page.split("| Keys and row fields | Purpose |")[1].split("\n\n")[0]
 
     for ours in OURS:
