@@ -56,7 +56,7 @@ def test_every_option_of_a_url_has_its_default() -> None:
     plain = parse_url("redis://host")
     by_default = {**plain.options, "max_connections": plain.max_connections}
 
-    told = defaults("connections.md", "option")
+    told = defaults("connections.md", "Option")
     assert set(told) == set(known)
     for name, value in by_default.items():
         assert float(told[name]) == value, name
@@ -64,7 +64,7 @@ def test_every_option_of_a_url_has_its_default() -> None:
 
 def test_every_argument_of_connect_has_its_default() -> None:
     taken = inspect.signature(emq.connect).parameters
-    assert defaults("connections.md", "argument") == {
+    assert defaults("connections.md", "Argument") == {
         name: str(one.default) for name, one in taken.items() if name != "url"
     }
 

@@ -7,6 +7,7 @@ import re
 import pytest
 
 from emq.keys import Keyspace
+from emq.queue import batches, lanes, verbs
 from emq.scripts import folder
 from tests.emq.core.test_scripts import COROUTINES, VERBS, header
 
@@ -75,14 +76,17 @@ def test_the_pages_name_only_scripts_that_exist() -> None:
     assert named == set(VERBS)
 
 
-def test_the_slice_sizes_on_the_page_are_those_of_the_code() -> None:
-    from emq.queue import batches, lanes, verbs
+def test_the_table_of_batch_sizes_matches_the_code() -> None:
+    table = MACHINE.partition("| Operation | Most items per call |")[2].partition("\n\n")[0]
+    sizes = {name: int(size.replace(",", "")) for name, size in re.findall(r"\| (.+) \| ([\d,]+) \|", table)}
 
-    text = " ".join(MACHINE.split())
-    assert f"Claims take up to {batches.CLAIM_SLICE['pending']} jobs" in text
-    assert f"from lanes up to {batches.CLAIM_SLICE['lanes']}" in text
-    assert f"from both up to {batches.CLAIM_SLICE['lanes+pending']}" in text
-    assert f"up to {batches.CHUNK} items in one script call" in text
-    assert f"drains remove up to {lanes.DRAIN_SLICE}" in text
-    assert f"move up to {verbs.MOVE_SLICE}" in text
-    assert f"carry up to {batches.EXTEND_SLICE:,} pairs, native ones {batches.NATIVE_SLICE:,}" in text
+    assert sizes == {
+        "Enqueue or complete, by default": batches.CHUNK,
+        "Claim from `pending`": batches.CLAIM_SLICE["pending"],
+        "Claim from lanes": batches.CLAIM_SLICE["lanes"],
+        "Claim from both": batches.CLAIM_SLICE["lanes+pending"],
+        "Drain": lanes.DRAIN_SLICE,
+        "Reap or promote": verbs.MOVE_SLICE,
+        "Extend by script": batches.EXTEND_SLICE,
+        "Extend natively": batches.NATIVE_SLICE,
+    }
