@@ -1,1 +1,1 @@
-"""Measurements anyone can rerun: `make bench` runs them all and writes bench/README.md anew."""
+"""Benchmarks. `make bench` runs them and rewrites bench/README.md."""

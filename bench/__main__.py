@@ -1,4 +1,4 @@
-"""Run every bench and write bench/README.md anew: `make bench`, or `python -m bench`."""
+"""Run every benchmark and rewrite bench/README.md: `make bench`, or `python -m bench`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Admission: from updates in hand to their commit, in batches as large as Telegram makes them."""
+"""Admission throughput, from received updates to their commit, in batches up to Telegram's maximum."""
 
 from __future__ import annotations
 

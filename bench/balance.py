@@ -1,4 +1,4 @@
-"""Can people win? Three players of different care play the puzzles of every level, again and again.
+"""Measure game balance: simulate three players of different skill on the puzzles of every level.
 
 python -m bench.balance     # takes minutes; writes docs/design/balance.md and codemojex/game/difficulty.py
 """
@@ -174,7 +174,7 @@ A test checks that:
 - careful players win 80 to 92% of `easy` games, the level of the weekday daily;
 - each level is clearly harder than the one before.
 """
-_MODULE = '''"""How hard the puzzles are: what simulated players needed. Written by `python -m bench.balance`.
+_MODULE = '''"""Puzzle difficulty: the guesses that simulated players needed. Written by `python -m bench.balance`.
 
 docs/design/balance.md shows them.
 """

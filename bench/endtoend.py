@@ -1,6 +1,6 @@
-"""End to end: bot, worker, queue server, a local Telegram and its players together on this machine.
+"""End-to-end latency, with the bot, worker, queue server, local Telegram and players on one machine.
 
-python -m bench.endtoend     # does anything grow in twenty minutes, but the past?
+python -m bench.endtoend     # a twenty-minute soak test for leaks
 """
 
 from __future__ import annotations

@@ -1,13 +1,12 @@
-"""How long it takes to extend the leases of a worker, by script and natively, side by side in one run.
+"""Compare lease extension by script and by native command, in one run.
 
     python -m bench.extend            # prints the tables
-    python -m bench.extend --write    # and puts them into bench/native.md
+    python -m bench.extend --write    # also writes bench/native.md
 
-Per size it makes that many live leases and lets every contender extend all of them in one call, in turn, round after
-round, each time another first. A round trip is measured on a unix socket with packed bytes, so it is the server's time
-and a copy; the blocked time is what the server itself counted for the command (INFO commandstats). Medians of all
-rounds; the ratios are medians of the rounds' own ratios, because a shared machine is noisy and only neighbours in time
-can be compared.
+For each size, every contender extends that many live leases in one call. Contenders alternate, and the order rotates
+each round. The round trip uses a Unix socket and pre-encoded commands, so it is mostly server time. The blocked time is
+the server's own count (INFO commandstats). Times are medians of all rounds. Ratios are computed within each round
+first, because a shared machine's speed varies.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Flow control: what becomes of admission, of the bot's memory and of a guess's age when scoring cannot keep up."""
+"""Overload: admission latency, the bot's memory and the age of guesses when scoring cannot keep up."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the library takes: memory over a million jobs worked, and the time that importing it costs.
+"""The library's memory use over a million jobs, and its import time.
 
 python -m bench.footprint     # prints the tables
 """

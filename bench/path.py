@@ -1,7 +1,7 @@
-"""Where a guess's time goes: each part of the path by itself, in processor time.
+"""The CPU time of each stage in the path of a guess.
 
-The parts run one after the other in this process, a hundred guesses at a time, as they do when the system is busy. A
-SQLite file is written by one transaction at a time, so there the sum is also what no number of processors helps.
+The stages run in sequence in this process, 100 guesses at a time, as they do under load. SQLite has one writer at a
+time, so their sum limits its throughput however many cores there are.
 """
 
 from __future__ import annotations

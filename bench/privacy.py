@@ -1,7 +1,7 @@
-"""What do others feel while somebody who has played for long has everything exported, or forgotten?
+"""Other players' latency while a long history is exported or deleted.
 
-`python -m bench.privacy` has people play on each database, and beside them somebody with 200,000 guesses who asks for
-both. The work is held up again and again, so that a busy moment of the machine is on no side.
+`python -m bench.privacy` runs a swarm on each database, while a player with 200,000 guesses requests both. The work is
+paused repeatedly, so that other load on the machine affects both sides of the comparison alike.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Another client: it asks the server one small thing after the other, and says how long the longest answer took.
+"""A second client that sends small requests continuously and reports its longest wait.
 
-`python -m bench.probe unix:///path` begins, prints a line when it does, and ends when its input does.
+`python -m bench.probe unix:///path` prints a line once it has started, and exits when its input closes.
 """
 
 from __future__ import annotations

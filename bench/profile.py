@@ -1,8 +1,7 @@
-"""Where the processor time of a guess goes, and what ends the rate: `python -m bench.profile`.
+"""Profile the CPU time of a guess and find the bottleneck: `python -m bench.profile`.
 
-A swarm plays on a bot and a worker that look at themselves: after every few milliseconds of processor time, and of no
-other, a process notes in which functions it is. That shows the small batches of a real load, which `bench.path` does
-not have. Time that is spent outside of Python counts for the function that comes next.
+During a swarm, the bot and the worker sample their own stacks every few milliseconds of CPU time. Unlike `bench.path`,
+this captures the small batches of a real load. Time spent outside Python is attributed to the next function that runs.
 """
 
 from __future__ import annotations

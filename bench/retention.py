@@ -1,7 +1,6 @@
-"""Does the database stay as large as it is? `python -m bench.retention` plays for months on a clock of its own.
+"""Check that retention keeps the database size stable: `python -m bench.retention` simulates months of play.
 
-People play alone every day and are told everything, and the sweep lets go of what is old, as where NOTICES_KEPT_DAYS
-and GAMES_KEPT_DAYS are 7. Afterwards the audit has to find every promise kept.
+Players play solo games daily, with NOTICES_KEPT_DAYS and GAMES_KEPT_DAYS at 7. The audit must pass afterwards.
 """
 
 from __future__ import annotations

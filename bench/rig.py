@@ -1,7 +1,7 @@
-"""What every bench stands on: a server of its own, contenders that take turns, medians and ratios.
+"""Shared benchmark tools: a private server, alternating contenders, medians and ratios.
 
-The machine is noisy, so a number alone says little. Contenders alternate within one run, each figure is the
-median of its rounds, and what is claimed is a ratio to the first contender of the same run, or of the same round.
+Absolute numbers are noisy. Contenders therefore alternate within a run, each result is the median of its rounds, and
+comparisons are ratios to the first contender of the same run or round.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""What a guess costs each kind of process, and how many a second one such process bears: `python -m bench.roles`.
+"""The cost of a guess in each role, and the throughput of one such process: `python -m bench.roles`.
 
-Worker and notifier are stopped while the bot admits a guess of every player. Then the worker scores them, and then the
-notifier tells them. So each has a backlog and the machine for itself. The first round does not count: who guesses for
-the first time is told more.
+The bot admits one guess per player while the worker and the notifier are stopped. The worker then scores them, and the
+notifier sends the results, so each has a backlog and the machine to itself. The first round is discarded, because new
+players receive extra messages.
 """
 
 from __future__ import annotations

@@ -1,8 +1,7 @@
-"""What one guess passes through: `python -m bench.trace` plays it in one process and counts.
+"""Trace one guess from the player's message to the reply: `python -m bench.trace`.
 
-From the message of a player to the answer, bot and worker running together: the files of `emq` and `codemojex` whose
-functions ran, the calls from one of these files into another, and what is asked of the queue server, of the database
-and of Telegram. The first guess of a game is not counted: it loads what is loaded once.
+It counts the files of `emq` and `codemojex` that ran, the calls between them, and the requests to the queue server, the
+database and Telegram. A game's first guess is excluded, because it includes one-time loading.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""How long another client waits at worst while one of our calls is at work.
+"""The longest time for which each queue operation blocks another client.
 
 python -m bench.waits     # prints the table
 """

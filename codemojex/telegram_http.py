@@ -1,8 +1,7 @@
-"""HTTP with Telegram: python-telegram-bot's requests over aiohttp, and what their errors mean.
+"""An aiohttp transport for python-telegram-bot, and the classification of its errors.
 
-A message costs a small part of what it costs over httpx. A request is made once, also where its connection turns
-out to be dead: only the caller knows whether a second time does harm. Whatever is not said in Telegram's own words is
-no answer, whoever gave it.
+It uses much less CPU time per message than httpx. It never retries, even on a dead connection, because only the caller
+knows whether that is safe. A response that is not in Telegram's format counts as no response.
 """
 
 from __future__ import annotations

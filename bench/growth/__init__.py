@@ -1,1 +1,1 @@
-"""What becomes slower as batches, the queue and the database grow: `make bench-growth`."""
+"""How performance scales with batch, queue and database size: `make bench-growth`."""

@@ -1,4 +1,4 @@
-"""Measure what grows and write bench/growth.md: `make bench-growth`, or `python -m bench.growth --help`."""
+"""Measure scaling and write bench/growth.md: `make bench-growth`, or `python -m bench.growth --help`."""
 
 from __future__ import annotations
 

@@ -1,7 +1,6 @@
-"""A database with a past: people, their games that are over, their guesses with scores. Made inside the database.
+"""Fill a database with players, finished games and scored guesses, generated in SQL.
 
-One player for each hundred guesses; each has played ten private games of ten guesses. Everything is as the system
-itself leaves it, so the audit of a filled database is clean.
+Each player has ten private games of ten guesses. The rows match what the game itself writes, so they pass the audit.
 """
 
 from __future__ import annotations

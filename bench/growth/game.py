@@ -1,4 +1,4 @@
-"""The way of a guess, and what people look at, in a database of 10,000, 100,000 and 1,000,000 told guesses."""
+"""Time the path of a guess, and the players' views, in databases of 10,000, 100,000 and 1,000,000 guesses."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A queue with 10,000, 100,000 and 1,000,000 jobs that wait, or are in hand; and batches of 10 to 10,000."""
+"""Time a queue with 10,000, 100,000 and 1,000,000 waiting or active jobs, and batches of 10 to 10,000."""
 
 from __future__ import annotations
 

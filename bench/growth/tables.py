@@ -1,4 +1,4 @@
-"""Steps, how long each took at each size, and the tables that say how that grows."""
+"""Collect the time of each step at each size, and format the scaling tables."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The rules of the game, pure: no await, no clock, no dice of their own, no I/O."""
+"""The rules of the game, as pure functions. Time and randomness are arguments, and there is no I/O."""

@@ -1,9 +1,9 @@
-"""Admission: whether a guess counts, judged by what is known of the game and of its player.
+"""Decide whether a guess counts, given the state of its game and its player.
 
-That a guess is made of the game's keyboard, and as long as its code, is settled before, see `parsing` and `pins`.
+`parsing` and `pins` have already checked its symbols and length.
 
-How fast one player may guess, or act, is a token bucket that runs on the times of the messages themselves:
-a bot that was away finds a minute of guesses waiting at once, and by their own times they were no flood.
+A player's rate limit is a token bucket driven by message timestamps. After downtime the bot receives a backlog at once,
+which must not look like a flood.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""How hard the puzzles are: what simulated players needed. Written by `python -m bench.balance`.
+"""Puzzle difficulty: the guesses that simulated players needed. Written by `python -m bench.balance`.
 
 docs/design/balance.md shows them.
 """

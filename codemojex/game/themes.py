@@ -1,8 +1,8 @@
-"""The themes: eighteen symbols each, most distinct first: a level takes as many as its keyboard has.
+"""The themes. Each has eighteen symbols, the most distinct first, and a level uses as many as its keyboard needs.
 
-Every symbol is one code point with default emoji presentation, Emoji version 11 or older, none of the six
-that Telegram turns into a dice, and none that is easily taken for another of its theme.
-``tests/game/test_keyboards.py`` checks all of that.
+Every symbol is one code point with default emoji presentation, from Emoji version 11 or older. None is one of the six
+that Telegram animates as dice, or is easily confused with another in its theme. ``tests/game/test_keyboards.py`` checks
+this.
 """
 
 from __future__ import annotations

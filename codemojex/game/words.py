@@ -1,8 +1,7 @@
-"""Words to symbols, for whoever has no emojis at hand: names, their beginnings, letters and numbers by their order.
+"""Read a guess typed without emojis: as names, prefixes of names, or the symbols' letters or numbers.
 
-Where people can say anything, talk must not become a guess. So there are three answers: a guess, which is all that was
-said; perhaps one, a whole guess with other words around it, about which it is better to ask; and talk. Whether a guess
-can be one, `parsing` and `pins` decide.
+Conversation must not become a guess, so a message is one of three things: only a guess; a whole guess among other
+words, which the player should confirm; or chatter. `parsing` and `pins` decide whether the guess is valid.
 """
 
 from __future__ import annotations

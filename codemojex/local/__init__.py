@@ -1,1 +1,1 @@
-"""The whole game on one machine: a Telegram of its own, the terminal, the page."""
+"""Run the whole game on one machine, with a simulated Telegram and a terminal or web client."""

@@ -1,7 +1,7 @@
-"""Who may use what listens on this machine beside the game: whoever was told its address, and no page of others.
+"""Access control for the local servers: require the token from their address, and refuse other sites' pages.
 
-Any user of the machine can connect to loopback, and any page in a browser can send requests there. They know no token,
-and a page's requests carry another Origin or another Host.
+Any user of the machine can connect to loopback, and any web page can send requests there. Neither knows the token, and
+a foreign page's requests carry a different Origin or Host.
 """
 
 from __future__ import annotations

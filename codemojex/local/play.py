@@ -1,4 +1,4 @@
-"""`codemojex play`: the whole system in one process, against a local Telegram, with a terminal or a page to chat on."""
+"""`codemojex play`: the whole system in one process, with a local Telegram and a terminal or web client."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The outbound path: what players are told leaves the database through Telegram's budgets, in order, once."""
+"""Deliver messages from the database to Telegram, in order and within its rate limits."""

@@ -1,6 +1,6 @@
-"""A message on its way to Telegram: made of the notices that wait for a chat, and what can become of it.
+"""An outgoing message, built from a chat's pending notices, and the possible outcomes of sending it.
 
-Notices are rendered when they are sent, and merged into one message while they fit.
+Notices are rendered at send time, and merged into one message as long as they fit.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Selects which message a chat gets next, marks it as being sent, and says when to look again.
+"""Select a chat's next message, mark it as being sent, and report when to check the chat again.
 
-What waits for a chat is grouped: its plain notices, and each of its cards. Groups do not wait for each other. The
-results of a game go with its card.
+A chat's plain notices form one group, and each of its cards another. Groups do not wait for each other. A game's
+results are sent with its card.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Sends what the database says is untold, chat by chat, within Telegram's budgets.
+"""Send pending notices, chat by chat, within Telegram's rate limits.
 
-The rows are the outbox; only ids of chats are held here. A turn of a chat claims its next message from the database,
-sends it and writes down what became of it. Chats have their turns side by side, one each at a time. So whatever one
-chat runs into, like a flood wait or a block, delays no other. Several notifiers may share one database.
+The outbox is in the database; only chat ids are kept in memory. In its turn, a chat claims its next message, sends it
+and records the outcome. Chats take their turns concurrently, one at a time each, so a flood wait or a block in one
+delays no other. Several notifiers can share a database.
 
     wake(chats) -> schedule: whose turn, and when -> sender: claim, send, settle -> schedule
 """

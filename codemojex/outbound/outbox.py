@@ -1,10 +1,8 @@
-"""What the database says of notices: which go next, that they are on their way, and what became of them.
+"""Claim the next notices from the database, and record the outcome of sending them.
 
-Every send is written down before it starts (``sends`` + 1, ``sending_at``), so a process that dies in between
-leaves a notice in doubt, never a notice sent without a trace. A notice in doubt is left alone while its
-sender may still be alive, then sent once more; twice is the end of it, whatever the answer.
-
-What became of a message, written down: who is told, what goes again, who moved, who is gone.
+A send is recorded before it starts (``sends`` + 1, ``sending_at``). A crash can therefore leave a notice in doubt, but
+never sent without a record. A notice in doubt is left alone while its sender may be alive, and is then sent once more.
+There is no third attempt, whatever the outcome.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Result cards: how a game went, drawn by shapes alone, so that they look the same on any machine and need no fonts.
+"""Draw a game's result as a picture. It uses only shapes, so it needs no fonts and looks the same everywhere.
 
-A full disc is a symbol in its place, a ring one that belongs elsewhere, a dot one that is not in the code. Words are
-in the caption, where a screen reader finds them. Without Pillow there are no pictures, and the words stand alone.
+A disc is a symbol in the right place, a ring one in the wrong place, and a dot one that is not in the code. The text is
+in the caption, where a screen reader can read it. Without Pillow, only the text is sent.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A card as the message that shows it, from what the database holds now."""
+"""Render a card from the current state of the database."""
 
 from __future__ import annotations
 

@@ -1,13 +1,12 @@
-"""Sends one message of a chat and writes down what Telegram's answer means for the notices in it.
+"""Send one message, and record what Telegram's response means for its notices.
 
-The answers fall into a few kinds, and the rest of the outbound path knows only those. The dangerous one is
-`Unknown`: the message may have been accepted, so it may be sent once more and never again. An error is `Unknown`
-unless something proves the opposite: a refused connection, one that was never established, an error answered by
-Telegram. So that the one repeat is not spent on a line that carries nothing, whoever is next after an `Unknown` first
-asks whether Telegram hears at all.
+Responses are classified into a few kinds. `Unknown` means that the message may have been accepted, so it may be resent
+only once. Every error is `Unknown` unless the connection was refused or never established, or Telegram itself returned
+the error. After an `Unknown`, the next sender first checks that Telegram is reachable, so that the one retry is not
+wasted on a dead connection.
 
-Texts go through python-telegram-bot's requests, with its errors, but not through its objects: making a `Message` of
-each answer costs more than the request, and only a number of it is wanted.
+Texts use python-telegram-bot's requests and errors, but not its objects. Building a `Message` costs more than the
+request, and only its id is needed.
 """
 
 from __future__ import annotations

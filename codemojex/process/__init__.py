@@ -1,1 +1,1 @@
-"""What runs: everything wired once, started, watched, stopped."""
+"""Assemble, start, supervise and stop the parts of a process."""

@@ -1,6 +1,6 @@
-"""What only a process needs that runs the bot or a notifier.
+"""The parts of a process that runs the bot or a notifier.
 
-No other imports it, since Telegram's library takes its time to load.
+Other processes do not import this module, because python-telegram-bot is slow to load.
 """
 
 from __future__ import annotations

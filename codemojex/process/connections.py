@@ -1,4 +1,4 @@
-"""The one file that opens connections: to the database, the queue server and Telegram; a sentence where that fails."""
+"""Open the connections to the database, the queue server and Telegram, and explain any failure."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A process from its first connection to its exit code: what runs until a signal, and stops in time."""
+"""Run a process until a signal arrives, shut it down within its time limit, and return its exit code."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Ties the parts of a process together; `connections` opens what they stand on, `process.bot` adds a bot.
+"""Assemble the parts of a process. `connections` opens their connections, and `process.bot` adds the bot.
 
 updates -> Poller -> Intake -> [database] -> Bursts -> [queue] -> ScoreWorker -> [database]
                                    |                                                |

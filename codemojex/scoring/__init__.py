@@ -1,4 +1,4 @@
-"""From admitted guesses to scores: bursts to the queue, and the worker behind it."""
+"""The path from admitted guesses to scores: batched enqueueing and the scoring worker."""
 
 from codemojex.compat import earlier_names
 

@@ -1,13 +1,12 @@
-"""Admitted guesses on their way into the queue: gathered, flushed, sent again until they have landed.
+"""Enqueue admitted guesses in bursts, and resend them until the queue has accepted them.
 
-There is no timer. While one flush is in flight arrivals gather, and all of them go in the next: a lone guess waits
-for nothing, a storm travels in large bursts. Each shard has flushes of its own, so one that is away delays no other.
-The rows in the database are the outbox; what is held here is a bounded copy of their ids, and every loss of it is made
-good by reading the rows again.
+There is no timer. Guesses that arrive during one flush go together in the next, so a single guess is sent at once and
+heavy traffic forms large bursts. Each shard flushes separately, so an unavailable one delays no other. The database
+rows are the outbox. Memory holds a bounded copy of their ids, which is read again if it is lost.
 
-A burst whose outcome is unknown goes again whole, with the same ids in the same order and before anything newer.
-The queue answers `duplicate` for what had landed, so the burst converges. Each player has a lane, so nobody waits
-for another's flood.
+A burst with an unknown outcome is resent whole, with the same ids in the same order, before anything newer. The queue
+returns `duplicate` for jobs that it already has, so the burst converges. Each player has a lane, so one player's flood
+delays no other.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Where admitted guesses wait for their score: in a lane of their player, in the queue of their game.
+"""Route each guess to its player's lane in its game's queue.
 
-A queue lies on one server, however many a cluster has. So games may be spread over several queues, the shards. Each
-process says which ones it sends to, and all look into every shard that was named: how many there are may change from
-one process to the next while guesses wait.
+A queue lives on one server of a cluster, so games can be spread over several queues, called shards. Each process
+registers the shards that it sends to, and all processes read every registered shard. The number of shards can therefore
+change while guesses are waiting.
 """
 
 from __future__ import annotations

@@ -1,9 +1,8 @@
-"""The scoring worker: claimed guesses in, results committed, jobs completed.
+"""The scoring worker: claim guesses, commit their results and complete their jobs.
 
-A batch is scored in one transaction that only touches guesses without a score, so a job that comes
-back (its worker died after the commit, its lease lapsed, the burst was sent twice after it had
-finished) finds the score in the database, changes nothing and is completed. The secret never enters
-a job: a payload names the game, the row knows the rest.
+A batch is scored in one transaction that skips guesses with a score. A job that runs again, after a crash, an expired
+lease or a resent burst, therefore changes nothing and is completed. A payload names the game and never contains its
+secret.
 """
 
 from __future__ import annotations

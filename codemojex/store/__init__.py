@@ -1,1 +1,1 @@
-"""The database: tables, connections, transactions, revisions. SQLite and PostgreSQL."""
+"""The database layer for SQLite and PostgreSQL: tables, connections, transactions and migrations."""

@@ -1,4 +1,4 @@
-"""What is so of the database as a whole: whose it is, that it can be written, and what is not there any more."""
+"""Facts about the whole database: which bot owns it, whether it is writable, and what has been deleted."""
 
 from __future__ import annotations
 

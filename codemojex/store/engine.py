@@ -1,9 +1,9 @@
-"""Connections and transactions. Drivers' errors are sorted here into outages and everything else.
+"""Connections and transactions. Driver errors are classified here as outages or other errors.
 
-A transaction is a plain function that can run again: when it meets a deadlock, a locked file or a row that another has
-just written, it starts over. It runs in the event loop's thread, in a greenlet; while it waits for the database, others
-go on. On SQLite it begins with BEGIN IMMEDIATE, so a writer waits before its first statement instead of failing
-half-way. On PostgreSQL it is READ COMMITTED, and code that needs an order takes row locks.
+A transaction is a plain function that must be safe to rerun. It is retried after a deadlock, a locked file or a
+conflict with a concurrent write. It runs in a greenlet on the event loop's thread, and yields while it waits for the
+database. On SQLite it starts with BEGIN IMMEDIATE, so a writer waits at the start instead of failing halfway. On
+PostgreSQL it is READ COMMITTED, and code that needs ordering takes row locks.
 """
 
 from __future__ import annotations

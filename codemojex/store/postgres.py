@@ -1,4 +1,4 @@
-"""What this program sets on PostgreSQL: options of a connection, the deadline of answers, commits, abandoned locks."""
+"""PostgreSQL settings: connection options, response deadlines, commit durability and abandoned locks."""
 
 from __future__ import annotations
 

@@ -1,7 +1,4 @@
-"""The players of a swarm: who may guess next, who needs a game, who waits for an answer.
-
-The chats that a swarm plays in, and the players of each: who has guesses left, who waits for an answer.
-"""
+"""The simulated players and their chats: which can guess, need a game or are waiting for a reply."""
 
 from __future__ import annotations
 

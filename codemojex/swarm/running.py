@@ -1,4 +1,4 @@
-"""A swarm from its first player to its report."""
+"""Run a load test, from creating its players to its report."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The whole system for a swarm: a local Telegram in this process, bot and workers in their own, servers as asked."""
+"""Start the system for a load test: a local Telegram in this process, and the bot, workers and servers in others."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the coach says: how much was still possible, what follows, and what each guess was worth."""
+"""The coach's messages: the remaining possibilities, deductions and the value of each guess."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the chat in a terminal says itself, in plain text: its prompt, its keys, its remarks."""
+"""The terminal client's own plain text: its prompt, key help and notes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The puzzle of the day, and what a player shows friends of it."""
+"""Messages about the daily, including the result that a player can share."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""One language: its sentences, written in Fluent, and a quick way to say them.
+"""One language's Fluent catalog, with cached formatting.
 
-Fluent (https://projectfluent.org) picks the form that a number needs, by the rules of CLDR. It is asked once for
-each sentence and number, with marks where values go; the answer is kept. Values never pass through Fluent, so
-nothing in a player's name can be taken for markup or for Fluent.
+Fluent (https://projectfluent.org) selects plural forms by the CLDR rules. Each message is formatted once per number,
+with placeholders for its values, and cached. Values never pass through Fluent, so a player's name cannot be interpreted
+as markup or as Fluent syntax.
 """
 
 from __future__ import annotations

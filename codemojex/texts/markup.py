@@ -1,7 +1,7 @@
-"""Telegram HTML that cannot break: values escaped by default, names tamed, messages cut between rows.
+"""Build valid Telegram HTML: escape values, sanitize names and split long messages between rows.
 
-`Html` marks text that is already markup. Whatever else is put into a sentence is escaped on its way in, so
-a player called `<3</a>` reads exactly that.
+`Html` marks text that is already markup. Every other value is escaped, so a player named `<3</a>` is shown as exactly
+that.
 """
 
 from __future__ import annotations

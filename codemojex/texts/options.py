@@ -1,4 +1,4 @@
-"""The words after `/new` and `/daily` in every language, and what begins one of them alone."""
+"""The option words of `/new` and `/daily` in every language, and their unambiguous prefixes."""
 
 from __future__ import annotations
 

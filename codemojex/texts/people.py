@@ -1,4 +1,4 @@
-"""One player's rating, numbers and last games, and the boards of the best."""
+"""Messages with a player's rating, statistics and recent games, and the leaderboards."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Refusals to sentences, in one table keyed by ``reason``."""
+"""Map each refusal to its message, in one table keyed by ``reason``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Settings, and what is stored about whom."""
+"""Messages about settings and stored personal data."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What friends are shown of a game, without a symbol of it; and two who play the same code."""
+"""Shared results, which reveal none of a game's symbols, and messages about duels."""
 
 from __future__ import annotations
 

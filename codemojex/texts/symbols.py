@@ -1,6 +1,6 @@
-"""Emojis in messages: a keyboard with its names, for screen readers and people who type, and a guess on its way.
+"""Emojis in messages: keyboards with their names, for screen readers and typing, and unfinished guesses.
 
-What players may call emojis, in every language at once: people of several write into one group.
+Names from all languages are accepted at once, because a group's members may use different ones.
 """
 
 from __future__ import annotations

@@ -1,1 +1,1 @@
-"""The background work beside the game: the sweep and what it mends, the audit."""
+"""Background maintenance: the sweep, its repairs and the audit."""

@@ -1,6 +1,6 @@
-"""The queue of guesses held against the database. This only looks.
+"""Compare the guess queues with the database, without changing either.
 
-Guesses that wait for their turn are in order, and so are those of paused players, whom the queue knows.
+A guess that is waiting its turn, or whose player is paused in the queue, is not a violation.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""The sweep: on a beat, find what a crash, a forgetful server or a wrong clock left behind, and mend it.
+"""The sweep: periodically repair what a crash, lost queue data or a wrong clock left behind.
 
-Everything it does is safe to do twice and safe to do from several processes: jobs go again under their own ids, a game
-is settled under its row's lock, a chat is only marked as having something to be told.
+Every step is idempotent and safe to run in several processes. Jobs are resent under their own ids, a game is settled
+under its row lock, and a chat is only marked as having pending messages.
 """
 
 from __future__ import annotations

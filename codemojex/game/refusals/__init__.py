@@ -1,4 +1,4 @@
-"""Everything the game can say no to. A refusal carries data; its sentence is written elsewhere, by ``reason``."""
+"""The reasons for which the game refuses an action. A refusal carries data; `texts` words it by its ``reason``."""
 
 from codemojex.game.refusals.game import (
     AdminsOnly,

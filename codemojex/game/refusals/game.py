@@ -1,4 +1,4 @@
-"""What cannot be done with a game, a room or a setting now."""
+"""Refusals of actions on a game, a room or a setting."""
 
 from __future__ import annotations
 

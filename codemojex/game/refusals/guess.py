@@ -1,4 +1,4 @@
-"""Guesses that do not count. A refused guess costs nothing: no attempt is spent and nothing is stored."""
+"""Refusals of guesses. A refused guess uses no attempt and is not stored."""
 
 from __future__ import annotations
 

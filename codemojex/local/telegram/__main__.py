@@ -1,8 +1,8 @@
 """Run the local Telegram as a process: ``python -m codemojex.local.telegram --port N [--state FILE] [--token T]``.
 
-It prints one line of JSON once it listens: ``url`` and ``token`` for the bot, ``control`` for whoever plays the people,
-an address with a token of its own (see ``codemojex.local.telegram.control_api``). It stops on SIGTERM or SIGINT.
-Updates that a killed bot did not confirm wait in this process.
+Once it is listening, it prints one line of JSON: ``url`` and ``token`` for the bot, and ``control``, the address of the
+control API including its own token (see ``codemojex.local.telegram.control_api``). It stops on SIGTERM or SIGINT.
+Unconfirmed updates stay in this process, so they survive a killed bot.
 """
 
 from __future__ import annotations

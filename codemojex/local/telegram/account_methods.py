@@ -1,7 +1,4 @@
-"""Bot API methods about the bot's account and about chats: getMe, answers to callbacks, getChat, webhooks.
-
-Bot API methods about how people see the bot: its commands, its descriptions, the button beside the message field.
-"""
+"""Bot API methods for the bot's account: getMe, getChat, callback answers, webhooks, commands and descriptions."""
 
 from __future__ import annotations
 

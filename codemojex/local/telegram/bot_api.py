@@ -1,6 +1,6 @@
-"""The Bot API over HTTP: every method by name, and the way of a request through checks, faults and the log.
+"""The Bot API over HTTP: route each request through validation, injected faults and the log to its method.
 
-The log of requests never holds the token.
+The request log never contains the token.
 """
 
 from __future__ import annotations

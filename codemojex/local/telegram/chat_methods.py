@@ -1,7 +1,4 @@
-"""Bot API methods about messages that stand in a chat: pinning and deleting them.
-
-Bot API methods that delete messages, one or a hundred, within the two days that bots have.
-"""
+"""Bot API methods that pin and delete messages. A bot can delete up to 100 at once, within two days."""
 
 from __future__ import annotations
 

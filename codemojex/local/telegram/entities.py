@@ -1,6 +1,6 @@
-"""Text and its entities by Telegram's rules: reading HTML, trimming, offsets in UTF-16 units, limits.
+"""Telegram's rules for text and entities: HTML parsing, trimming, UTF-16 offsets and limits.
 
-Bad markup is refused in Telegram's own words.
+Invalid markup is refused with Telegram's own error messages.
 """
 
 from __future__ import annotations

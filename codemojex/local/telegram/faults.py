@@ -1,4 +1,4 @@
-"""Faults on demand: errors, lost answers, delays and hanging requests that a test orders from the local Telegram."""
+"""Fault injection for tests: errors, lost responses, delays and hanging requests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Inline queries: what people ask by the bot's name, what it offered, and how long Telegram remembers that."""
+"""Inline queries: the queries, the bot's answers and Telegram's cache of them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Bot API methods that send, change and react to messages, and the checks of what a bot wants to send."""
+"""Bot API methods that send, edit and react to messages, and their validation."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Simulated people: what they do becomes updates for the bot, what the bot does reaches their inbox."""
+"""Simulated people. Their actions become updates for the bot, and the bot's actions reach their inboxes."""
 
 from __future__ import annotations
 

@@ -1,9 +1,10 @@
-"""Updates that the bot has not confirmed yet, handed out by getUpdates or posted to a webhook.
+"""Unconfirmed updates, delivered by getUpdates or to a webhook.
 
-An update leaves only when it is confirmed: by a later getUpdates with a higher offset, or by an answer of 2xx.
-There is one poller at a time; a second one ends the first with 409. A webhook gets the updates of a chat in order,
-each again with growing pauses until it is taken; other chats go on meanwhile. Not modelled: a method call in the
-body of an answer, and that Telegram forgets an update after 24 hours.
+An update is removed only when it is confirmed, by a later getUpdates with a higher offset or by a 2xx response. A
+second poller ends the first with 409. A webhook receives each chat's updates in order, and a failed delivery is retried
+with backoff without delaying other chats.
+
+Not simulated: a method call in a webhook's response, and the expiry of updates after 24 hours.
 """
 
 from __future__ import annotations

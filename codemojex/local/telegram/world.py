@@ -1,7 +1,7 @@
-"""The state of the local Telegram and the few ways it changes: chats, messages, who sees what, budgets, counters.
+"""The state of the local Telegram: chats, messages, visibility, rate limits and counters.
 
-Budgets are off unless asked for. Counters never repeat a number, not even after a restart, when they are kept in a
-file: it holds a ceiling for each, written before any number below it is used.
+Rate limits are off by default. With a state file, counters never repeat a number, even after a restart: the file holds
+a ceiling for each, written before any number below it is used.
 """
 
 from __future__ import annotations

@@ -1,7 +1,4 @@
-"""A chat with the bot in a terminal, on behalf of one person of the local Telegram.
-
-A chat on whatever there is: a real terminal, one that can only print lines, or a pipe.
-"""
+"""A terminal client for the local Telegram, acting as one person. It also works on a dumb terminal or a pipe."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Buttons under the bot's messages, by number: a number, or ``/press`` with it or with a label, presses one.
+"""Turn a typed line into a message or a button press.
 
-From a typed line to a message, as a Telegram client would send it.
+Buttons are numbered. To press one, type its number, or ``/press`` with its number or label.
 """
 
 from __future__ import annotations

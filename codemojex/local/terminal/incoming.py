@@ -1,4 +1,4 @@
-"""What the bot does, as a terminal shows it: whole messages, the changed lines of edits, files kept in a folder."""
+"""Show the bot's actions in a terminal: new messages, the changed lines of edits, and files, which are saved."""
 
 from __future__ import annotations
 

@@ -1,7 +1,4 @@
-"""The scrolling part of the screen: who said what, when, in a gutter.
-
-Bot messages as a terminal shows them: Telegram's entities become styles.
-"""
+"""The scrolling transcript: messages with their sender and time, and Telegram's entities as text styles."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The chat without a terminal, or on one that can only print lines: lines in, plain text out."""
+"""The chat as plain lines of text, for a pipe or a dumb terminal."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A page that looks and works like a chat client, on behalf of several people of the local Telegram."""
+"""A web chat client for the local Telegram, which can act as several people."""
 
 from codemojex.local.web.rendering import Symbols
 from codemojex.local.web.site import Site

@@ -1,4 +1,4 @@
-"""What the page is shown, as JSON: what a Telegram client would see, and nothing of the game behind it."""
+"""Render chats as JSON for the web client. It gets only what a Telegram client would see."""
 
 from __future__ import annotations
 

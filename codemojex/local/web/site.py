@@ -1,4 +1,4 @@
-"""The page's server on loopback: its files, the state, the acts, and a socket that tells what happens."""
+"""The web client's loopback server: static files, state, user actions and a socket for live events."""
 
 from __future__ import annotations
 

@@ -1,7 +1,4 @@
-"""What the page keeps between two runs: who there is, and what was said; the game itself lives in the database.
-
-Who is at the page: people, and the groups they share with the bot.
-"""
+"""Save the web client's people, groups and messages between runs. The game itself is in the database."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""How players finish the puzzle of the day, by cracking it or with their last guess, and what they are told then.
+"""Finish a player's daily when they crack it or use their last guess, and send them the result.
 
-The puzzle goes on for the others, so this is no settlement: it happens with the score of the guess that finishes.
+The daily continues for the others, so this is part of scoring that guess and not of settlement.
 """
 
 from __future__ import annotations

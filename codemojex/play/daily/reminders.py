@@ -1,7 +1,7 @@
-"""One reminder a day of a daily that is not finished, for who wants it, at an hour of their own.
+"""Remind players who opted in of an unfinished daily, once a day at the hour they chose.
 
-A row of `reminders` says when to look next. Looking and moving that time on are one transaction, so however many
-processes look, and wherever one dies, nobody is reminded twice of a day.
+A row of `reminders` holds the time of the next check. The check and the update of that time are one transaction, so
+neither concurrent processes nor a crash can cause a second reminder.
 """
 
 from __future__ import annotations

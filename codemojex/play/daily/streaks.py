@@ -1,4 +1,4 @@
-"""The days that players have finished, each with their streak as of then, and the calendar that shows them."""
+"""The days on which each player finished the daily, their streak on each, and the calendar view."""
 
 from __future__ import annotations
 

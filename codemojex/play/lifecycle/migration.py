@@ -1,8 +1,7 @@
-"""A group becomes a supergroup: Telegram gives its chat another id and says so in up to three ways, in any
-order and more than once. Whatever the game knows of the chat moves in one transaction, and its game goes on.
+"""Move a group's data to its new chat id when it becomes a supergroup.
 
-Guesses keep the chat they came from: message ids start anew in the other one, and these must not be taken for
-each other.
+Telegram reports this in up to three ways, in any order and more than once. Everything moves in one transaction, and an
+open game continues. Guesses keep their original chat, because message ids restart in the new one and could collide.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""What begins by itself in a group that wants it: the next round, and the puzzle of the day at an hour.
+"""Scheduled starts in groups: the next round, and the daily at a chosen hour.
 
-A row of `schedules` says what a room is due for and when. Whoever finds it due takes the row away in the transaction
-that does what it says, so it happens once, however many look and whoever dies.
+A row of `schedules` holds what is due in a room and when. It is deleted in the transaction that carries it out, so it
+happens once despite concurrent processes and crashes.
 """
 
 from __future__ import annotations

@@ -1,9 +1,7 @@
-"""Scoring: every guess gets one score, whichever worker comes first and however often it is asked.
+"""Score each guess exactly once, and build the result that its player may see in that mode.
 
-Rows are locked in the order of their ids and written only where there is no score yet, so any number of workers may
-score the same guesses at the same time.
-
-What a player is told about one guess. What the mode keeps back is not in it.
+Rows are locked in id order and written only if they have no score, so any number of workers can score the same guesses
+concurrently.
 """
 
 from __future__ import annotations

@@ -1,12 +1,10 @@
-"""Settlement: a game ends, once, with the earliest admitted crack as its winner.
+"""Settlement: end a game once, with the earliest admitted crack as its winner.
 
-Everything happens under the lock of the game's row, which admission takes too: no guess is admitted after it.
-Guesses that still have no score get one here, so an earlier crack wins over a later one that was scored first.
+It holds the game's row lock, which admission also takes, so no guess is admitted afterwards. Unscored guesses are
+scored here, so an earlier crack beats a later one that was scored first.
 
-Games that end at the same time are settled together, each step by one statement. The puzzle of a day is settled
-when its day is over: a crack ends it only for its player, so nothing in it is late.
-
-Duels: two who have played the same code, each in their own time, are told how the other did.
+Games that end together are settled together, with one statement per step. A daily is settled when its day ends. A crack
+ends it only for that player, so none of its guesses is late. In a duel, each player is sent the other's result.
 """
 
 from __future__ import annotations

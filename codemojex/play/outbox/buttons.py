@@ -1,7 +1,7 @@
-"""The buttons with which a guess is put together, and those that turn the pages of a group's card.
+"""Buttons for composing a guess, and for turning the pages of a group's card.
 
-A button carries ``g:<game>:<key>:<version>``. What comes back from Telegram may be anything: reading it proves its
-form and nothing else. Whether the game is open and theirs is for the use case to find out.
+A button carries ``g:<game>:<key>:<version>``. Callback data is untrusted, and parsing checks only its format. The
+action checks that the game is open and that the player may play it.
 """
 
 from __future__ import annotations

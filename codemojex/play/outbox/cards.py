@@ -1,9 +1,7 @@
-"""Cards: messages that are kept up to date by editing them. A game has one in each chat where it is played.
+"""Cards: messages that are kept up to date by editing. A game has one in each chat where it is played.
 
-A row of `cards` says which message shows a card; what it shows is read from the database when it is sent. So one
-waiting notice a card is enough, however much changes meanwhile. Whoever changes what a card shows asks for a
-refresh in the same transaction. The second half of this file is the sender's: what a card shows, who shows it now,
-and what became of that.
+A row of `cards` records the message. Its content is read from the database at send time, so one pending notice per card
+covers any number of changes. Code that changes the content must request a refresh in the same transaction.
 """
 
 from __future__ import annotations

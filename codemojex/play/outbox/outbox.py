@@ -1,8 +1,8 @@
-"""The outbox: notices that chats are to be told, from the transaction that writes them to Telegram's answer.
+"""The outbox: notices to chats, from the transaction that writes them until Telegram responds.
 
-The row is the message; a job in the notify queue only wakes the sender. A notice waits until ``sent_at`` or
-``failure`` is set. ``sends`` goes up before it is handed over, so a process that dies in between leaves a trace.
-Several senders may be at it: each step changes only what is still as it was seen.
+The row is the source of truth; a job in the notify queue only wakes a sender. A notice is pending until ``sent_at`` or
+``failure`` is set. ``sends`` is incremented before sending, so a crash leaves a record. Updates are conditional on the
+state that was read, so several senders can run at once.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Everything that is stored about a person, as they may have it: plain values, times in UTC.
+"""Export everything stored about a person, as plain values with times in UTC.
 
-It is read in pages, each of a bounded number of rows through an index, so a long history takes many short looks. A
-subject of which somebody may have very much is in the order of an index, or each page would sort all of it: games that
-are over, and the guesses in them, in the order in which they ended.
+Data is read in bounded pages through indexes, so a long history takes many short queries. Large subjects follow an
+index's order, because otherwise each page would sort all their rows. Finished games and their guesses are therefore
+ordered by when the game ended.
 """
 
 from __future__ import annotations

@@ -1,11 +1,10 @@
-"""Forgetting a person: everything about them is deleted, and games that others played keep the guesses under a
-pseudonym.
+"""Delete a person's data. In games shared with others, their guesses remain under a pseudonym.
 
-Whoever has played for long is forgotten bit by bit: `forget_some` takes what is over, a few games at a time, until
-little enough is left for `forget`, which does the rest at once.
+A long history is deleted in steps: `forget_some` removes a few finished games at a time, until `forget` can do the rest
+at once.
 
-Each statement finds its rows through an index of a person, a chat or a game, or among the few that wait. Replies
-keep no words once they were told, so whom they named does not matter.
+Each statement uses an index on a person, chat or game, or reads only pending rows. Sent replies keep no text, so they
+cannot contain the person's name.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Requests: what people ask for that takes longer the more they have played, done beside the game, a page at a time.
+"""Export and deletion requests, which are processed in the background a page at a time.
 
-A row says what was asked for and how far it is, so it goes on where it was after any stop. Each page is a short
-transaction, and whoever has played most waits for themselves.
+A row records the request and its progress, so it resumes after any interruption. Each page is a short transaction, so a
+long history delays only its own player.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""Seasons: the ratings of players, and what they have played and won, in each month and ever.
+"""Players' ratings, games played and games won, by month and for all time.
 
-A game counts for the month in which it was over, however much later it was closed; the puzzle of a day for its day.
+A game counts for the month in which it ended, even if it was closed later. A daily counts for its own day.
 
-In a group everybody sees all guesses, so whoever looks on the longest knows most. There it counts who is first; ratings
-are made where each has only their own guesses: alone, among friends in a room, and with the puzzle of the day.
+In a group everyone sees all guesses, which rewards waiting, so only wins count there. Ratings come from games in which
+players see only their own guesses: solo games, rooms of friends and the daily.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Who stands where in a game: what the best guess is worth less hints, then the earlier guess that reached it.
+"""Rank the players of a game by their best guess minus hint costs. The earlier guess breaks a tie.
 
-Late guesses never count. A player without points, or who has paid them all for hints, has no rank.
+Late guesses never count. A player with no points, before or after hints, has no rank.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Broadcasts: what an operator says to everybody who can be reached and wants to hear it, some people at a time.
+"""Broadcast an operator's message, in batches, to every reachable player who has not opted out.
 
-How far one is, its row says: telling some of them and moving it on are one transaction, so nobody is told twice.
+A batch of notices and the broadcast's progress are written in one transaction, so no player receives it twice.
 """
 
 from __future__ import annotations

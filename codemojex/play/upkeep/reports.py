@@ -1,4 +1,4 @@
-"""What an operator asks about single games, guesses, chats and updates. Nothing here tells a secret or a guess."""
+"""Operator reports on single games, guesses, chats and updates. They never reveal a secret or a guess's symbols."""
 
 from __future__ import annotations
 

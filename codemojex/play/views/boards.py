@@ -1,6 +1,6 @@
-"""What players may see of a game: its board, where one stands, its newest guesses.
+"""Read a game's board, a player's standing and the latest guesses.
 
-An open game shows what its mode shows and never its secret.
+An open game shows only what its mode allows, and never its secret.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Every promise that a query can see, asked of the database at one moment: of all of it, or of what has changed.
+"""Check the consistency of a database snapshot, in full or for what has changed.
 
-The report names what does not hold, with ids to look at; nothing of a secret is in it. What only takes time
-(a guess that waits for its score) becomes a violation once it has taken far longer than the sweep needs.
+The report lists violations with example ids, and never contains a secret. Pending work, such as an unscored guess, is a
+violation only once it has taken far longer than the sweep needs.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Told, once, and never too early: promises about notices."""
+"""Check that each notice is sent once and never too early."""
 
 from __future__ import annotations
 
