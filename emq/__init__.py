@@ -1,4 +1,4 @@
-"""A job queue on Valkey or Redis where a re-sent burst converges.
+"""A job queue on Valkey or Redis with idempotent enqueueing, so that a batch is safe to resend.
 
 A producer and a worker:
 
@@ -12,7 +12,7 @@ A producer and a worker:
 
             async def send(job: emq.HeldJob) -> None:
                 print("sending", job.payload.decode())      # sending a letter
-                worker.stop()                               # without this it works on
+                worker.stop()                               # otherwise it keeps running
 
             worker = emq.Worker(mail, send)
             await worker.run()
@@ -228,7 +228,7 @@ _LATER = {
     "tasks": "worker.tasks",
 }
 
-if not TYPE_CHECKING:  # for type checkers there is only what stands above
+if not TYPE_CHECKING:  # so that type checkers report unknown names
 
     def __getattr__(name: str) -> object:
         if name not in _LATER:

@@ -1,4 +1,4 @@
-"""The `emq` command, also as `python -m emq`. What it runs on is an extra, since programs that use emq do without."""
+"""Entry point of the `emq` command and of `python -m emq`. Its dependencies are in the ``cli`` extra."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import sys
 
 
 def main() -> None:
-    """Run the command line, or say what it needs."""
+    """Run the command, or explain which dependencies are missing."""
     try:
         from .cli.main import main as run
     except ModuleNotFoundError as missing:

@@ -1,5 +1,5 @@
 --[[
-add_log: a job's log has a line more, and keeps so many of the last.
+add_log: append a line to a job's log, and trim the log to its most recent lines.
 
 KEYS   1 row      hash    the job
        2 logs     list    its lines, oldest first

@@ -1,5 +1,5 @@
 --[[
-checkpoint: a holder keeps how far its work has come, for the next attempt to go on from; its lease moves forward.
+checkpoint: store data that the next attempt can resume from, and extend the lease.
 
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job

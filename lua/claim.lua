@@ -1,10 +1,9 @@
 --[[
-claim: the oldest waiting jobs are handed out under one lease deadline, each with a fresh fencing token.
+claim: lease the oldest waiting jobs until one shared deadline, each with a new fencing token.
 
-Lanes are served in turn: a turn is as many jobs as the lane's weight, 1 without one, and no more of a lane are handed
-out than its limit lets. 'turn' is the whole turn of the lane at the head of the rota and nothing else. Of both, half
-comes from the lanes and half from pending, the odd one from the first; what one side lacks, the other gives, but lanes no
-more than 100: they take longest, and nobody else is to wait for that.
+Lanes are served round-robin. A turn is as many jobs as the lane's weight, 1 by default, within the lane's limit. The source
+'turn' claims only the turn of the lane at the head of the ring. With both sources, each supplies half, the first also any
+odd job, and either makes up for the other's shortfall. Lanes supply at most 100 jobs, because they are the slower source.
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 ring       list    rota of groups that can be served

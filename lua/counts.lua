@@ -1,5 +1,5 @@
 --[[
-counts: how many jobs are in each state, at one moment.
+counts: return a snapshot of the number of jobs in each state.
 
 KEYS   1 pending    zset    waiting jobs without a lane
        2 active     zset    jobs in flight

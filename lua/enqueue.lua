@@ -1,8 +1,7 @@
 --[[
-enqueue: new jobs wait, one after the other; a known id changes nothing, and what one is refused for costs the others
-nothing.
+enqueue: add jobs to pending, in order. A known id changes nothing, and an error on one job does not affect the others.
 
-No write is put off to the end: were it refused there, the jobs before it would have rows and wait nowhere.
+Writes are not deferred to the end: if they failed there, earlier jobs would have rows but be in no set.
 
 KEYS   1 pending  zset    waiting jobs, all at score 0
        2 base     string  emq:{q}:

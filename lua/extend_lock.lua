@@ -1,7 +1,7 @@
 --[[
-extend_lock: an active job keeps its holder; its lease moves forward.
+extend_lock: extend the lease of one active job.
 
-EMQ.EXTEND of native/emq.c is its twin: what changes here changes there.
+EMQ.EXTEND in native/emq.c must behave identically.
 
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job

@@ -1,10 +1,9 @@
 --[[
-extend_locks: every live lease of a holder moves forward, all to one deadline.
+extend_locks: extend the leases of several active jobs to one deadline.
 
-A pair is live when its row exists, the row's attempts are the token, and the id is in active; checked in that
-order, all pairs before the first write. A key that is not a row, or that the caller may not read, refuses them all.
-
-EMQ.EXTENDS of native/emq.c is its twin: what changes here changes there.
+A job is extended if its row exists, its token is current and it is in active, checked in that order. All checks come
+before the first write. A row that has the wrong type, or that the caller may not read, refuses the whole call.
+EMQ.EXTENDS in native/emq.c must behave identically.
 
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 base     string  emq:{q}:

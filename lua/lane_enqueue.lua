@@ -1,6 +1,7 @@
 --[[
-lane_enqueue: new jobs wait, each in the lane of its group, one after the other; a known id changes nothing, and what
-one is refused for costs the others nothing.
+lane_enqueue: add jobs to their lanes, in order.
+
+A known id changes nothing, and an error on one job does not affect the others.
 
 KEYS   1 ring     list    rota of groups that can be served
        2 base     string  emq:{q}:

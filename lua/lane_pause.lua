@@ -1,5 +1,5 @@
 --[[
-lane_pause: a lane is parked: its jobs wait until it is resumed, those in flight go on.
+lane_pause: stop claims from a lane. Its active jobs continue.
 
 KEYS   1 paused   set     parked groups
        2 ring     list    rota of groups that can be served

@@ -1,5 +1,5 @@
 --[[
-lane_reap: jobs of one group whose lease has lapsed wait in their lane again, and the lapse is counted.
+lane_reap: return one group's jobs with expired leases to their lane, and count each expiry.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 lane       zset    the group's waiting jobs, all at score 0

@@ -1,5 +1,5 @@
 --[[
-lane_resume: a parked lane is served again.
+lane_resume: allow claims from a paused lane again.
 
 KEYS   1 paused   set     parked groups
        2 lane     zset    the group's waiting jobs, all at score 0

@@ -1,5 +1,5 @@
 --[[
-lane_weight: a turn of this lane is so many jobs from now on; 1 is what a lane without a weight has.
+lane_weight: set the number of jobs in a lane's turn. The default is 1.
 
 KEYS   1 gweight  hash    jobs a turn
        2 base     string  emq:{q}:

@@ -1,5 +1,5 @@
 --[[
-lease_node: the first of some node ids that nobody else has becomes its owner's, or stays its owner's for so long from now.
+lease_node: lease the first candidate node id that no other process holds, or renew the caller's lease on it.
 
 KEYS   1 nodes    string  {emq}:node:, never written; slot migration needs a second key
        2 base     string  {emq}:

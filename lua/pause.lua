@@ -1,5 +1,5 @@
 --[[
-pause: claims of this queue hand out nothing until it is resumed.
+pause: stop claims from a queue until it is resumed.
 
 KEYS   1 meta     hash    `paused`
        2 base     string  emq:{q}:

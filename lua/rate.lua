@@ -1,5 +1,5 @@
 --[[
-rate: no period sees more jobs of a queue, or of one lane, handed out than so many; counted from now on.
+rate: limit the claims from a queue or a lane in any period. Earlier claims do not count.
 
 KEYS   1 meta     hash    `rate` of the queue, and `lane_rates` where a lane has one
        2 grate    hash    rate of the group

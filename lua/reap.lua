@@ -1,7 +1,7 @@
 --[[
-reap: jobs whose lease has lapsed wait again, each in its lane or in pending, and the lapse is counted.
+reap: return jobs with expired leases to their lanes or to pending, and count each expiry.
 
-One that belongs into a key that is no lane stays, and the step ends with the server's WRONGTYPE, after the others moved.
+A job whose lane key has the wrong type stays active. The other jobs move, and the reply is the server's WRONGTYPE.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 pending    zset    waiting jobs, all at score 0

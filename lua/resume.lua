@@ -1,5 +1,5 @@
 --[[
-resume: claims of this queue hand out jobs again.
+resume: allow claims from a paused queue again.
 
 KEYS   1 meta     hash    `paused`
        2 pending  zset    waiting jobs

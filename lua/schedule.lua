@@ -1,5 +1,5 @@
 --[[
-schedule: a new job waits for its time, then in its lane if it has a group; a known id changes nothing.
+schedule: add a job that becomes ready at a given time, in its lane if it has a group. A known id changes nothing.
 
 KEYS   1 row       hash    the job
        2 schedule  zset    job id -> due time, server ms

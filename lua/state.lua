@@ -1,5 +1,5 @@
 --[[
-state: where a job is, by the set that holds it.
+state: return the state of a job, according to the set that holds it.
 
 KEYS   1 row        hash    the job
        2 base       string  emq:{q}:

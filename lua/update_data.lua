@@ -1,5 +1,5 @@
 --[[
-update_data: a job has another payload from now on; who holds it already has the old one.
+update_data: replace a job's payload. A worker that already holds the job keeps the old one.
 
 KEYS   1 row      hash    the job
        2 base     string  emq:{q}:

@@ -1,5 +1,5 @@
 --[[
-update_progress: how far a job has come is kept in its row.
+update_progress: store a job's progress in its row.
 
 KEYS   1 row      hash    the job
        2 base     string  emq:{q}:

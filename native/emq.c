@@ -1,19 +1,19 @@
-/* EMQ.EXTEND and EMQ.EXTENDS: lua/extend_lock.lua and lua/extend_locks.lua as commands of the server.
+/* EMQ.EXTEND and EMQ.EXTENDS: native versions of lua/extend_lock.lua and lua/extend_locks.lua.
  *
  *   EMQ.EXTEND  2 <active> <row>  <id> <token> <lease_ms>
  *       1           the lease now ends at now + lease
- *       -1          no row
+ *       -1          the job has no row
  *       EMQSTALE    a later claim holds the job
- *       EMQIDLE     the job is not in flight: reaped, scheduled or dead
+ *       EMQIDLE     the job is not active: it was reaped, or is scheduled or dead
  *   EMQ.EXTENDS 2 <active> <base> <lease_ms>[@<clock>] [<id> <token> ...]
- *       [id ...]    the ids not extended, in input order, repeated where they were repeated
- *       The leases are counted from that reading of the server's clock, which many calls may share; from now without.
+ *       [id ...]    the ids not extended, in input order and including repeats
+ *       Leases count from now, or from <clock>, an earlier reading of the server's clock that several calls share.
  *
- * Either may also answer ERR (wrong number of arguments), EMQARG (the shape, the lease), NOPERM or WRONGTYPE;
- * then nothing was written. docs/emq/internals/native.md compares the commands with the scripts.
+ * Both can also reply ERR (wrong number of arguments), EMQARG (invalid keys or lease), NOPERM or WRONGTYPE, and then
+ * write nothing. docs/emq/internals/native.md compares the commands with the scripts.
  *
- * Loads in Redis 7.0 and later and in Valkey 8 and later. It needs no header of the server and no library: what
- * it calls is looked up by name when it is loaded, so one file serves every server, whatever libc that has.
+ * The module loads in Redis 7.0 and Valkey 8, or later. It uses no server header and no library: it looks up the
+ * module API by name at load time, so one build works with any of these servers and any libc.
  */
 
 #include <stddef.h>

@@ -1,1 +1,1 @@
-"""The queue as its users see it: one verb, one method, one Lua file."""
+"""The queue API. Each state transition is one method and one Lua script."""

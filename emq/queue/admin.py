@@ -464,7 +464,7 @@ def _since(moments: Iterable[int], now: int) -> int | None:
 
 
 def with_scores(reply: list[Any]) -> dict[bytes, int]:
-    """Members and scores of either protocol: flat pairs of text, or pairs with doubles."""
+    """Return (member, score) pairs from a RESP2 or RESP3 reply."""
     flat = not reply or not isinstance(reply[0], list)
     scored = zip(reply[::2], reply[1::2], strict=True) if flat else reply
     # Somebody may have written an infinite one.

@@ -32,13 +32,13 @@ _job = re.compile(r'"job"\s*:\s*"(\w+)"')
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One thing that happened.
+    """A job event.
 
     Attributes:
-        name: ``completed``, ``failed`` (the attempt; ``outcome`` says ``scheduled`` or ``dead``), ``delayed``,
-            ``cancelled``, ``progress``, or whatever another publisher says.
+        name: ``completed``, ``failed``, ``delayed``, ``cancelled``, ``progress``, or a custom name. ``failed`` refers
+            to one attempt, and its ``outcome`` field is ``scheduled`` or ``dead``.
         job: the JOB id.
-        fields: what else is told, text by name.
+        fields: any further fields, as text.
     """
 
     name: str
@@ -47,13 +47,13 @@ class Event:
 
 
 def packed(event: Event) -> str:
-    """The event as it travels: one JSON object, first ``event``, then ``job``, then the rest as text."""
+    """Encode an event as a JSON object: ``event``, ``job``, and then its fields as text."""
     told = {"event": event.name, "job": event.job, **{name: str(text) for name, text in event.fields.items()}}
     return json.dumps(told, separators=(",", ":"))
 
 
 def unpacked(data: bytes) -> Event | None:
-    """The event in what came; foreign publishers' near-JSON too, as far as it can be read."""
+    """Decode an event, or return ``None``. From another publisher's invalid JSON, read only the name and the job."""
     text = data.decode(errors="replace")
     try:
         told = json.loads(text)
@@ -67,12 +67,12 @@ def unpacked(data: bytes) -> Event | None:
 
 
 class Events:
-    """The events of one queue: publish some, or listen.
+    """Publish or subscribe to the events of one queue.
 
-    ``async for event in events.listen():`` goes on over broken connections until it is left.
+    ``async for event in events.listen():`` reconnects automatically and runs until you leave the loop.
 
     Args:
-        conn: an open connector; listening opens a connection of its own.
+        conn: an open connector. Each listener opens a dedicated connection.
         queue: the queue's name.
     """
 
@@ -86,15 +86,15 @@ class Events:
         return f"<Events of {self._queue} on {self._conn.address}>"
 
     async def publish(self, name: str, job: str, fields: Mapping[str, str] | None = None) -> None:
-        """Tell whoever listens. What goes wrong goes to the log: an event is not worth a failure.
+        """Publish an event. Server and connection errors are logged, not raised.
 
         Raises:
-            MalformedId: ``job`` is not a branded id; nothing was sent.
+            MalformedId: ``job`` is not a valid id; nothing was sent.
         """
         await self.publish_many([Event(name, gate(job), fields or {})])
 
     async def publish_many(self, events: Sequence[Event]) -> None:
-        """Tell them all in one flush, if anybody listens to this server; as :meth:`publish`."""
+        """Publish several events in one round trip. Errors are handled as in :meth:`publish`."""
         if not events:
             return
         try:
@@ -109,9 +109,9 @@ class Events:
             )
 
     async def heard(self) -> bool:
-        """Whether somebody listens at the server that has this queue; also true when that cannot be known."""
+        """Return whether the queue's server has a subscriber. Return true if that cannot be determined."""
         try:
-            # The first command leads to the server: PUBSUB names no key that would.
+            # PUBSUB has no key, so the first command routes the pipeline to the queue's server.
             asked = (("EXISTS", self._channel), ("PUBSUB", "NUMSUB", self._channel))
             _, reply = await self._conn.pipeline(asked)
             listeners = reply.values() if isinstance(reply, dict) else reply[1::2]
@@ -120,13 +120,13 @@ class Events:
             return True
 
     async def listen(self, *, ready: asyncio.Event | None = None) -> AsyncIterator[Event]:
-        """Every event from now on that reaches this process; reconnects by itself, for ever.
+        """Yield events as they are published, reconnecting whenever necessary.
 
-        What was told while the connection was broken is missed. A listener that is too slow misses the oldest:
-        at most 10,000 wait for it.
+        Events published while disconnected are missed. Up to 10,000 are buffered for a slow listener, after which the
+        oldest are dropped.
 
         Args:
-            ready: set whenever the server has confirmed the subscription, cleared while it is broken.
+            ready: set once the server has confirmed the subscription, and cleared while disconnected.
 
         Raises:
             Closed: the connector was closed.
@@ -166,19 +166,19 @@ async def _until_broken(subscription: Subscription) -> AsyncIterator[bytes]:
 
 MOST_WAITING = 10_000
 REST_S = 0.01
-"""Between two askings whether anybody listens: each costs as much as settling twenty jobs."""
+"""The pause between two checks for subscribers. Each costs as much as settling twenty jobs."""
 
 _NOTHING: Mapping[str, str] = MappingProxyType({})
 
 
 class EventPublisher:
-    """Publishes what a worker's jobs came to, if anybody listens.
+    """Publishes a worker's job outcomes in the background, if there is a subscriber.
 
-    It never holds up a settlement: what does not fit into its bounded row any more is not told.
+    It never delays a settlement. When its buffer is full, the oldest events are dropped.
 
     Args:
-        events: where to.
-        on: whether to tell at all.
+        events: the queue's events.
+        on: whether to publish at all.
     """
 
     def __init__(self, events: Events, on: bool) -> None:
@@ -187,25 +187,25 @@ class EventPublisher:
         self._waiting: deque[tuple[str, Sequence[str], Mapping[str, str]]] = deque()
         self._jobs = 0
         self._added = asyncio.Event()
-        self._telling = asyncio.Lock()  # whoever stops waits for what is on its way
+        self._telling = asyncio.Lock()  # makes a shutdown wait for a flush in progress
 
     def publish(self, name: str, job: str, **fields: str) -> None:
-        """Tell this soon."""
+        """Buffer one event."""
         self._add(name, (job,), fields)
 
     def publish_many(self, name: str, jobs: Sequence[str]) -> None:
-        """Tell the same of many jobs soon."""
+        """Buffer the same event for several jobs."""
         self._add(name, jobs, _NOTHING)
 
     async def run(self) -> None:
-        """Tell until cancelled."""
+        """Publish buffered events until cancelled."""
         while True:
             await self._added.wait()
             await self.flush()
             await asyncio.sleep(REST_S)
 
     async def flush(self) -> None:
-        """Tell what has gathered."""
+        """Publish the buffered events now."""
         async with self._telling:
             self._added.clear()
             some, self._waiting, self._jobs = self._waiting, deque(), 0
@@ -225,7 +225,7 @@ class EventPublisher:
         self._added.set()
 
     async def finish(self, within_s: float) -> None:
-        """Tell what is left, but do not wait long for it."""
+        """Publish the remaining events, waiting at most ``within_s`` seconds."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within_s):
                 await self.flush()

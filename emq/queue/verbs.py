@@ -1,4 +1,4 @@
-"""What can be done with the jobs of a queue wherever they wait: settle them, keep their leases, keep them moving."""
+"""Methods shared by queues and lanes: settle jobs, extend their leases, and requeue due or expired ones."""
 
 from __future__ import annotations
 
@@ -46,20 +46,19 @@ ERROR_LENGTH = 2_000
 """Characters of an error text that are kept in a row."""
 
 TRACEBACK_LENGTH = 4_000
-"""Characters of a traceback that are kept in a row: its end, which tells most."""
+"""Characters that are kept from the end of a traceback."""
 
 NOT_AN_ID = Refused("kind", "not a branded id")
 
 
 class QueueVerbs:
-    """What :class:`emq.Queue` and :class:`emq.Lanes` have in common; they differ in where their new jobs wait.
+    """The base class of :class:`emq.Queue` and :class:`emq.Lanes`, which differ in where new jobs wait.
 
     Args:
         conn: an open connector.
         queue: its name, 1-128 of ``A-Za-z0-9._-``, not ``emq``.
-        chunk: items of a burst in one script call, at most 1,000; 1 sends a call for each. What becomes of an item is
-            the same. By default 100.
-        remember_ms: milliseconds that the id of a completed job stays taken; what the connector says, if not given.
+        chunk: items per script call, 100 by default and at most 1,000. It does not affect the results.
+        remember_ms: how long the id of a completed job stays taken. The default is the connector's.
     """
 
     def __init__(
@@ -82,7 +81,7 @@ class QueueVerbs:
 
     @property
     def conn(self) -> Connector:
-        """The connector that it was made with."""
+        """The queue's connector."""
         return self._conn
 
     @property
@@ -96,19 +95,18 @@ class QueueVerbs:
         return self.name
 
     async def complete(self, id: str, token: int, result: str | bytes = b"") -> None:
-        """The job is done: it leaves the queue; its id stays taken for ``remember_ms``.
+        """Complete a claimed job. It leaves the queue, and its id stays taken for ``remember_ms``.
 
-        A completion whose reply was lost is not repeated; repeating it yourself answers :class:`Gone`.
+        If the reply is lost, it is safe to call this again. That raises :class:`Gone` if the first call succeeded.
 
         Args:
-            result: what came of the work, for :meth:`emq.Queue.result` and for the parent of a job in a flow; kept
-                for as long as the id stays taken.
+            result: a value for :meth:`emq.Queue.result` and for the job's parent, kept for ``remember_ms``.
 
         Raises:
-            Gone: it has no row any more.
-            Stale: ``token`` is no longer its fence, or it is neither in flight nor waiting after a reap.
-            MalformedId, MalformedPayload: nothing was sent.
-            ServerRefused, NotSent, Uncertain: as their names say.
+            Gone: the job was completed or removed.
+            Stale: ``token`` is out of date, or the job was already settled.
+            MalformedId, MalformedPayload: an argument is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
 
         Source: lua/complete.lua
         """
@@ -122,19 +120,19 @@ class QueueVerbs:
     async def complete_many(
         self, held: Iterable[tuple[str, int] | Held], results: Mapping[str, str | bytes] | None = None
     ) -> list[Settlement | Refused]:
-        """Complete jobs in one flush, each on its own: nothing is undone when another is stale.
+        """Complete several jobs in one round trip. A stale or missing job does not affect the others.
 
         Args:
             held: claims, or (job id, fencing token) pairs.
-            results: what came of the work on some of them, by id.
+            results: maps job ids to their results, for the jobs that have one.
 
         Returns:
-            What became of each, in input order; a server error on one is :class:`Refused` at its place.
+            For each job, in input order: ``COMPLETED``, ``GONE``, ``STALE``, or :class:`Refused` for an error.
 
         Raises:
             EmptyPipeline: ``held`` is empty.
-            NotSent: no byte left.
-            Uncertain: ``.settlements`` has the known ones, ``None`` elsewhere; repeating is safe.
+            NotSent: nothing was sent.
+            Uncertain: some replies were lost; ``.settlements`` has ``None`` for those. Repeating is safe.
 
         Source: lua/complete.lua
         """
@@ -157,15 +155,15 @@ class QueueVerbs:
         error: str = "",
         traceback: str = "",
     ) -> Literal["scheduled", "dead"]:
-        """The attempt failed: schedule the job again, or bury it once its attempts are used up.
+        """Record a failed attempt: schedule the job again, or dead-letter it if it has no attempts left.
 
         Args:
             id: the job.
             token: its fencing token.
             delay_ms: milliseconds until it is due, 0 or more.
-            max_attempts: the job is dead when it has had this many; delays do not count.
-            error: kept in the row as ``last_error``, the first 2,000 characters, and in its ``history``.
-            traceback: where it failed; the last 4,000 characters are kept until the next failure.
+            max_attempts: the number of attempts after which the job is dead. Delays do not count.
+            error: the reason. Its first 2,000 characters are stored, and it is added to the job's history.
+            traceback: where it failed. The last 4,000 characters are kept until the next failure.
 
         Raises:
             Gone, Stale, ServerRefused, MalformedId, NotSent, Uncertain: as for :meth:`complete`.
@@ -188,9 +186,9 @@ class QueueVerbs:
         return "dead" if reply == b"dead" else "scheduled"
 
     async def delay(self, id: str, token: int, *, delay_ms: int) -> None:
-        """Give the job back for ``delay_ms`` milliseconds (0 or more): nobody failed, it only must wait.
+        """Postpone a claimed job by ``delay_ms`` milliseconds (0 or more), without using an attempt.
 
-        The token is spent, the lane has room for another job at once, and the attempt does not count.
+        Its token becomes stale, and it no longer counts against its lane's limit.
 
         Raises:
             Gone, Stale, ServerRefused, MalformedId, NotSent, Uncertain: as for :meth:`complete`.
@@ -246,14 +244,14 @@ class QueueVerbs:
                 raise Gone(_GONE)
 
     async def extend_lock(self, id: str, token: int, lease_ms: int) -> None:
-        """Keep one job: its lease now ends ``lease_ms`` milliseconds from now, by the server's clock.
+        """Extend one job's lease to ``lease_ms`` milliseconds from now, by the server's clock.
 
         Raises:
-            Gone: it has no row any more.
-            Stale: ``token`` is no longer its fence.
-            NotActive: it is not in flight: its lease was reaped, or it is scheduled or dead.
-            MalformedId, MalformedArgument: nothing was sent.
-            ServerRefused, NotSent, Uncertain: as their names say.
+            Gone: the job was completed or removed.
+            Stale: ``token`` is out of date.
+            NotActive: its lease was reaped, or it is scheduled or dead.
+            MalformedId, MalformedArgument: an argument is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
 
         Source: lua/extend_lock.lua, natively EMQ.EXTEND of native/emq.c
         """
@@ -264,21 +262,20 @@ class QueueVerbs:
                 raise Gone(_GONE)
 
     async def extend_locks(self, held: Iterable[tuple[str, int] | Held], lease_ms: int) -> list[str]:
-        """Re-lease every live member of ``held`` under one server-clock read: all leases end together.
+        """Extend the leases of several jobs to one deadline, and return the ids that were not extended.
 
         Args:
-            held: claims, or (job id, fencing token) pairs, any length; up to 1,000 travel in one native call, up to
-                350 in one of the script.
-            lease_ms: milliseconds from now, > 0.
+            held: any number of claims, or (job id, fencing token) pairs. A native call carries up to 1,000, and a
+                script call up to 350.
+            lease_ms: milliseconds from now, at least 1.
 
         Returns:
-            The ids *not* extended, in input order, repeats kept: no row, stale token, or no longer active. A
-            key that is not a row counts as no row.
+            The ids that are gone, stale or no longer active, in input order and including repeats. A job whose key
+            has the wrong type counts as gone.
 
         Raises:
-            MalformedId: an id is not a branded id; nothing was sent.
-            MalformedArgument: ``lease_ms`` is out of range; nothing was sent.
-            ServerRefused, NotSent, Uncertain: as their names say. Repeating is safe.
+            MalformedId, MalformedArgument: an argument is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
 
         Source: lua/extend_locks.lua, natively EMQ.EXTENDS of native/emq.c
         """
@@ -289,10 +286,10 @@ class QueueVerbs:
         return await extend_all(self._conn, self._keys, (ids, tokens), positive(lease_ms, "lease_ms"))
 
     async def checkpoint(self, id: str, token: int, data: str | bytes, lease_ms: int) -> None:
-        """Keep how far the work on a job has come, and its lease for ``lease_ms`` milliseconds more, in one step.
+        """Store a job's checkpoint and extend its lease to ``lease_ms`` milliseconds from now, atomically.
 
         Args:
-            data: what the next attempt goes on from, see :meth:`restore`; it takes the place of what was kept before.
+            data: what the next attempt reads with :meth:`restore`. It replaces the previous checkpoint.
 
         Raises:
             Gone, Stale, NotActive, MalformedId, MalformedArgument, ServerRefused, NotSent, Uncertain: as for
@@ -308,21 +305,20 @@ class QueueVerbs:
                 raise Gone(_GONE)
 
     async def restore(self, id: str) -> bytes | None:
-        """What the last checkpoint of a job kept; ``None`` when there was none, or the job is gone.
+        """Return a job's last checkpoint, or ``None`` if it has none or is gone.
 
         Raises:
-            MalformedId, ServerRefused, NotSent, Uncertain: as their names say.
+            MalformedId, ServerRefused, NotSent, Uncertain: the id is invalid, or the call failed.
         """
         kept: bytes | None = await self._conn.command("HGET", self._keys.job(id), "checkpoint")
         return kept
 
     async def promote(self, limit: int = 100) -> int:
-        """Make up to ``limit`` scheduled jobs that are due ready to be claimed; returns how many.
-
-        Each waits in its lane, or in pending when it has none.
+        """Move up to ``limit`` due jobs from the schedule to their lanes or to pending, and return how many.
 
         Raises:
-            MalformedArgument, ServerRefused, NotSent, Uncertain: as their names say. Repeating is safe.
+            MalformedArgument: ``limit`` is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
 
         Source: lua/promote.lua
         """
@@ -330,9 +326,10 @@ class QueueVerbs:
         return moved
 
     async def promote_and_look(self, limit: int = 100) -> tuple[int, int | None]:
-        """As :meth:`promote`; says too in how many milliseconds the next job or repeat is due, ``None``: none is.
+        """As :meth:`promote`, but also return the milliseconds until the next job or repeat is due, or ``None``.
 
-        A day at most; 0 when more are due than ``limit``, or a repeat is: see :meth:`emq.queue.repeats.Repeats.fire`.
+        That time is at most a day. It is 0 if more than ``limit`` jobs are due, or if a repeat is due; see
+        :meth:`emq.queue.repeats.Repeats.fire`.
 
         Source: lua/promote.lua
         """
@@ -340,13 +337,13 @@ class QueueVerbs:
         return moved, left if left >= 0 else None
 
     async def reap(self, limit: int = 100) -> int:
-        """Make up to ``limit`` jobs whose lease has lapsed ready to be claimed again; returns how many.
+        """Requeue up to ``limit`` jobs whose leases have expired, and return how many.
 
-        Each lapse is counted in the row's ``lapses``; the attempts stay, and with them the token, until the
-        next claim.
+        Each expiry is counted in the row's ``lapses``. A job's token stays valid until its next claim.
 
         Raises:
-            MalformedArgument, ServerRefused, NotSent, Uncertain: as their names say. Repeating is safe.
+            MalformedArgument: ``limit`` is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
 
         Source: lua/reap.lua
         """
@@ -363,7 +360,7 @@ class QueueVerbs:
         payloads: Sequence[bytes] = (),
         first: Sequence[int] = (),
     ) -> list[T]:
-        """As :func:`flush_chunks`, by as many items a call as this queue was told."""
+        """Call :func:`flush_chunks` with this queue's chunk size."""
         how, most = script(verb), self._chunk
         return await flush_chunks(
             self._conn, how, keys, columns, outcomes, read, most=most, payloads=payloads, first=first
@@ -374,7 +371,7 @@ class QueueVerbs:
         return claims
 
     async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
-        """Put one job in that waits for its time, and then in the lane of ``group`` if there is one."""
+        """Schedule one job, which enters the lane of ``group``, if given, when it is due."""
         whole(ms, "a time or delay in ms")
         verdicts = refusals([id])
         if not all(map(is_valid, group)):
@@ -400,7 +397,7 @@ class QueueVerbs:
         debounce_ms: int | None,
         groups: Sequence[str] = (),
     ) -> list[KeyVerdict]:
-        """Put jobs in that have a natural key each, with one flush; those refused in ``verdicts`` are not sent."""
+        """Enqueue jobs with natural keys in one round trip, skipping those already refused in ``verdicts``."""
         if keys is None or isinstance(keys, str) or len(keys) != len(ids):
             raise MalformedArgument(f"keys is {keys!r:.60}: give a text for each of the {len(ids)} jobs")
         for key in keys:
@@ -424,7 +421,7 @@ class QueueVerbs:
         return await flush_each(self._conn, how, k.base, frame, answers, read_key_verdict)
 
     async def _move(self, how: Script, source: str, limit: int) -> tuple[int, int]:
-        """How many were moved, and what the last call says beyond that, if it does."""
+        """Return the number of jobs moved, and the third value of the last reply, or -1 if it has none."""
         left, total, more = positive(limit, "limit"), 0, -1
         while left > 0:
             wanted = min(left, MOVE_SLICE)
@@ -444,7 +441,7 @@ _GONE = "there is no such job: it was completed or removed"
 
 @contextlib.contextmanager
 def about(id: str) -> Iterator[None]:
-    """Whatever is wrong with a job names it."""
+    """Prefix the job's id to any error about it."""
     try:
         yield
     except (Gone, Stale, NotActive, WrongState, Locked) as error:
@@ -488,7 +485,7 @@ def _pair(held: Any) -> tuple[str, int]:
 
 
 def _with_result(token: str, result: bytes) -> bytes:
-    """A token, and after a space what came of the work."""
+    """Return the token, followed by a space and the result if there is one."""
     return b"%b %b" % (token.encode(), result) if result else token.encode()
 
 

@@ -1,4 +1,4 @@
-"""What an operator sees of a queue: states, ages, rates, dead letters. Values only."""
+"""Values returned when inspecting a queue: states, ages, rates, lanes and dead letters."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..ids import is_valid, parse
 
 
 class State(StrEnum):
-    """Where a job is, by the set that holds it; a job that waits in a lane is pending as well."""
+    """The state of a job, according to the set that holds it. A job waiting in a lane is ``PENDING``."""
 
     PENDING = "pending"
     ACTIVE = "active"
@@ -20,23 +20,23 @@ class State(StrEnum):
     COMPLETED = "completed"
     """It was completed, and its id is still taken."""
     CANCELLED = "cancelled"
-    """The same for a job that was cancelled."""
+    """It was cancelled, and its id is still taken."""
     UNKNOWN = "unknown"
-    """It has a row and is in no set."""
+    """It is orphaned: it has a row but is in no set."""
     ABSENT = "absent"
-    """It has no row: it was completed and is forgotten, or never was."""
+    """It never existed, was removed, or ended more than ``remember_ms`` ago."""
 
 
 @dataclass(frozen=True, slots=True)
 class Ages:
-    """How old the oldest job of each state is, milliseconds since its id was minted; ``None`` without one.
+    """The age of the oldest job in each state, in milliseconds since its id was minted; ``None`` if it is empty.
 
-    Of jobs in flight and scheduled ones the first thousand are looked at, in the order of lease and due time;
-    of lanes the first thousand of the rota, and of those that their rates hold back.
+    Only the first 1,000 active jobs by deadline and the first 1,000 scheduled jobs by due time are examined. So are the
+    first 1,000 lanes in the ring and the first 1,000 rate-limited lanes.
 
     Attributes:
-        overdue: how long ago the first scheduled job was due; ``None`` when none is due.
-        lapsed: how long ago the first lease in flight lapsed; ``None`` when all hold.
+        overdue: how long ago the earliest scheduled job was due; ``None`` if none is due.
+        lapsed: how long ago the earliest lease expired; ``None`` if none has.
     """
 
     pending: int | None
@@ -51,7 +51,7 @@ class Ages:
 
 @dataclass(frozen=True, slots=True)
 class Throughput:
-    """Jobs a second, between two looks at the counters."""
+    """Jobs completed and dead-lettered per second, measured over ``seconds``."""
 
     completed: float
     failed: float
@@ -60,28 +60,28 @@ class Throughput:
 
 @dataclass(frozen=True, slots=True)
 class Rate:
-    """No period of ``per_ms`` milliseconds sees more than ``jobs`` jobs handed out."""
+    """A rate limit: at most ``jobs`` claims in any ``per_ms`` milliseconds."""
 
     jobs: int
     per_ms: int
 
 
 def rate_of(kept: bytes | None) -> Rate | None:
-    """A rate as the queue keeps it, 'jobs ms'."""
+    """Parse a stored rate limit, which has the form 'jobs ms'."""
     jobs, _, per_ms = (kept or b"").partition(b" ")
     return Rate(int(jobs), int(per_ms)) if jobs.isdigit() and per_ms.isdigit() else None
 
 
 @dataclass(frozen=True, slots=True)
 class LaneRow:
-    """A lane that has work or is held back.
+    """A lane that has jobs, a limit or a pause.
 
     Attributes:
-        group: whose lane it is.
-        depth: jobs that wait in it.
-        in_flight: its jobs in the hands of workers.
-        limit: how many of them there may be; ``None`` where there is no limit.
-        weight: how many jobs it has a turn.
+        group: the lane's group id.
+        depth: the number of waiting jobs.
+        in_flight: the number of active jobs.
+        limit: the maximum number of active jobs, or ``None``.
+        weight: the number of jobs per turn.
         ordered: whether later jobs wait for an earlier job's retries.
     """
 
@@ -97,12 +97,12 @@ class LaneRow:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """One line of a job's history.
+    """One failed attempt in a job's history.
 
     Attributes:
-        at_ms: when it failed, unix milliseconds by the server's clock.
-        token: the claim that failed.
-        reason: the first 200 bytes of what it said.
+        at_ms: when it failed, in Unix milliseconds by the server's clock.
+        token: the fencing token of that attempt.
+        reason: the first 200 bytes of its error.
     """
 
     at_ms: int
@@ -112,16 +112,16 @@ class Failure:
 
 @dataclass(frozen=True, slots=True)
 class JobRow:
-    """A job on a page of those in one state.
+    """A job, as listed by :meth:`emq.Admin.browse`.
 
     Attributes:
         id: the JOB id.
-        payload: the bytes it was enqueued with; empty when the job went while it was looked at.
+        payload: its payload; empty if the job was deleted while the page was being read.
         group: its lane, if it has one.
         claims: how often it was claimed.
-        minted_ms: when its id was minted, unix milliseconds.
-        due_ms: when it is due, if it is scheduled; when its lease ends, if it is in flight.
-        reason: what its last failure said; empty without one.
+        minted_ms: when its id was minted, in Unix milliseconds.
+        due_ms: the due time of a scheduled job, or the lease deadline of an active one.
+        reason: the error of its last failure, if any.
     """
 
     id: str
@@ -134,7 +134,7 @@ class JobRow:
 
 
 def job_row(id: str, fields: Sequence[bytes | None], due_ms: int | None) -> JobRow:
-    """A job of the values of ``FIELDS``."""
+    """Build a :class:`JobRow` from the values of ``FIELDS``."""
     payload, group, claims, reason = fields
     return JobRow(
         id=id,
@@ -148,24 +148,24 @@ def job_row(id: str, fields: Sequence[bytes | None], due_ms: int | None) -> JobR
 
 
 FIELDS = ("payload", "group", "attempts", "last_error")
-"""What :class:`JobRow` shows of a row."""
+"""The fields of a row that :func:`job_row` reads."""
 
 
 @dataclass(frozen=True, slots=True)
 class DeadLetter:
-    """A job that was set aside.
+    """A job that failed permanently.
 
     Attributes:
         id: the JOB id.
         payload: the bytes it was enqueued with.
         group: the lane it came from, if any.
-        reason: what its last failure said.
+        reason: the error of its last failure.
         claims: how often it was claimed.
-        stalled: how many of its leases lapsed.
-        minted_ms: when its id was minted, unix milliseconds.
-        died_ms: when it died; ``None`` for a job that a foreign client buried.
-        history: its last failures, oldest first, at most ten.
-        traceback: where its last failure happened, up to 4,000 characters; empty where nothing told.
+        stalled: how many of its leases expired.
+        minted_ms: when its id was minted, in Unix milliseconds.
+        died_ms: when it died; ``None`` if another client, such as EchoMQ, dead-lettered it.
+        history: its last ten failures at most, oldest first.
+        traceback: up to 4,000 characters of its last failure's traceback, if there was one.
     """
 
     id: str
@@ -185,9 +185,9 @@ DEAD_FIELDS = (*FIELDS, "spent", "lapses", "stalled", "dead_at", "history", "tra
 
 
 def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
-    """A dead letter of its row."""
+    """Build a :class:`DeadLetter` from a job's row."""
     group = _text(row.get("group", b""))
-    # A foreign client that buries a job leaves the traceback of a failure before.
+    # Another client that dead-letters a job leaves the traceback of an earlier failure.
     told_last = row.get("spent") == row.get("attempts")
     return DeadLetter(
         id=id,
@@ -198,7 +198,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
         # EchoMQ's sweep counts in a field of its own, as emq did before.
         stalled=(_number(row.get("lapses")) or 0) + (_number(row.get("stalled")) or 0),
         minted_ms=parse(id).unix_ms if is_valid(id) else 0,
-        # Of another death, where EchoMQ let the job live again since.
+        # If EchoMQ has requeued the job since, this is the time of an earlier death.
         died_ms=_number(row.get("dead_at")) if row.get("spent") == row.get("attempts") else None,
         history=history(row.get("history", b"")),
         traceback=_text(row.get("traceback", b"")) if told_last else "",
@@ -206,7 +206,7 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
 
 
 def history(lines: bytes) -> tuple[Failure, ...]:
-    """The failures that a row remembers."""
+    """Parse the ``history`` field of a row."""
     found = []
     for line in _text(lines).split("\n"):
         at, _, rest = line.partition(" ")

@@ -17,26 +17,25 @@ from ..queue.jobs import Queue
 LIMIT = 1_000
 
 SHORTEST_SLEEP_S = 0.01
-"""Between two promotions: where jobs are due one after the other, those of a moment are promoted together."""
+"""The shortest pause between promotions, so that jobs due close together are promoted in one call."""
 
 SWEEP_BEATS = 5
-"""Beats between two passes over the waiting parents. A pass checks a page per beat, or more if it finds problems."""
+"""Ticks between two passes over the waiting parents. A pass checks a page per tick, or more if it finds problems."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Maintenance:
-    """Reaps on a beat, and promotes on it and when the next job is due, whether there is other work or not.
+    """Reaps and promotes on every tick, and also promotes when the next job is due, however busy the worker is.
 
-    Each promotion tells when the next job or repeat will be due. What is scheduled later and due earlier leaves a
-    token that wakes a parked worker, which then promotes and learns of it; where none is parked, the beat finds it.
+    Each promotion reports when the next job or repeat is due. Scheduling a job ahead of that wakes an idle worker,
+    which promotes and learns the new time. If no worker is idle, the next tick finds the job.
 
     Args:
         queue: the queue, with its repeats.
-        beat_ms: about how often; each wait is up to a quarter longer or shorter, so that workers that were
-            started together do not stay together.
-        outage: what to do about interruptions.
-        pause: waits for some seconds.
+        beat_ms: the interval between ticks. It has 25% jitter, so that workers started together drift apart.
+        outage: tracks failures and gives the delay before a retry.
+        pause: waits for a number of seconds.
     """
 
     def __init__(
@@ -55,7 +54,7 @@ class Maintenance:
         self.promoted: int = 0
 
     async def run(self) -> None:
-        """Tend until cancelled."""
+        """Run until cancelled."""
         beat_at = -math.inf
         while True:
             reaped, trouble_s = 0, 0.0
@@ -82,11 +81,11 @@ class Maintenance:
         return promoted > 0
 
     def jittered_s(self) -> float:
-        """One wait of about a beat, seconds."""
+        """Return the interval between ticks in seconds, with jitter."""
         return self._beat_s * random.uniform(0.75, 1.25)
 
     async def _sleep_until(self, beat_at: float) -> None:
-        """Until the beat, or until the next job is due, whichever comes first."""
+        """Sleep until the next tick or the next due job, whichever comes first."""
         while True:
             self._sooner.clear()
             sleep_s = max(min(beat_at, self._due_at) - time.monotonic(), SHORTEST_SLEEP_S)
@@ -114,25 +113,25 @@ class Maintenance:
         return bool(problems and self._sweep_after)
 
     async def _reap(self) -> tuple[int, float]:
-        """How many were reaped, and how many seconds to wait when it failed."""
+        """Return the number of jobs reaped, and the seconds to wait after a failure."""
         try:
             reaped = await self._jobs.reap(LIMIT)
-        except Exception as error:  # a worker outlives whatever happens here
+        except Exception as error:  # no error here may stop the worker
             return 0, self._outage.failed("reaping", error)
         self._outage.succeeded("reaping")
         self.reaped += reaped
         return reaped, 0.0
 
     async def _promote(self) -> tuple[int, float]:
-        """The same for promoting; notes when the next job or repeat is due."""
+        """Like :meth:`_reap`, for promoting. Also record when the next job or repeat is due."""
         try:
             promoted, left_ms = await self._jobs.promote_and_look(LIMIT)
             if left_ms == 0 and promoted < LIMIT and not await self._repeats.fire():
-                left_ms = None  # what is due is nothing that this worker can fire: the beat looks again
-        except Exception as error:  # a worker outlives whatever happens here
+                left_ms = None  # this worker cannot fire the due repeat; the next tick checks again
+        except Exception as error:  # no error here may stop the worker
             return 0, self._outage.failed("promoting", error)
         self._outage.succeeded("promoting")
-        # Server time is whole milliseconds: half a one earlier would find nothing.
+        # Server time is in whole milliseconds, so waking a fraction early would find nothing.
         self._due_at = math.inf if left_ms is None else time.monotonic() + (left_ms + 1) / 1000
         self.promoted += promoted
         return promoted, 0.0

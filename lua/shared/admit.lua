@@ -1,8 +1,8 @@
 local occupied = false -- nobody takes jobs out while a script runs: what was seen waiting still waits
 local call = redis.call -- looked up once: there may be hundreds of jobs
 
--- A new job waits in `pending`; a worker is woken when nothing waited before. False, and nothing is written, when it
--- turns out to be there: a job that has a row and waits.
+-- Add a job to `pending`, and wake a worker if that was empty. Return false, without writing, if the job already has a
+-- row and is waiting.
 local function admit(base, row, pending, id, payload)
   -- Also asks whether pending is what it should be, before anything is written.
   local first = not occupied and call('ZCARD', pending) == 0

@@ -1,7 +1,7 @@
 -- include: ordered
 
--- The oldest jobs of a lane, `share` at most, and whether there are more. A key that is no lane counts as an empty one: the
--- others are served all the same.
+-- Return up to `share` of a lane's oldest jobs, and whether it has more. A key of the wrong type counts as an empty lane,
+-- so that the others are still served.
 local function oldest(lane, share)
   local members = redis.pcall('ZRANGE', lane, 0, share)
   if members.err then

@@ -1,4 +1,4 @@
--- A group whose job was handed out from outside of its lane may be at its limit now, and leaves the rota then.
+-- Remove a group from the ring if claiming its job from outside its lane has brought it to its limit.
 local function close_full(base, group)
   local limit = tonumber(redis.pcall('HGET', base .. 'glimit', group) or '')
   local in_flight = tonumber(redis.pcall('HGET', base .. 'gactive', group) or '')

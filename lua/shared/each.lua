@@ -1,5 +1,5 @@
--- What `step` answers for each of 1 to `count`, in order, or the error that ended it; that costs the others nothing.
--- One pcall lasts until the next error: one for each item would cost more than some steps do.
+-- Return the result or the error of `step` for each of 1 to `count`, in order. An error does not affect the other items.
+-- One pcall runs until the next error, because a pcall per item would cost more than some steps.
 local function each(count, step)
   local answers = {}
   local function go_on()

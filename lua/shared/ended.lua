@@ -1,5 +1,5 @@
--- Of a job that has ended a row with its state and no more stays for a while: its id is taken. It has ended by then, so a
--- server that allows none of this must not make it read refused: the id is free at once. Returns whether the row is there.
+-- Leave a temporary marker for a job that has ended, so that its id stays taken. Return whether it was written.
+-- The job has already ended, so a refused write must not fail the call. The id is then free at once.
 local function note_end(row, state, remember)
   if remember == '0' then
     return false

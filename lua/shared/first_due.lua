@@ -1,5 +1,5 @@
--- A parked worker is told of a job that is due before all others: it looks, and waits for that time. What was done is
--- done without it, and must not read refused; a beat later somebody looks anyway.
+-- Wake an idle worker if this job is due before all others, so that it learns the time. Errors are ignored: the
+-- transition has already happened, and the next tick finds the job anyway.
 local function wake_if_first(base, schedule, id)
   if redis.pcall('ZRANGE', schedule, 0, 0)[1] == id then
     wake(base)

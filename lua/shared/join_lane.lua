@@ -1,7 +1,6 @@
 -- include: lane
 
--- A new job waits in its lane. The rota first: a step that is refused half-way, by a missing permission, leaves no lane that
--- is not served.
+-- Add a job to its lane. The ring is updated first, so that a missing permission cannot leave an unserved lane.
 local function join_lane(base, group, id)
   local lane = base .. 'g:' .. group .. ':pending'
   local was_empty = redis.call('ZCARD', lane) == 0

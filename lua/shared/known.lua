@@ -1,5 +1,5 @@
--- Whether an id is taken: by a job, or by one that has ended and is remembered. What others left of a row is neither,
--- and must not become part of a new job. A key that is not a row is an error, not a duplicate.
+-- Return whether an id is taken by a job or by the marker of one that has ended. A partial row left by another client
+-- is neither, and must not become part of a new job. A key of the wrong type is an error, not a duplicate.
 local function is_known(row)
   if redis.call('EXISTS', row) == 0 then
     return false

@@ -1,6 +1,6 @@
--- The rota holds a group exactly while its lane can be served: it has work, is not parked and is below its limit.
--- Steps that know what they changed do not search the rota for it: a list of many lanes is long. Whose lane has work at all is
--- known apart from it, so that a lane is found which somebody else took out of it.
+-- A group is in the ring exactly while its lane has jobs, is not paused and is below its limit. The ring can be long, so
+-- scripts that know what they changed do not search it. `groups` separately lists the lanes with jobs, so that one that
+-- another client removed from the ring can be found.
 
 -- include: wake
 

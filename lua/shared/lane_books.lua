@@ -1,4 +1,4 @@
--- The last job has left a lane.
+-- Update the bookkeeping of a lane whose last job has left.
 local function ring_out(base, group)
   redis.call('LREM', base .. 'ring', 0, group)
   redis.pcall('SREM', base .. 'groups', group)

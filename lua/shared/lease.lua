@@ -1,6 +1,6 @@
--- Make rows of members of a waiting set those of jobs in flight: each job is appended to `served`, as {id, payload,
--- attempts}, with {.. group, uncounted} where there is one, and to `leases`; `flying` counts them by their groups.
--- Returns how many have no row.
+-- Mark the rows of waiting jobs as active. Each job is appended to `leases`, and to `served` as {id, payload, attempts},
+-- followed by its group and uncounted claims if it has them. `flying` counts the jobs by group.
+-- Return the number of ids without a row.
 local function put_in_flight(base, deadline, members, served, leases, flying)
   local before, held, taken = #served, #leases, #served
   for at = 1, #members do

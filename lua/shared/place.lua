@@ -1,5 +1,5 @@
--- Where a job that its holder settles is now: 'active', or still waiting ('lane', 'pending') after its lease was
--- reaped; nil when it is anywhere else, which means that the holder is not the holder any more.
+-- Return where a job that is being settled is: 'active', or 'lane' or 'pending' after its lease was reaped. Return nil if
+-- it is anywhere else, which means that the caller no longer holds it.
 local function place_of(base, id, group)
   if redis.call('ZSCORE', base .. 'active', id) then
     return 'active'

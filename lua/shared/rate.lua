@@ -1,5 +1,5 @@
--- What a rate, 'jobs ms', lets through now, by what was handed out lately. The jobs of a fiftieth of the period are counted
--- together, and as long as the last of them: so no period sees more than the rate says, wherever it begins.
+-- Return how many claims a rate limit, 'jobs ms', allows now. Claims are counted in buckets of a fiftieth of the period.
+-- A bucket expires with its last claim, so the limit holds for every period, wherever it starts.
 local function gate_of(key, rate)
   local jobs, period = string.match(rate, '^(%d+) (%d+)$')
   if not jobs then

@@ -1,5 +1,5 @@
--- The row of a member as attempts, group, payload, uncounted; nil when there is no such job, or its attempts are
--- no number that anybody could hold as a token. A group that is no branded id is none.
+-- Return a job's attempts, group, payload and uncounted claims. Return nil if there is no such job, or if its attempts
+-- are not a valid token. A group that is not a valid id is ignored.
 local function job_row(base, id)
   if not branded(id) then
     return nil

@@ -1,5 +1,5 @@
--- The error in a reply of redis.pcall, nil when there is none. Inside a script servers word a denial without its
--- class, Redis 7.0 in the first way, later ones and Valkey in the second; the caller is told NOPERM by all.
+-- Return the error in a reply of redis.pcall, or nil. Inside a script, a permission error has no code. Redis 7.0 uses
+-- the first wording below, and later versions and Valkey the second; both are reported as NOPERM.
 local function trouble(reply)
   if type(reply) ~= 'table' or not reply.err then
     return nil
