@@ -46,7 +46,7 @@ def test_every_option_of_a_worker_has_its_default_and_its_flag() -> None:
     assert defaults("working.md", "`WorkerOptions`", 2) == {
         field.name: repr(getattr(options, field.name)) for field in fields(options)
     }
-    assert flags == taken - {"--url", "--until-empty", "--metrics", "--json"}
+    assert flags == taken - {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
 
 
 def test_every_option_of_a_url_has_its_default() -> None:
@@ -78,7 +78,7 @@ def test_every_verb_of_the_command_has_its_row() -> None:
 @pytest.mark.parametrize("page", ["docs/emq/deployment.md", "packaging/emq/README.md"])
 def test_every_extra_can_be_found(page: str) -> None:
     project = tomllib.loads((ROOT / "packaging/emq/pyproject.toml").read_text("utf-8"))["project"]
-    table = (ROOT / page).read_text("utf-8").partition("| install | brings |")[2].partition("\n\n")[0]
+    table = (ROOT / page).read_text("utf-8").partition("| Argument | Installs |")[2].partition("\n\n")[0]
     assert set(re.findall(r"\[(\w+)\]", table)) == set(project["optional-dependencies"])
 
 
