@@ -279,7 +279,7 @@ def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
     if fault is Fault.OUTAGE:
         return StoreDown(explained(error, url))
     if fault is Fault.OPTION:
-        return MalformedDatabaseUrl(f"DATABASE_URL has an option that cannot work: {reason_of(error)}.")
+        return MalformedDatabaseUrl(f"DATABASE_URL has an invalid option: {reason_of(error)}.")
     return None
 
 
