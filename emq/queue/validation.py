@@ -84,8 +84,11 @@ def _as_bytes(payload: object) -> bytes:
 
 def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
     """Return payloads as bytes. An invalid one becomes empty, and is refused at its index in ``verdicts``."""
-    bodies = list(payloads)
-    for at, payload in enumerate(payloads if set(map(type, payloads)) != {bytes} else ()):
+    bodies = [
+        one.encode() if type(one) is str and one.isascii() and len(one) <= VALUE_BYTES else one
+        for one in payloads
+    ]
+    for at, payload in enumerate(bodies if set(map(type, bodies)) != {bytes} else ()):
         if type(payload) is not bytes and not oversized(payload):
             try:
                 bodies[at] = _as_bytes(payload)

@@ -10,9 +10,9 @@ import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from contextvars import Context, copy_context
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import partial
-from itertools import chain, compress, repeat
+from itertools import compress, repeat
 
 from ..queue.batches import CLAIM_SLICE
 from ..results import DONE, Again, Claim, Dead, Later, Outcome, Suspect
@@ -57,7 +57,8 @@ class Call:
     """One call of the handler, waiting or running. Times are in seconds of ``time.monotonic()``."""
 
     start_by: float
-    jobs: list[HeldJob] = field(default_factory=list)
+    cancel: Callable[[Slot], None]
+    jobs: Sequence[HeldJob] = ()
     slot: Slot | None = None
     started_at: float = 0.0
     timeout_s: float = math.inf
@@ -70,6 +71,12 @@ class Call:
     def time_left_s(self) -> float:
         """The time until the call times out."""
         return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
+
+    def note_lost(self, lease: Lease) -> None:
+        """Cancel the call once it has lost all of its jobs."""
+        self.lost += 1
+        if self.lost == len(self.jobs) and self.slot is not None and self.override is None:
+            self.cancel(self.slot)
 
 
 class Dispatcher:
@@ -276,13 +283,14 @@ class Dispatcher:
         self, claims: Sequence[Claim], limits: Sequence[int], timeouts: Sequence[float], leased_at: float
     ) -> list[Call]:
         size, start_by = self._per_call, min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._wait_s
-        calls = [Call(start_by) for _ in range(0, len(claims), size)]
-        on_lost = chain.from_iterable(repeat(partial(self._note_lost, call), size) for call in calls)
+        starts = range(0, len(claims), size)
+        calls = list(map(Call, repeat(start_by, len(starts)), repeat(self._cancel)))
+        on_lost = [calls[at // size].note_lost for at in range(len(claims))]
         ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
-        leases = self._keeper.track_many(zip(ids, tokens, on_lost, strict=False), leased_at)
-        jobs = list(map(_held_job, claims, limits, leases, repeat(self._records)))
+        leases = self._keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
+        jobs = _held_jobs(claims, limits, leases, self._records)
         timed = min(timeouts) < math.inf
-        for at, call in zip(range(0, len(claims), size), calls, strict=True):
+        for at, call in zip(starts, calls, strict=True):
             call.jobs = jobs[at : at + size]
             if timed:
                 call.timeout_s = max(timeouts[at : at + size])
@@ -346,12 +354,6 @@ class Dispatcher:
         if call.timer is not None:
             call.timer.cancel()
 
-    def _note_lost(self, call: Call, lease: Lease) -> None:
-        """Cancel a call once it has lost all of its jobs."""
-        call.lost += 1
-        if call.lost == len(call.jobs) and call.slot is not None and call.override is None:
-            self._cancel(call.slot)
-
     def _time_out(self, slot: Slot) -> None:
         call = self._running[slot]
         if slot.task.done():
@@ -410,12 +412,13 @@ class Dispatcher:
         """Settle the jobs of the slot's call, if it still has one."""
         if (call := self._running.pop(slot, None)) is None:
             return
-        self._disarm(call)
+        if call.timer is not None:
+            call.timer.cancel()
         # One slow call stops prefetching at once; fast calls restore it gradually.
         took_s = time.monotonic() - call.started_at
-        self._took_s = took_s if self._took_s == math.inf else max(took_s, 0.8 * self._took_s + 0.2 * took_s)
+        self._took_s = 0.8 * self._took_s + 0.2 * took_s if took_s < self._took_s < math.inf else took_s
         # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
-        jobs, call.jobs, call.slot = call.jobs, [], None
+        jobs, call.jobs, call.slot = call.jobs, (), None
         if slot.threads and slot.task.cancelling():
             log.warning(
                 "the handler of %s was cancelled, but its thread keeps a slot until it returns",
@@ -486,14 +489,16 @@ def _still_held(jobs: Sequence[HeldJob]) -> list[HeldJob]:
 
 def _alike(one: Context, other: Context) -> bool:
     """Return whether two contexts hold identical objects. Equality would call user code."""
-    if len(one) != len(other):
+    if (size := len(one)) != len(other):
         return False
-    return len(one) == 1 or all(other.get(var) is value for var, value in one.items())  # one is the slot
+    return size == 1 or all(other.get(var) is value for var, value in one.items())  # one is the slot
 
 
-def _held_job(claim: Claim, max_attempts: int, lease: Lease, records: JobRecords) -> HeldJob:
-    id, payload, token, group, uncounted = claim
-    # A named tuple's own constructor takes twice as long, and this runs for every job.
-    return tuple.__new__(
-        HeldJob, (id, payload, token, token - uncounted, group, lease, max_attempts, records)
-    )
+def _held_jobs(
+    claims: Sequence[Claim], limits: Sequence[int], leases: Sequence[Lease], records: JobRecords
+) -> list[HeldJob]:
+    new = tuple.__new__  # a named tuple's own constructor takes twice as long
+    return [
+        new(HeldJob, (id, payload, token, token - uncounted, group, lease, limit, records))
+        for (id, payload, token, group, uncounted), limit, lease in zip(claims, limits, leases, strict=True)
+    ]

@@ -40,10 +40,11 @@ class _Answers:
 
     def outcome(self, answer: object) -> Outcome:
         """Return the outcome of one job."""
+        if answer is None or answer is DONE:
+            return DONE
         if isinstance(answer, Result | Again | Later | Dead):
             return answer
-        if answer is not DONE and answer is not None:
-            self._tell(answer)
+        self._tell(answer)
         return DONE
 
     def outcomes(self, jobs: Sequence[HeldJob], answer: object) -> Outcomes:

@@ -58,11 +58,11 @@ class Lease:
         self,
         id: str,
         token: int,
-        *,
         until: float,
         renew_at: float,
         on_lost: OnLost | None,
         loop: asyncio.AbstractEventLoop | None = None,
+        *,
         home: asyncio.AbstractEventLoop | None = None,  # alias of loop; a decorator would slow down every job
     ) -> None:
         self.id: str = id

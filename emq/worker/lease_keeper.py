@@ -219,10 +219,7 @@ class LeaseKeeper:
         leased = now() - (time.monotonic() - leased_at)
         until, renew_at = leased + self._lease_ms / 1000, leased + self._lease_ms / 3000
         loop = current_loop()
-        leases = [
-            Lease(id, token, until=until, renew_at=renew_at, on_lost=on_lost, loop=loop)
-            for id, token, on_lost in held
-        ]
+        leases = [Lease(id, token, until, renew_at, on_lost, loop) for id, token, on_lost in held]
         if self._tracked.add(leases) and self._beater is not None:
             self._beater.wake()
         return leases

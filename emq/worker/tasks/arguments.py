@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from inspect import Parameter
 from types import GenericAlias
 from typing import Any
@@ -83,14 +83,23 @@ class Arguments:
             one.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
             for one in self._whole.parameters.values()
         )
+        self._positional = [one.name for one in sent if one.kind is Parameter.POSITIONAL_OR_KEYWORD]
         readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
         self.parameters: Parameters = Parameters(readers, frozenset(required))
 
     def encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
         """Return the payload of a call. Omitted arguments stay omitted, so the worker's defaults apply."""
-        given = self._signature.bind(*args, **kwargs).arguments
-        members = [f'"{name}":{self._codecs[name].encode(value)}' for name, value in given.items()]
+        members = [f'"{name}":{self._codecs[name].encode(value)}' for name, value in self._bind(args, kwargs)]
         return self._head + ",".join(members) + "}}"
+
+    def _bind(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Iterable[tuple[str, object]]:
+        """Pair the arguments with their parameters. `Signature.bind` is slow, so plain complete calls bypass it."""
+        if self._by_keyword:
+            if not kwargs and len(args) == len(self._positional) == len(self._codecs):
+                return zip(self._positional, args, strict=True)
+            if not args and kwargs.keys() == self._codecs.keys():
+                return [(name, kwargs[name]) for name in self._codecs]
+        return self._signature.bind(*args, **kwargs).arguments.items()
 
     def call(self, job: HeldJob | None, values: Mapping[str, object]) -> Any:
         """Call the function with decoded arguments, and with the job if it takes one."""
