@@ -1,73 +1,114 @@
-"""The server's own limit: transitions packed beforehand and written to a bare socket."""
+"""Baselines: emq's own script calls, packed in advance and written to a bare socket, so that only the server works."""
 
 from __future__ import annotations
 
 import socket
 import time
+from collections.abc import Sequence
 from urllib.parse import urlsplit
 
 import emq
-from emq.connection.resp import pack, pack_script
+from emq.connection.resp import MORE, Reply, Word, checked, pack, pack_script, reader
 from emq.keys import Keyspace
-from emq.scripts import Script, script
+from emq.queue.batches import CHUNK, CLAIM_SLICE
+from emq.scripts import script
+
+IN_FLIGHT = 4
+"""Unanswered calls at a time, so that the server never waits for the client."""
+
+_LEASE_MS = 30_000
+_REMEMBER_MS = 300_000
 
 
-def enqueue_rate(url: str, queue: str, jobs: int, payload: bytes, flush: int) -> float:
-    """Jobs a second when nothing is left to do but write bytes and count the replies.
+class BareConnection:
+    """A blocking connection to the server of a ``unix://`` or ``redis://`` URL."""
 
-    Args:
-        url: a ``unix://`` or ``redis://`` address.
-        flush: jobs written before their replies are read.
-    """
+    def __init__(self, url: str) -> None:
+        address = urlsplit(url)
+        if address.scheme == "unix":
+            self._socket = socket.socket(socket.AF_UNIX)
+            self._socket.connect(address.path)
+        else:
+            self._socket = socket.create_connection((address.hostname or "127.0.0.1", address.port or 6379))
+            self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self._reader = reader()
+
+    def __enter__(self) -> BareConnection:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._socket.close()
+
+    def command(self, *words: Word) -> Reply:
+        """Send one command and return its reply."""
+        return self.exchange([pack(words)])[0]
+
+    def load(self, name: str) -> str:
+        """Load one of emq's scripts and return its SHA."""
+        self.command("SCRIPT", "LOAD", script(name).text)
+        return script(name).sha
+
+    def exchange(self, calls: Sequence[bytes]) -> list[Reply]:
+        """Send packed commands and return their replies. Raise on an error reply."""
+        replies: list[Reply] = []
+        for sent, call in enumerate(calls, 1):
+            self._socket.sendall(call)
+            if sent >= IN_FLIGHT:
+                replies.append(self._read())
+        return replies + [self._read() for _ in range(len(calls) - len(replies))]
+
+    def _read(self) -> Reply:
+        while (reply := self._reader.gets()) is MORE:
+            if not (data := self._socket.recv(1 << 16)):
+                raise ConnectionError("the server closed the connection")
+            self._reader.feed(data)
+        return checked(reply)
+
+
+def enqueue_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
+    """Return the jobs enqueued per second, with as many in each script call as ``enqueue_many`` sends."""
+    with BareConnection(url) as server:
+        return _rate(server, _enqueues(server, Keyspace(queue), emq.mint_many("JOB", jobs), payload), jobs)
+
+
+def lane_enqueue_rate(url: str, queue: str, groups: Sequence[str], jobs: int, payload: bytes) -> float:
+    """Like :func:`enqueue_rate`, with the jobs spread over the lanes of ``groups`` in turn."""
     keys = Keyspace(queue)
-    enqueue, where = script("enqueue"), (keys.pending, keys.base)
-    ids = [emq.mint("JOB") for _ in range(jobs)]
-    frames = [pack_script(enqueue.sha, where, (id, payload)) for id in ids]
-    return _rate(url, enqueue, frames, flush)
+    items = [(groups[at % len(groups)], id, payload) for at, id in enumerate(emq.mint_many("JOB", jobs))]
+    with BareConnection(url) as server:
+        return _rate(server, _chunked(server.load("lane_enqueue"), (keys.ring, keys.base), items), jobs)
 
 
-def lane_enqueue_rate(
-    url: str, queue: str, groups: list[str], jobs: int, payload: bytes, flush: int
-) -> float:
-    """The same for the script that puts jobs into lanes, one job after the other into the next of ``groups``."""
-    keys = Keyspace(queue)
-    enqueue, where = script("lane_enqueue"), (keys.ring, keys.base)
-    frames = [
-        pack_script(enqueue.sha, where, (groups[at % len(groups)], emq.mint("JOB"), payload))
-        for at in range(jobs)
+def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
+    """Return the jobs claimed and completed per second, in the batch sizes that a worker uses."""
+    keys, ids, size = Keyspace(queue), emq.mint_many("JOB", jobs), CLAIM_SLICE["pending"]
+    with BareConnection(url) as server:
+        server.exchange(_enqueues(server, keys, ids, payload))
+        claim_keys = (keys.pending, keys.ring, keys.active, keys.base)
+        claim = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0))
+        complete, calls = server.load("complete"), []
+        # Jobs are claimed in id order and get token 1, so their completions can be packed in advance too.
+        for at in range(0, jobs, size):
+            held = [(id, 1) for id in ids[at : at + size]]
+            calls += [claim, *_chunked(complete, (keys.active, keys.base), held, _REMEMBER_MS)]
+        return _rate(server, calls, jobs)
+
+
+def _enqueues(server: BareConnection, keys: Keyspace, ids: Sequence[str], payload: bytes) -> list[bytes]:
+    return _chunked(server.load("enqueue"), (keys.pending, keys.base), [(id, payload) for id in ids])
+
+
+def _chunked(sha: str, keys: Sequence[str], items: Sequence[Sequence[Word]], *first: Word) -> list[bytes]:
+    return [
+        pack_script(sha, keys, (*first, *(word for item in items[at : at + CHUNK] for word in item)))
+        for at in range(0, len(items), CHUNK)
     ]
-    return _rate(url, enqueue, frames, flush)
 
 
-def _rate(url: str, script: Script, frames: list[bytes], flush: int) -> float:
-    bursts = [b"".join(frames[at : at + flush]) for at in range(0, len(frames), flush)]
-    with dial(url) as wire:
-        wire.sendall(pack(("SCRIPT", "LOAD", script.text)))
-        wire.recv(256)
-        began = time.perf_counter()
-        for at, burst in enumerate(bursts):
-            wire.sendall(burst)
-            _read(wire, 8 * min(flush, len(frames) - at * flush))
-        took = time.perf_counter() - began
-    return len(frames) / took
-
-
-def dial(url: str) -> socket.socket:
-    """A bare connection to the server of a ``unix://`` or ``redis://`` address."""
-    address = urlsplit(url)
-    if address.scheme == "unix":
-        wire = socket.socket(socket.AF_UNIX)
-        wire.connect(address.path)
-        return wire
-    wire = socket.create_connection((address.hostname or "127.0.0.1", address.port or 6379))
-    wire.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    return wire
-
-
-def _read(wire: socket.socket, expected: int) -> None:
-    """Read replies of eight bytes each (`*1\\r\\n:1\\r\\n`)."""
-    while expected > 0:
-        data = wire.recv(65536)
-        if not data.startswith((b"*", b":", b"1", b"\r", b"\n")):
-            raise RuntimeError(f"the server refused: {data[:200]!r}")
-        expected -= len(data)
+def _rate(server: BareConnection, calls: Sequence[bytes], jobs: int) -> float:
+    began = time.perf_counter()
+    replies = server.exchange(calls)
+    took = time.perf_counter() - began
+    if (succeeded := sum(reply.count(1) for reply in replies)) != jobs:
+        raise RuntimeError(f"only {succeeded} of {jobs} jobs succeeded")
+    return jobs / took

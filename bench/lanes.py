@@ -39,9 +39,7 @@ async def enqueue(url: str, shape: str, groups: list[str]) -> Section:
         await filled(conn, groups)
 
         async def limit() -> float:
-            return await asyncio.to_thread(
-                floor.lane_enqueue_rate, url, fresh(), groups, JOBS, PAYLOAD, 1_000
-            )
+            return await asyncio.to_thread(floor.lane_enqueue_rate, url, fresh(), groups, JOBS, PAYLOAD)
 
         async def burst(flights: int, minted: bool = False, chunk: int = CHUNK) -> float:
             lanes = conn.queue(fresh(), chunk=chunk).lanes
@@ -60,7 +58,7 @@ async def enqueue(url: str, shape: str, groups: list[str]) -> Section:
 
         lines = await beside(
             {
-                "the server's limit for this script: bytes packed beforehand": limit,
+                "baseline: batched calls packed in advance": limit,
                 "item by item, 500 a call, of ids that exist already": lambda: burst(1, minted=True, chunk=1),
                 "item by item, 500 a call": lambda: burst(1, chunk=1),
                 "item by item, 500 a call, two calls in flight": lambda: burst(2, chunk=1),
@@ -108,14 +106,12 @@ async def drain(url: str) -> Section:
             return WORKED / await drained(conn, lanes.name, WORKED, batch=nothing)
 
         async def limit() -> float:
-            return await asyncio.to_thread(
-                floor.lane_enqueue_rate, url, fresh(), GROUPS, JOBS, PAYLOAD, 1_000
-            )
+            return await asyncio.to_thread(floor.lane_enqueue_rate, url, fresh(), GROUPS, JOBS, PAYLOAD)
 
         await filled(conn, GROUPS)
         lines = await beside(
             {
-                "the server's limit for enqueue into lanes, in the same run": limit,
+                "baseline of enqueueing into lanes": limit,
                 "`claim_batch`, 100 a call, 1,000 lanes": lambda: claims(GROUPS),
                 "`claim_batch`, 100 a call, one lane": lambda: claims(GROUPS[:1]),
                 "`claim_batch`, 100 a call, a lane for each job": lambda: claims(MANY),

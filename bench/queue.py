@@ -1,4 +1,4 @@
-"""The queue: enqueue against the server's own limit, claim, complete, and a worker that drains."""
+"""Benchmarks enqueueing, claiming, completing and a whole worker against their baselines."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ _names = itertools.count()
 
 
 def fresh() -> str:
-    """A queue nobody has used."""
+    """Return an unused queue name."""
     return f"bench.{next(_names)}"
 
 
 async def timed(count: int, work: Callable[[], Awaitable[object]]) -> float:
-    """How many of ``count`` things a second."""
+    """Run ``work`` on ``count`` items and return the items per second."""
     began = time.perf_counter()
     await work()
     return count / (time.perf_counter() - began)
 
 
 async def filled(conn: emq.Connector, count: int = JOBS) -> emq.Queue:
-    """A queue with jobs waiting."""
+    """Return a new queue with ``count`` pending jobs."""
     jobs = conn.queue(fresh())
     for _ in range(count // 500):
         await jobs.enqueue_many([(id, PAYLOAD) for id in emq.mint_many("JOB", 500)])
@@ -43,7 +43,7 @@ async def nothing(_: object) -> None:
 
 
 async def drained(conn: emq.Connector, queue: str, count: int, **handler: object) -> float:
-    """Have a `Worker` work off so many jobs; the seconds from its start to the last settlement."""
+    """Run a `Worker` on ``count`` jobs, and return the seconds from its start to the last settlement."""
     worker = emq.Worker(conn.queue(queue), **handler)  # type: ignore[arg-type]
     async with asyncio.TaskGroup() as group:
         began = time.perf_counter()
@@ -56,7 +56,7 @@ async def drained(conn: emq.Connector, queue: str, count: int, **handler: object
 
 
 async def enqueue(url: str) -> Section:
-    """Bursts of 500 and 100 against prepacked bytes; ids are minted inside, or there are some already."""
+    """Measure `enqueue_many` with several batch sizes."""
 
     async def by(
         conn: emq.Connector, size: int, flights: int = 1, minted: bool = False, chunk: int = CHUNK
@@ -77,28 +77,28 @@ async def enqueue(url: str) -> Section:
     async with emq.connect(url) as conn:
         await conn.queue(fresh()).enqueue(emq.mint("JOB"), b"")
 
-        async def limit() -> float:
-            return await asyncio.to_thread(floor.enqueue_rate, url, fresh(), JOBS, PAYLOAD, 1_000)
+        async def baseline() -> float:
+            return await asyncio.to_thread(floor.enqueue_rate, url, fresh(), JOBS, PAYLOAD)
 
         lines = await beside(
             {
-                "the server's limit: bytes packed beforehand, 1,000 a flush": limit,
-                "item by item, 500 a call, of ids that exist already": lambda: by(
+                "baseline: batched calls packed in advance": baseline,
+                "item by item, 500 per call, of ids that exist already": lambda: by(
                     conn, 500, minted=True, chunk=1
                 ),
-                "item by item, 500 a call": lambda: by(conn, 500, chunk=1),
-                "item by item, 500 a call, two calls in flight": lambda: by(conn, 500, 2, chunk=1),
-                "`enqueue_many`, 500 a call": lambda: by(conn, 500),
-                "`enqueue_many`, 500 a call, two calls in flight": lambda: by(conn, 500, 2),
-                "`enqueue_many`, 1,000 a call, two calls in flight": lambda: by(conn, 1_000, 2),
-                "`enqueue_many`, 100 a call": lambda: by(conn, 100),
-                "`enqueue_many`, 100 a call, two calls in flight": lambda: by(conn, 100, 2),
+                "item by item, 500 per call": lambda: by(conn, 500, chunk=1),
+                "item by item, 500 per call, two calls in flight": lambda: by(conn, 500, 2, chunk=1),
+                "`enqueue_many`, 500 per call": lambda: by(conn, 500),
+                "`enqueue_many`, 500 per call, two calls in flight": lambda: by(conn, 500, 2),
+                "`enqueue_many`, 1,000 per call, two calls in flight": lambda: by(conn, 1_000, 2),
+                "`enqueue_many`, 100 per call": lambda: by(conn, 100),
+                "`enqueue_many`, 100 per call, two calls in flight": lambda: by(conn, 100, 2),
             },
             conn,
         )
     return Section(
         "Enqueue",
-        f"How close does `enqueue_many` come to the server's own limit? {JOBS:,} jobs of 100 bytes.",
+        f"The rate of enqueueing {JOBS:,} jobs of 100 bytes.",
         "jobs/s",
         lines,
         "`enqueue_many` puts 100 items into one script call; item by item (`chunk=1`) is one for each. Where "
@@ -110,8 +110,8 @@ async def drain(url: str) -> Section:
     """Claims, settlements, and the public `Worker` with a handler that does nothing."""
     async with emq.connect(url) as conn:
 
-        async def limit() -> float:
-            return await asyncio.to_thread(floor.enqueue_rate, url, fresh(), JOBS, PAYLOAD, 1_000)
+        async def baseline() -> float:
+            return await asyncio.to_thread(floor.drain_rate, url, fresh(), JOBS, PAYLOAD)
 
         async def claims(size: int) -> float:
             jobs = await filled(conn)
@@ -140,12 +140,12 @@ async def drain(url: str) -> Section:
         await filled(conn)
         lines = await beside(
             {
-                "the server's limit for enqueue, in the same run": limit,
-                "`claim_batch`, 100 a call": lambda: claims(100),
-                "`claim_batch`, 500 a call": lambda: claims(500),
-                "completing item by item, 500 a call": lambda: completes(1),
-                "`complete_many`, 500 a call": lambda: completes(CHUNK),
-                "`complete_many`, 100 a call": lambda: completes(CHUNK, 100),
+                "baseline: batched claims and completions packed in advance": baseline,
+                "`claim_batch`, 100 per call": lambda: claims(100),
+                "`claim_batch`, 500 per call": lambda: claims(500),
+                "completing item by item, 500 per call": lambda: completes(1),
+                "`complete_many`, 500 per call": lambda: completes(CHUNK),
+                "`complete_many`, 100 per call": lambda: completes(CHUNK, 100),
                 "`Worker` with a batch handler that does nothing": lambda: worked(batch=nothing),
                 "`Worker` with a handler for each job that does nothing": lambda: worked(handler=nothing),
             },
@@ -153,8 +153,8 @@ async def drain(url: str) -> Section:
         )
     return Section(
         "Claim, complete, drain",
-        f"How fast are {JOBS:,} waiting jobs worked off?",
+        f"The rate of processing {JOBS:,} pending jobs.",
         "jobs/s",
         lines,
-        f"A `Worker` has {WORKED:,}: opening its connections takes as long as a thousand jobs, and is measured too.",
+        f"A `Worker` gets {WORKED:,} jobs, because its time includes opening its connections.",
     )

@@ -1,20 +1,22 @@
-"""Measure every queue and write bench/peers.md: `make bench-peers`, or `python -m bench.peers --help`."""
+"""Benchmark emq against other job queues, and write bench/peers.md."""
 
 from __future__ import annotations
 
 import argparse
 import asyncio
 import contextlib
-import shutil
+import platform
+import shlex
 import sys
 import tempfile
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import emq
 from bench.peers import page, scripts
 from bench.peers.driver import Broken
-from bench.peers.measuring import JOBS, LEASES, SLOW, Everybody, Result, gathered
+from bench.peers.installing import interpreter
+from bench.peers.measuring import JOBS, LEASES, WARM_UP, Lineup, started
 from bench.peers.roster import PEERS
 from bench.rig import machine
 from codemojex.background import runtime
@@ -24,87 +26,80 @@ from tests.servers import Kind, ServerProcess
 
 PAGE = Path(__file__).parents[1] / "peers.md"
 
+_LEASE_ROUNDS = 5  # times --rounds, because an extension takes only milliseconds
+
 
 async def main() -> None:
-    """Install, measure, print, and write the page."""
-    asked = _asked()
-    peers = [peer for peer in PEERS if not asked.only or peer.pins in asked.only]
-    async with _server(asked.server) as (url, native), emq.connect(url, wire=4) as conn, native as six:
-        where = (await machine(url)).replace("on a unix socket", "on loopback TCP")
-        async with gathered(conn, six, url, peers) as everybody:
-            parts = [page.HEAD.format(rounds=asked.rounds), f"Measured on {where}."]
-            async for part in _sections(everybody, url, asked):
+    """Install the peers, measure them, and print and write the results."""
+    options = _options()
+    peers = [peer for peer in PEERS if not options.only or peer.pins in options.only]
+    command = "make bench-peers" + (f' ARGS="{shlex.join(sys.argv[1:])}"' if sys.argv[1:] else "")
+    with _server(options.server) as url:
+        parts = [page.head(await _machine(url), command, options.rounds)]
+        async with emq.connect(url) as conn, started(conn, peers) as lineup:
+            async for part in _sections(lineup, options):
                 print(part, "\n", flush=True)
                 parts.append(part)
-        parts.append(page.promises(peers, everybody.absent))
-    if asked.write:
+    parts += [page.settings(peers, lineup.absent), page.guarantees()]
+    if options.write:
         PAGE.write_text("\n\n".join(part.strip() for part in parts) + "\n", encoding="utf-8")
 
 
-async def _sections(everybody: Everybody, url: str, asked: argparse.Namespace) -> AsyncIterator[str]:
-    rounds, jobs = asked.rounds, asked.jobs
-    if not asked.leases:
-        async for part in _work(everybody, rounds, jobs):
-            yield part
-    yield page.leases(await everybody.compare("extend", LEASES, rounds))
-    if "BullMQ for Node" in everybody.drivers:
-        with contextlib.suppress(Broken):
-            text = await everybody.drivers["BullMQ for Node"][1].text("script")
-            yield page.scripts(await asyncio.to_thread(scripts.compare, url, text))
+async def _sections(lineup: Lineup, options: argparse.Namespace) -> AsyncIterator[str]:
+    if not options.leases:
+        for operation, title, text in (
+            ("enqueue", "Enqueue", page.ENQUEUE),
+            ("drain", "Drain", page.DRAIN),
+            ("flows", "Enqueue flows", page.FLOWS),
+            ("drain_flows", "Drain flows", page.DRAIN_FLOWS),
+        ):
+            contenders = await lineup.compare(operation, options.jobs, options.rounds)
+            yield page.rates(title, text, contenders, memory=operation == "drain")
+    rounds = options.rounds * _LEASE_ROUNDS
+    yield page.leases(await lineup.compare("extend", LEASES, rounds), rounds)
+    if bullmq := lineup.drivers.get("BullMQ for Node"):
+        with contextlib.suppress(Broken):  # the tables above report it
+            text = await bullmq.text("script")
+            yield page.scripts(await asyncio.to_thread(scripts.compare, lineup.conn.url, text))
 
 
-async def _work(everybody: Everybody, rounds: int, jobs: int) -> AsyncIterator[str]:
-    slow = f"Who is slower than {SLOW:,} a second is given a fifth of them."
-    question = f"How fast do {jobs:,} jobs get in, by the call that takes most of them at once? {slow}"
-    yield page.rates("Enqueue", question, await everybody.compare("enqueue", jobs, rounds))
-    question = f"How fast are {jobs:,} waiting jobs worked off? {slow}"
-    yield page.rates("Drain", question, await everybody.compare("drain", jobs, rounds))
-    question = "How fast do flows get in, parents with ten children each, by the call for many of them?"
-    yield page.rates("Flows", question, _there(await everybody.compare("flows", jobs, rounds)))
-    question = "How fast are they worked off, counted in jobs?"
-    yield page.rates("Flows, drained", question, _there(await everybody.compare("drain_flows", jobs, rounds)))
+async def _machine(url: str) -> str:
+    described = (await machine(url)).replace("a unix socket", "loopback TCP")
+    return described.replace(f"Python {platform.python_version()}", f"Python {interpreter().version}")
 
 
-def _there(results: Sequence[Result]) -> list[Result]:
-    """Those who can do it at all: few know flows."""
-    return [result for result in results if not result.absent]
-
-
-@contextlib.asynccontextmanager
-async def _server(
-    kind: Kind,
-) -> AsyncIterator[tuple[str, contextlib.AbstractAsyncContextManager[emq.Connector | None]]]:
-    """A fresh server on a port of loopback, which every client can dial; it keeps nothing on disk.
-
-    With its address comes a connector for native commands, or None where no compiler makes them.
-    """
+@contextlib.contextmanager
+def _server(kind: Kind) -> Iterator[str]:
+    """Run a server on loopback TCP, without persistence and with the native module if it compiles. Yield its URL."""
     (port,) = free_ports(1)
-    folder = Path(tempfile.mkdtemp(prefix="emq-peers-"))
-    options = ("--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no")
-    module = folder / "emq.so"
-    with contextlib.suppress(NoNative):
-        compile_module(module)
-        options += ("--loadmodule", str(module))
-    server = ServerProcess(kind, folder / "s", *options).start()
-    url = f"redis://127.0.0.1:{port}/0"
-    try:
-        yield url, emq.connect(url, wire=6) if module.exists() else contextlib.nullcontext()
-    finally:
-        server.stop()
-        shutil.rmtree(folder, ignore_errors=True)
+    with tempfile.TemporaryDirectory(prefix="emq-peers-") as folder:
+        options = ["--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no"]
+        module = Path(folder, "emq.so")
+        with contextlib.suppress(NoNative):
+            compile_module(module)
+            options += ["--loadmodule", str(module)]
+        server = ServerProcess(kind, Path(folder, "s"), *options).start()
+        try:
+            yield f"redis://127.0.0.1:{port}/0"
+        finally:
+            server.stop()
 
 
-def _asked() -> argparse.Namespace:
+def _options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m bench.peers", description=__doc__)
-    parser.add_argument("--rounds", type=int, default=5, help="turns of each contender")
-    parser.add_argument("--jobs", type=int, default=JOBS, help="jobs of a turn")
-    parser.add_argument("--only", nargs="*", metavar="PEER", help="sections of pins.toml; all by default")
-    parser.add_argument("--leases", action="store_true", help="only how long it takes to keep leases")
+    names = [peer.pins for peer in PEERS]
+    parser.add_argument("--rounds", type=int, default=5, help="runs of each contender")
+    parser.add_argument("--jobs", type=int, default=JOBS, help="the most jobs in a run")
+    parser.add_argument("--only", nargs="*", choices=names, metavar="PEER", help=f"any of {', '.join(names)}")
+    parser.add_argument("--leases", action="store_true", help="measure only lease extension")
     parser.add_argument("--server", type=Kind, default=Kind.VALKEY, choices=[Kind.VALKEY, Kind.REDIS7])
-    parser.add_argument(
-        "--no-write", dest="write", action="store_false", help="print, and leave the page alone"
-    )
-    return parser.parse_args()
+    parser.add_argument("--no-write", dest="write", action="store_false", help="only print the results")
+    options = parser.parse_args()
+    if options.rounds < 1 or options.jobs < 1:
+        parser.error("--rounds and --jobs must be at least 1")
+    if options.jobs > WARM_UP:
+        options.jobs -= options.jobs % WARM_UP
+    return options
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""A peer's own process, asked over JSON lines: `{"do": "drain", "jobs": 10000}` -> `{"seconds": 1.9}`.
+"""Talks to a library's driver process in JSON lines: `{"do": "drain", "jobs": 10000}` -> `{"seconds": 1.9}`.
 
-The process lives through the whole run, so its start is never measured. It answers `{"missing": "..."}` to a verb
-that its library does not have, and `{"error": "..."}` when something broke.
+The process lasts for the whole benchmark, so its startup is never measured. It replies `{"missing": "..."}` to an
+operation that its library lacks, and `{"error": "..."}` to one that failed.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ ANSWER_S = 300.0
 
 
 class Missing(Exception):
-    """The peer has no such thing."""
+    """The library lacks this operation."""
 
 
 class Broken(Exception):
-    """The peer's process failed; the text says what it said."""
+    """The driver failed or exited."""
 
 
 class Driver:
-    """Starts with `async with`, and ends with it.
+    """A driver process that runs for the duration of an `async with` block.
 
     Args:
         url: of the server, ``redis://127.0.0.1:port/0``.
@@ -39,7 +39,7 @@ class Driver:
         self._url = url
         self._log = log
         self._process: asyncio.subprocess.Process | None = None
-        self._given_up = ""
+        self._timed_out = ""
 
     async def __aenter__(self) -> Driver:
         pipe = asyncio.subprocess.PIPE
@@ -61,40 +61,40 @@ class Driver:
             self._process.kill()
             await self._process.wait()
 
-    async def seconds(self, verb: str, jobs: int) -> float:
-        """How long ``jobs`` took, by the peer's own clock.
+    async def seconds(self, operation: str, jobs: int) -> float:
+        """Run an operation on ``jobs`` jobs, and return the seconds that the driver measured.
 
         Raises:
-            Missing, Broken: as their names say.
+            Missing, Broken: the library lacks the operation, or it failed.
         """
-        return float((await self._ask(verb, jobs))["seconds"])
+        return float((await self._ask(operation, jobs))["seconds"])
 
-    async def text(self, verb: str) -> str:
-        """What the peer has to say to a question without figures.
+    async def text(self, operation: str) -> str:
+        """Run an operation that returns text.
 
         Raises:
-            Missing, Broken: as their names say.
+            Missing, Broken: the library lacks the operation, or it failed.
         """
-        return str((await self._ask(verb, 0))["text"])
+        return str((await self._ask(operation, 0))["text"])
 
-    async def _ask(self, verb: str, jobs: int) -> dict[str, Any]:
+    async def _ask(self, operation: str, jobs: int) -> dict[str, Any]:
         process = self._process
         if process is None or process.stdin is None or process.stdout is None:
-            raise Broken("it was not started")
-        if self._given_up:
-            raise Broken(self._given_up)
+            raise Broken("the driver was not started")
+        if self._timed_out:
+            raise Broken(self._timed_out)
         try:
-            process.stdin.write(json.dumps({"do": verb, "jobs": jobs}).encode() + b"\n")
+            process.stdin.write(json.dumps({"do": operation, "jobs": jobs}).encode() + b"\n")
             await process.stdin.drain()
             line = await asyncio.wait_for(process.stdout.readline(), ANSWER_S)
         except TimeoutError as error:
             process.kill()
-            self._given_up = f"no answer to `{verb}` in {ANSWER_S:.0f} s"
-            raise Broken(self._given_up) from error
-        except (OSError, RuntimeError) as error:  # uvloop says it in the second way
-            raise Broken(self._last_words()) from error
+            self._timed_out = f"no answer to `{operation}` in {ANSWER_S:.0f} s"
+            raise Broken(self._timed_out) from error
+        except (OSError, RuntimeError) as error:  # uvloop raises RuntimeError
+            raise Broken(self._exit_message()) from error
         if not line:
-            raise Broken(self._last_words())
+            raise Broken(self._exit_message())
         answer: dict[str, Any] = json.loads(line)
         if "missing" in answer:
             raise Missing(answer["missing"])
@@ -102,6 +102,6 @@ class Driver:
             raise Broken(answer["error"])
         return answer
 
-    def _last_words(self) -> str:
-        said = self._log.read_text(errors="replace").strip().splitlines()
-        return f"it ended: {said[-1] if said else 'without a word'}"
+    def _exit_message(self) -> str:
+        lines = self._log.read_text(errors="replace").strip().splitlines()
+        return f"the driver exited: {lines[-1] if lines else 'no output'}"

@@ -1,4 +1,4 @@
-"""Each peer in an environment of its own, exactly as pins.toml says, below bench/.peers, which git ignores."""
+"""Installs each library from pins.toml into its own environment under bench/.peers."""
 
 from __future__ import annotations
 
@@ -13,18 +13,19 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from bench.peers.roster import Peer
+from bench.peers.roster import EMQ, Peer
 
 DRIVERS = Path(__file__).with_name("drivers")
-HOME = Path(__file__).parents[1] / ".peers"
-# Names a Python for the peers that the one running this is too old for.
+ROOT = Path(__file__).parents[2]
+HOME = ROOT / "bench" / ".peers"
 PYTHON = "PEERS_PYTHON"
+"""The environment variable that selects the interpreter of every Python driver."""
 
 _INSTALL_S = 600
 
 
 class NotInstalled(Exception):
-    """A peer cannot be had on this machine; the text says why."""
+    """A library cannot be installed on this machine."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,15 +34,45 @@ class Program:
 
     Attributes:
         words: the program and its arguments, without the server's address.
-        env: variables it needs beside those of this process.
+        env: variables to add to its environment.
     """
 
     words: tuple[str, ...]
     env: dict[str, str]
 
 
+@dataclass(frozen=True, slots=True)
+class Interpreter:
+    """A Python executable and its version."""
+
+    program: str
+    version: str
+
+    @property
+    def release(self) -> tuple[int, ...]:
+        """The major and minor version."""
+        return tuple(map(int, self.version.split(".")[:2]))
+
+
+@cache
+def interpreter() -> Interpreter:
+    """Return the Python for all drivers: ``PEERS_PYTHON``, else the first that is 3.12 or later, else this one.
+
+    Raises:
+        NotInstalled: that interpreter cannot create virtual environments.
+    """
+    if PYTHON not in os.environ:
+        for found in map(_probe, _candidates()):
+            if found is not None and found.release >= (3, 12):
+                return found
+    program = os.environ.get(PYTHON, sys.executable)
+    if (found := _probe(program)) is None:
+        raise NotInstalled(f"{PYTHON} must be a Python with venv and ensurepip, not {program!r}")
+    return found
+
+
 def install(peer: Peer) -> Program:
-    """Install a peer unless that was done before.
+    """Install a peer unless it is already installed.
 
     Raises:
         NotInstalled: its runtime is missing, or a package could not be installed.
@@ -54,7 +85,7 @@ def install(peer: Peer) -> Program:
 
 
 def version(peer: Peer) -> str:
-    """The pinned version of a peer's own package."""
+    """Return the pinned version of a peer's own package."""
     pins = _pins()[peer.pins]
     first: str = pins.get("npm", pins.get("pypi"))[0]
     return first.replace("==", "@").rpartition("@")[2]
@@ -66,57 +97,59 @@ def _pins() -> dict[str, Any]:
 
 
 def _python(peer: Peer, folder: Path, packages: list[str], oldest: tuple[int, ...]) -> Program:
-    program = folder / "bin" / "python"
-    if not _is_there(folder, packages):
+    python = interpreter()
+    if python.release < oldest:
+        raise NotInstalled(f"it needs Python {oldest[0]}.{oldest[1]} or later; set {PYTHON} to one")
+    program, contents = folder / "bin" / "python", [python.version, *packages]
+    if not _is_installed(folder, contents):
         shutil.rmtree(folder, ignore_errors=True)
-        _run(_pythons(oldest), "-m", "venv", str(folder))
+        _run(python.program, "-m", "venv", str(folder))
         _run(str(program), "-m", "pip", "install", "-q", "--no-deps", *packages)
-        _is_now_there(folder, packages)
-    return Program((str(program), str(DRIVERS / peer.driver)), {})
+        _mark_installed(folder, contents)
+    # emq itself is imported from this checkout.
+    return Program(
+        (str(program), str(DRIVERS / peer.driver)), {"PYTHONPATH": str(ROOT)} if peer is EMQ else {}
+    )
 
 
 def _node(peer: Peer, folder: Path, packages: list[str]) -> Program:
     if not (shutil.which("node") and shutil.which("npm")):
-        raise NotInstalled("Node.js with npm is not on this machine")
-    if not _is_there(folder, packages):
+        raise NotInstalled("Node.js with npm is not installed")
+    if not _is_installed(folder, packages):
         shutil.rmtree(folder, ignore_errors=True)
         folder.mkdir(parents=True)
         (folder / "package.json").write_text("{}")
         _run("npm", "install", "--prefix", str(folder), "--no-audit", "--no-fund", *packages)
-        _is_now_there(folder, packages)
+        _mark_installed(folder, packages)
     return Program(("node", str(DRIVERS / peer.driver)), {"NODE_PATH": str(folder / "node_modules")})
 
 
-def _is_there(folder: Path, packages: list[str]) -> bool:
+def _is_installed(folder: Path, packages: list[str]) -> bool:
     mark = folder / "installed"
     return mark.exists() and mark.read_text() == "\n".join(packages)
 
 
-def _is_now_there(folder: Path, packages: list[str]) -> None:
+def _mark_installed(folder: Path, packages: list[str]) -> None:
     (folder / "installed").write_text("\n".join(packages))
 
 
-def _pythons(oldest: tuple[int, ...]) -> str:
-    """A Python that is new enough: this one, else the one that is named, else one beside it or on PATH."""
-    if sys.version_info >= oldest:
-        return sys.executable
-    wanted = ".".join(map(str, oldest))
-    test = f"import sys, venv, ensurepip; sys.exit(sys.version_info < {oldest})"
-    for program in _candidates(oldest):
-        if subprocess.run([program, "-c", test], capture_output=True, check=False).returncode == 0:
-            return program
-    raise NotInstalled(f"it needs Python {wanted} or newer, and none was found; {PYTHON} may name one")
-
-
-def _candidates(oldest: tuple[int, ...]) -> Iterator[str]:
-    if PYTHON in os.environ:
-        yield os.environ[PYTHON]
-    names = [f"python3.{minor}" for minor in range(oldest[1], oldest[1] + 4)]
-    for name in names:
+def _candidates() -> Iterator[str]:
+    yield sys.executable
+    for name in ("python3.12", "python3.13", "python3.14"):
         if found := shutil.which(name):
             yield found
-        # Version managers keep one folder for each version.
+        # Version managers keep one directory for each version.
         yield from map(str, sorted(Path(sys.base_prefix).parent.glob(f"*/bin/{name}")))
+
+
+def _probe(program: str) -> Interpreter | None:
+    """Return the interpreter at ``program``, if it runs and can create virtual environments."""
+    code = "import ensurepip, platform, venv; print(platform.python_version())"
+    try:
+        done = subprocess.run([program, "-c", code], capture_output=True, text=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        return None
+    return Interpreter(program, done.stdout.strip())
 
 
 def _run(*words: str) -> None:

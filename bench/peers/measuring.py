@@ -1,159 +1,152 @@
-"""The same work for everybody, in turns, on one server that is emptied before each turn."""
+"""Runs the contenders of each comparison in turn, on one server that is emptied before every run."""
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import statistics
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 import emq
+from bench import floor
 from bench.peers.driver import Broken, Driver, Missing
 from bench.peers.installing import HOME, NotInstalled, install
-from bench.peers.ours import Ours
-from bench.peers.roster import Peer
-from bench.queue import nothing
+from bench.peers.roster import EMQ, Peer
+from bench.queue import PAYLOAD
 
-# Enqueue, drain and extend so many jobs.
-JOBS = 10_000
+JOBS = 20_000
 LEASES = 1_000
-# Whoever is slower than this, in jobs a second, is given a fifth of the jobs, or a run would take an hour.
-SLOW = 5_000
-_WARM_UP = 1_000
 
-Seconds = Callable[[int], Awaitable[float]]
+RUN_S = 1.5
+"""A slow contender gets only as many jobs as it handles in about this time."""
+
+WARM_UP = 1_000
+"""The jobs of the first run. Later runs have a multiple of this, because drivers enqueue by the thousand."""
+
+RAW, TASKS = "emq, raw payloads", "emq, typed tasks"
+
+# For each operation, emq's variants and their operations in drivers/drive_emq.py.
+_VARIANTS = {
+    "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks"},
+    "drain": {RAW: "drain", TASKS: "drain_tasks", "emq, batch handler": "drain_batches"},
+    "flows": {RAW: "flows"},
+    "drain_flows": {RAW: "drain_flows"},
+    "extend": {
+        "emq, Lua script": "extend",
+        "emq, native, first extension": "extend_native",
+        "emq, native, later extensions": "extend_native_again",
+    },
+}
+_BASELINES = {"enqueue": floor.enqueue_rate, "drain": floor.drain_rate}
 
 
 @dataclass(slots=True)
 class Contender:
-    """Somebody who can do a piece of work.
+    """One row of a table, and its measurements.
 
     Attributes:
-        name: as it stands in the table.
-        work: so many jobs -> seconds.
-        peer: None for emq and the floor.
+        name: the row's label.
+        run: takes a number of jobs and returns the seconds that they took.
+        jobs: the jobs in each run.
+        times_s: the seconds of each run.
+        memory: the bytes that each run left on the server.
+        error: why there is no result, if there is none.
     """
 
     name: str
-    work: Seconds
-    peer: Peer | None = None
-
-
-@dataclass(slots=True)
-class Result:
-    """What came of a contender.
-
-    Attributes:
-        jobs: how many at once.
-        rounds: seconds of each turn.
-        absent: why there is no figure; empty when there is one.
-    """
-
-    contender: Contender
-    jobs: int
-    rounds: list[float] = field(default_factory=list)
-    absent: str = ""
+    run: Callable[[int], Awaitable[float]]
+    jobs: int = 0
+    times_s: list[float] = field(default_factory=list)
+    memory: list[int] = field(default_factory=list)
+    error: Missing | Broken | None = None
 
     @property
     def seconds(self) -> float:
-        """The median turn."""
-        return statistics.median(self.rounds)
+        """The duration of the median run."""
+        return statistics.median(self.times_s)
 
     @property
     def rate(self) -> float:
-        """Jobs a second in the median turn."""
+        """Jobs per second in the median run."""
         return self.jobs / self.seconds
+
+    @property
+    def bytes_per_job(self) -> float:
+        """The server memory that a job left behind in the median run."""
+        return max(0, statistics.median(self.memory)) / self.jobs
 
 
 @dataclass(frozen=True, slots=True)
-class Everybody:
-    """Everybody who takes part, with a process each, and why others do not.
+class Lineup:
+    """The libraries that take part, each with its running driver.
 
     Attributes:
-        conn: emq's, by scripts.
-        native: emq's, by native commands; None where nothing compiles them.
+        conn: empties the server and reads its memory use.
+        drivers: by library name.
+        absent: why a library could not be installed, by name.
     """
 
     conn: emq.Connector
-    native: emq.Connector | None
-    drivers: dict[str, tuple[Peer, Driver]]
-    absent: dict[str, str]
+    drivers: dict[str, Driver] = field(default_factory=dict)
+    absent: dict[str, str] = field(default_factory=dict)
 
-    def contenders(self, verb: str) -> list[Contender]:
-        """Those who may know how to do ``verb``: emq's own first."""
-
-        def of(driver: Driver) -> Seconds:
-            return lambda jobs: driver.seconds(verb, jobs)
-
-        ours = _ours(Ours(self.conn))[verb]
-        if verb == "extend" and self.native is not None:
-            ours += _natively(Ours(self.native))
-        return ours + [Contender(peer.name, of(driver), peer) for peer, driver in self.drivers.values()]
-
-    async def compare(self, verb: str, jobs: int, rounds: int) -> list[Result]:
-        """Let everybody do ``verb`` in turn; the first turn warms up and shows who cannot."""
-        results = [await self._warmed_up(each, jobs) for each in self.contenders(verb)]
+    async def compare(self, operation: str, jobs: int, rounds: int) -> list[Contender]:
+        """Warm up every contender, then run them in turn ``rounds`` times."""
+        contenders = self._contenders(operation)
+        for contender in contenders:
+            contender.jobs = min(jobs, WARM_UP)
+            await self._measure(contender)
+            if contender.error is None:
+                thousands = max(1, round(contender.rate * RUN_S / WARM_UP))
+                contender.jobs, contender.times_s, contender.memory = min(jobs, thousands * WARM_UP), [], []
         for _ in range(rounds):
-            for result in results:
-                if not result.absent:
-                    await self._turn(result, result.jobs, result.rounds)
-        return results
+            for contender in contenders:
+                if contender.error is None:
+                    await self._measure(contender)
+        return contenders
 
-    async def _warmed_up(self, contender: Contender, jobs: int) -> Result:
-        warm: list[float] = []
-        result = Result(contender, jobs)
-        await self._turn(result, min(_WARM_UP, jobs), warm)
-        if warm and min(_WARM_UP, jobs) / warm[0] < SLOW and jobs > _WARM_UP:
-            result.jobs = jobs // 5
-        return result
+    def _contenders(self, operation: str) -> list[Contender]:
+        contenders = (
+            [Contender("Baseline", partial(self._baseline, operation))] if operation in _BASELINES else []
+        )
+        for library, driver in self.drivers.items():
+            variants = _VARIANTS[operation] if library == EMQ.name else {library: operation}
+            contenders += [Contender(name, partial(driver.seconds, one)) for name, one in variants.items()]
+        return contenders
 
-    async def _turn(self, result: Result, jobs: int, seconds: list[float]) -> None:
-        await self.conn.command("FLUSHALL")
+    async def _baseline(self, operation: str, jobs: int) -> float:
+        return jobs / await asyncio.to_thread(_BASELINES[operation], self.conn.url, "bench", jobs, PAYLOAD)
+
+    async def _measure(self, contender: Contender) -> None:
+        await self.conn.command("FLUSHALL", "SYNC")
+        before = await self._used_memory()
         try:
-            seconds.append(await result.contender.work(jobs))
+            contender.times_s.append(await contender.run(contender.jobs))
         except (Missing, Broken) as error:
-            result.absent = str(error)
+            contender.error = error
+        contender.memory.append(await self._used_memory() - before)
 
-
-def _ours(ours: Ours) -> dict[str, list[Contender]]:
-    return {
-        "enqueue": [
-            Contender("the server's limit: bytes packed beforehand", ours.floor),
-            Contender("emq `enqueue_many`", ours.enqueue),
-            Contender("emq `enqueue_many`, item by item", lambda jobs: ours.enqueue(jobs, chunk=1)),
-        ],
-        "drain": [
-            Contender("emq `Worker`, a handler for a batch", lambda jobs: ours.drain(jobs, batch=nothing)),
-            Contender("emq `Worker`, a handler for each job", lambda jobs: ours.drain(jobs, handler=nothing)),
-        ],
-        "flows": [Contender("emq `flows.enqueue_many`", ours.flows)],
-        "drain_flows": [Contender("emq `Worker`, a handler for a batch", ours.drain_flows)],
-        "extend": [Contender("emq `extend_locks`", ours.extend)],
-    }
-
-
-def _natively(ours: Ours) -> list[Contender]:
-    name = "emq `extend_locks`, native commands"
-    return [
-        Contender(f"{name}, first after a claim", ours.extend),
-        Contender(f"{name}, from then on", lambda jobs: ours.extend(jobs, beats_before=1)),
-    ]
+    async def _used_memory(self) -> int:
+        lines = (await self.conn.command("INFO", "memory")).decode().splitlines()
+        return next(int(line.partition(":")[2]) for line in lines if line.startswith("used_memory:"))
 
 
 @contextlib.asynccontextmanager
-async def gathered(
-    conn: emq.Connector, native: emq.Connector | None, url: str, peers: Sequence[Peer]
-) -> AsyncIterator[Everybody]:
-    """Install the peers and start their drivers; whoever cannot be installed is left out, with the reason."""
-    everybody = Everybody(conn, native, {}, {})
+async def started(conn: emq.Connector, peers: Sequence[Peer]) -> AsyncIterator[Lineup]:
+    """Install emq's dependencies and the peers, and start their drivers. Skip a peer that cannot be installed."""
+    lineup = Lineup(conn)
     async with contextlib.AsyncExitStack() as stack:
-        for peer in peers:
+        for peer in (EMQ, *peers):
             print(f"{peer.name} ...", flush=True)
             try:
                 program = install(peer)
             except NotInstalled as error:
-                everybody.absent[peer.name] = str(error)
+                if peer is EMQ:
+                    raise
+                lineup.absent[peer.name] = str(error)
                 continue
-            driver = Driver(program, url, HOME / f"{peer.pins}.log")
-            everybody.drivers[peer.name] = peer, await stack.enter_async_context(driver)
-        yield everybody
+            driver = Driver(program, conn.url, HOME / f"{peer.pins}.log")
+            lineup.drivers[peer.name] = await stack.enter_async_context(driver)
+        yield lineup

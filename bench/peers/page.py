@@ -1,114 +1,129 @@
-"""bench/peers.md: the question, the machine, the figures, and what each of them buys."""
+"""Formats the sections of bench/peers.md."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
+from bench.peers.driver import Broken, Missing
 from bench.peers.installing import version
-from bench.peers.measuring import LEASES, Result
-from bench.peers.roster import EMQ, Peer, Promises
+from bench.peers.measuring import LEASES, RAW, RUN_S, TASKS, Contender
+from bench.peers.roster import EMQ, PEERS, Peer
 from bench.peers.scripts import Extension
 
-HEAD = """# Beside other queues
+HEAD = """# emq compared with other job queues
 
-How does emq compare with other job queues that stand on Redis? Written by `make bench-peers`; run it again to check.
+Measured on {machine}. This command wrote the page:
 
-Everybody does the same work in one run, in turns, on one server of the bench's own that keeps nothing on disk, over
-loopback TCP, with payloads of 100 bytes and a handler that does nothing, in one process, with hiredis and uvloop
-where the library can use them. The server is emptied before each turn. A figure is the median of {rounds} turns;
-only the ratios mean anything on another machine. A driver of each peer, in bench/peers/drivers, uses its best call
-and setting; an emq drain is timed from the worker's start to the last settlement, a peer's from its first job to its
-last, so that its start is not counted.
+```sh
+{command}
+```
+
+## Method
+
+- The libraries take turns on one server without persistence, which is emptied before each run. A result is the median
+  of {rounds} runs after a warm-up. Only the ratios carry over to another machine.
+- Each library runs in one process of its own, with hiredis and uvloop if it supports them. All Python libraries use
+  the same interpreter. ArdiQ and BlitzQ need 3.12; `PEERS_PYTHON` selects one.
+- Payloads are 100 bytes, and the handler only counts its calls. Real handlers narrow the differences.
+- emq has its default options. The other libraries have the [settings](#settings) listed below.
+- Typed tasks (`@emq.task`) encode and check their arguments, so compare that row with task frameworks.
+- The baseline sends emq's own batched script calls, packed in advance, over a bare socket. It shows the rate at
+  which the server runs them when the client costs nothing.
+- A slow library gets only as many jobs as it handles in about {run_s} s.
 """
 
+ENQUEUE = (
+    "Each library uses its bulk call if it has one. The time includes creating ids and encoding payloads."
+)
+DRAIN = """One worker processes a full queue, timed from the first handler call to the last. There is one call per job,
+except in the batch handler's row. The last column is the server memory still in use afterwards: emq keeps a marker for
+each completed job for five minutes (`remember_ms`), so that enqueueing it again is a duplicate."""
+FLOWS = "A flow is a parent with ten children. Both count as jobs."
+DRAIN_FLOWS = "One worker processes the same flows, with one handler call per job."
 
-def rates(title: str, question: str, results: Sequence[Result]) -> str:
-    """Jobs a second, against the first contender and against the first of emq's that is no floor."""
-    base, ours = results[0], next(result for result in results if result.contender.name.startswith("emq"))
-    lines = [
-        f"## {title}",
-        "",
-        question,
-        "",
-        f"| | jobs/s | of the first line | {ours.contender.name} is so many times as fast |",
-        "|---|---:|---:|---:|",
+
+def head(machine: str, command: str, rounds: int) -> str:
+    """Return the title and the method."""
+    return HEAD.format(machine=machine, command=command, rounds=rounds, run_s=RUN_S)
+
+
+def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: bool = False) -> str:
+    """Return a table of jobs per second, fastest first, with emq's rates divided by each."""
+    measured = sorted((one for one in contenders if one.error is None), key=lambda one: -one.rate)
+    ours = [one for name in (RAW, TASKS) for one in measured if one.name == name]
+    columns = ["Jobs per run", "Jobs/s", "Range", *(f"{one.name} ÷ this" for one in ours)]
+    rows = [
+        [
+            one.name,
+            f"{one.jobs:,}",
+            _rounded(one.rate),
+            f"{_rounded(one.jobs / max(one.times_s))} to {_rounded(one.jobs / min(one.times_s))}",
+            *("" if our is one else f"{our.rate / one.rate:.2f}" for our in ours),
+            *([f"{one.bytes_per_job:.0f}"] if memory else []),
+        ]
+        for one in measured
     ]
-    for result in sorted(results[1:], key=_slowest_last):
-        lines.append(_rate(result, base, ours))
-    lines.insert(6, _rate(base, base, ours))
-    return "\n".join(lines)
+    table = _table([*columns, *(["Bytes left per job"] if memory else [])], rows)
+    return _section(title, text, table, *_failures(contenders))
 
 
-def leases(results: Sequence[Result]) -> str:
-    """Milliseconds for a call that extends many leases."""
-    there = [result for result in results if not result.absent]
-    lines = [
-        "## Leases",
-        "",
-        f"How long does it take to keep {LEASES:,} jobs that are held, by the library's own call?",
-        "",
-        "| | ms | of emq's |",
-        "|---|---:|---:|",
+def leases(contenders: Sequence[Contender], rounds: int) -> str:
+    """Return a table of the milliseconds that extending many leases takes."""
+    measured = sorted((one for one in contenders if one.error is None), key=lambda one: one.seconds)
+    text = (
+        f"The time to extend {LEASES:,} leases through the library's own call, as the median of {rounds} runs.\n"
+        "[Native commands](../docs/native.md) need a server module. Their first extension writes to each job.\n"
+        "pydocket does not check that the worker still owns the jobs."
+    )
+    table = _table(["ms"], [[one.name, f"{one.seconds * 1000:.2f}"] for one in measured])
+    without = ", ".join(one.name for one in contenders if isinstance(one.error, Missing))
+    notes = [f"These have no such call: {without}."] if without else []
+    return _section("Lease extension", text, table, *notes, *_failures(contenders))
+
+
+def scripts(extensions: Sequence[Extension]) -> str:
+    """Return a table that compares emq's extension script with BullMQ's."""
+    text = (
+        "One call of emq's `extend_locks.lua` and of BullMQ's `extendLocks`, over a bare socket. BullMQ stores each\n"
+        "lock in a key with a TTL; emq stores all leases in one sorted set. The ratio is the median of paired calls."
+    )
+    rows = [
+        [f"{one.leases:,} leases", f"{one.emq:.3f}", f"{one.bullmq:.3f}", f"{one.ratio:.2f}"]
+        for one in extensions
     ]
-    for result in there:
-        lines.append(
-            f"| {_name(result)} | {result.seconds * 1000:.2f} | {result.seconds / there[0].seconds:.2f} |"
-        )
-    without = ", ".join(result.contender.name for result in results if result.absent)
-    return "\n".join([*lines, "", f"Without such a call: {without}."])
+    return _section("Extension scripts", text, _table(["emq, ms", "BullMQ, ms", "emq ÷ BullMQ"], rows))
 
 
-def scripts(found: Sequence[Extension]) -> str:
-    """The two scripts, call by call."""
-    lines = [
-        "## The scripts alone",
-        "",
-        "How long does the server take for one call of emq's `extend_locks.lua`, and of BullMQ's `extendLocks`, "
-        "from one bare connection? BullMQ's locks are string keys with a time to live, emq's one sorted set.",
-        "",
-        "| leases | emq, ms | BullMQ, ms | emq ÷ BullMQ |",
-        "|---:|---:|---:|---:|",
+def settings(peers: Sequence[Peer], absent: Mapping[str, str]) -> str:
+    """Return how each library was used, and why any was skipped."""
+    rows = [[peer.name, peer.enqueue, peer.worker] for peer in (EMQ, *peers) if peer.name not in absent]
+    skipped = [f"{name} was skipped: {reason}." for name, reason in absent.items()]
+    return _section("Settings", _table(["Enqueue", "Worker"], rows, "---"), *skipped)
+
+
+def guarantees() -> str:
+    """Return what each library guarantees, including those that were not measured."""
+    text = "The libraries do different amounts of work for a job. This table follows the source of the pinned versions."
+    columns = ["Result per item of a bulk call", "Duplicate id", "Recovery after a worker dies", "Fencing"]
+    rows = [
+        [peer.name if peer is EMQ else f"{peer.name} {version(peer)}", *peer.guarantees]
+        for peer in (EMQ, *PEERS)
     ]
-    lines += [
-        f"| {each.leases:,} | {each.emq:.3f} | {each.bullmq:.3f} | {each.ratio:.2f} |" for each in found
-    ]
-    return "\n".join(lines)
+    return _section("Guarantees", text, _table(columns, rows, "---"))
 
 
-def promises(peers: Sequence[Peer], absent: dict[str, str]) -> str:
-    """What each of them promises, how it was used, and who is missing."""
-    lines = [
-        "## What the figures buy",
-        "",
-        "| | a verdict per item of a bulk call | an id that is known | the job of a dead worker comes back by "
-        "| who lost a job is kept from settling it |",
-        "|---|---|---|---|---|",
-        _promise("emq", EMQ),
-        *(_promise(f"{peer.name} {version(peer)}", peer.promises) for peer in peers),
-        "",
-        "How each was used:",
-        "",
-        *(f"* {peer.name}: {peer.call}." for peer in peers),
-    ]
-    if absent:
-        lines += ["", "Left out:", "", *(f"* {name}: {why}." for name, why in absent.items())]
-    return "\n".join(lines)
+def _failures(contenders: Iterable[Contender]) -> list[str]:
+    return [f"{one.name} failed: {one.error}" for one in contenders if isinstance(one.error, Broken)]
 
 
-def _rate(result: Result, base: Result, ours: Result) -> str:
-    if result.absent:
-        return f"| {_name(result)} | failed: {result.absent} | | |"
-    of_base, times = result.rate / base.rate, ours.rate / result.rate
-    return f"| {_name(result)} | {result.rate:,.0f} | {of_base:.3f} | {times:.2f} |"
+def _rounded(rate: float) -> str:
+    return f"{float(f'{rate:.3g}'):,.0f}"
 
 
-def _name(result: Result) -> str:
-    return result.contender.name
+def _table(columns: Sequence[str], rows: Iterable[Sequence[str]], alignment: str = "---:") -> str:
+    lines = [["", *columns], ["---", *[alignment] * len(columns)], *rows]
+    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
 
-def _slowest_last(result: Result) -> float:
-    return 0.0 if result.absent else -result.rate
-
-
-def _promise(name: str, promised: Promises) -> str:
-    return f"| {name} | {promised.verdict} | {promised.dedup} | {promised.lease} | {promised.fencing} |"
+def _section(title: str, *paragraphs: str) -> str:
+    return "\n\n".join([f"## {title}", *paragraphs])

@@ -1,47 +1,56 @@
-"""Who is measured, and what each of them promises."""
+"""The libraries that are measured, their settings and their guarantees."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import NamedTuple
 
 
-@dataclass(frozen=True, slots=True)
-class Promises:
-    """What the figures buy; read in the sources of the pinned versions.
+class Guarantees(NamedTuple):
+    """What a library guarantees, according to the source of its pinned version.
 
     Attributes:
-        verdict: whether a bulk call says of each item what became of it.
-        dedup: what happens to an id that is known already.
-        lease: what brings the job of a dead worker back.
-        fencing: whether somebody who has lost a job can still settle it.
+        verdict: whether a bulk call returns a result for each item.
+        duplicate: what happens to a job whose id already exists.
+        recovery: how the job of a dead worker returns to the queue.
+        fencing: whether a worker that has lost a job is prevented from settling it.
     """
 
     verdict: str
-    dedup: str
-    lease: str
-    fencing: str
+    duplicate: str
+    recovery: str
+    fencing: str = "no"
 
 
 @dataclass(frozen=True, slots=True)
 class Peer:
-    """A job queue to be measured.
+    """A job queue to measure.
 
     Attributes:
-        name: as it stands in the tables.
-        pins: its section in pins.toml, and its folder.
+        name: its label in the tables.
+        pins: its section in pins.toml, and the directory that it is installed in.
         driver: its file in drivers/.
-        call: how jobs are enqueued and worked off there, for the notes.
+        enqueue, worker: how the driver uses it.
     """
 
     name: str
     pins: str
     driver: str
-    call: str
-    promises: Promises
+    enqueue: str
+    worker: str
+    guarantees: Guarantees
 
 
-EMQ = Promises(
-    "yes", "refused, and said so", "one deadline per job, extended in batches", "yes, by the attempt"
+_BULLMQ = Guarantees("no", "ignored silently", "a lock with a TTL per job", "by lock token")
+_IDLE = "idle time of a stream entry"
+
+EMQ = Peer(
+    "emq",
+    "emq-dependencies",
+    "drive_emq.py",
+    "`enqueue_many`, 1,000 per call",
+    "defaults",
+    Guarantees("yes", "ignored and reported", "a lease per job, extended in batches", "by fencing token"),
 )
 
 PEERS = (
@@ -49,105 +58,116 @@ PEERS = (
         "ArdiQ",
         "ardiq",
         "drive_ardiq.py",
-        "`enqueue_many`, 1,000 a call; 500 tasks at once",
-        Promises(
-            "no: its core knows, the call keeps it", "the old one stays", "idle time of a stream entry", "no"
-        ),
+        "`enqueue_many`, 1,000 per call",
+        "concurrency 500, prefetch 1,000",
+        Guarantees("no", "ignored", _IDLE),
     ),
     Peer(
         "BullMQ for Node",
         "bullmq-node",
         "drive_bullmq.cjs",
-        "`addBulk`, 1,000 a call; 100 jobs at once",
-        Promises("no", "silent", "a lock with a time to live per job", "yes, by the lock's token"),
+        "`addBulk`, 1,000 per call",
+        "concurrency 100",
+        _BULLMQ,
     ),
     Peer(
         "BullMQ for Python",
         "bullmq-python",
         "drive_bullmq.py",
-        "`addBulk`, 1,000 a call; 100 jobs at once",
-        Promises("no", "silent", "a lock with a time to live per job", "yes, by the lock's token"),
+        "`addBulk`, 1,000 per call",
+        "concurrency 100",
+        _BULLMQ,
     ),
     Peer(
         "BlitzQ",
         "blitzq",
         "drive_blitzq.py",
-        "`enqueue_many`, 1,000 a call, reliable mode; 500 tasks at once",
-        Promises("no", "none", "idle time of a stream entry, renewed by owner", "no"),
+        "`enqueue_many`, 1,000 per call",
+        "reliable mode, concurrency 500",
+        Guarantees("no", "not detected", f"{_IDLE}, renewed by its owner"),
     ),
     Peer(
         "bee-queue",
         "bee-queue",
         "drive_bee.cjs",
-        "`saveAll`, 1,000 a call; 100 jobs at once",
-        Promises("errors only", "the job's id becomes null", "a stall check per queue", "no"),
+        "`saveAll`, 1,000 per call",
+        "concurrency 100",
+        Guarantees("errors only", "the job's id becomes null", "a stall check per queue"),
     ),
     Peer(
         "pydocket",
         "pydocket",
         "drive_pydocket.py",
-        "`add_many`, 1,000 a pipeline; 100 tasks at once",
-        Promises("yes", "the old one stays, and it is said", "idle time of a stream entry, renewed", "no"),
+        "`add_many`, 1,000 per pipeline",
+        "concurrency 100",
+        Guarantees("yes", "ignored and reported", f"{_IDLE}, renewed"),
     ),
     Peer(
         "streaq",
         "streaq",
         "drive_streaq.py",
-        "`enqueue_many`, 1,000 a call; 100 tasks at once",
-        Promises("no", "the old one stays, silent", "idle time of a stream entry, renewed", "no"),
+        "`enqueue_many`, 1,000 per call",
+        "concurrency 100",
+        Guarantees("no", "ignored silently", f"{_IDLE}, renewed"),
     ),
     Peer(
         "rq",
         "rq",
         "drive_rq.py",
-        "`enqueue_many`, 1,000 a call; `SimpleWorker`, one job at a time",
-        Promises(
+        "`enqueue_many`, 1,000 per call",
+        "`SimpleWorker`, one job at a time",
+        Guarantees(
             "no",
-            "overwritten and queued twice; `unique` refuses, one by one",
-            "a heartbeat per job, with retries left; else it has failed",
-            "no",
+            "overwritten and queued twice; `unique` rejects single jobs",
+            "a heartbeat per job; it fails unless it has retries left",
         ),
     ),
     Peer(
         "saq",
         "saq",
         "drive_saq.py",
-        "no call for many: 100 `enqueue` at once; 100 jobs at once",
-        Promises("one by one", "refused, and said so", "a heartbeat per job, by update", "no"),
+        "100 concurrent `enqueue` calls",
+        "concurrency 100",
+        Guarantees("no bulk call", "ignored and reported", "a heartbeat per job, sent by updating it"),
     ),
     Peer(
         "arq",
         "arq",
         "drive_arq.py",
-        "no call for many: 100 `enqueue_job` at once; 100 jobs at once",
-        Promises("one by one", "refused, and said so", "a key with a time to live, not extended", "no"),
+        "100 concurrent `enqueue_job` calls",
+        "concurrency 100",
+        Guarantees("no bulk call", "ignored and reported", "a key with a TTL, not extended"),
     ),
     Peer(
-        "taskiq, Redis streams",
+        "taskiq (Redis streams)",
         "taskiq",
         "drive_taskiq.py",
-        "no call for many: 100 `kiq` at once; 100 tasks at once",
-        Promises("no", "none", "idle time of a stream entry, not renewed", "no"),
+        "100 concurrent `kiq` calls",
+        "concurrency 100",
+        Guarantees("no bulk call", "not detected", f"{_IDLE}, not renewed"),
     ),
     Peer(
         "dramatiq",
         "dramatiq",
         "drive_dramatiq.py",
-        "no call for many: one `send` after the other; 8 threads",
-        Promises("no", "none", "a heartbeat per worker", "no"),
+        "sequential `send` calls",
+        "8 threads",
+        Guarantees("no bulk call", "not detected", "a heartbeat per worker"),
     ),
     Peer(
         "huey",
         "huey",
         "drive_huey.py",
-        "no call for many: one call after the other; 4 threads",
-        Promises("no", "none", "none: a taken job is lost with its worker", "no"),
+        "sequential calls",
+        "4 threads",
+        Guarantees("no bulk call", "not detected", "none: the job is lost"),
     ),
     Peer(
         "Celery",
         "celery",
         "drive_celery.py",
-        "no call for many: one `apply_async` after the other; 8 threads",
-        Promises("no", "none", "a visibility timeout of an hour, not extended", "no"),
+        "sequential `apply_async` calls",
+        "8 threads",
+        Guarantees("no bulk call", "not detected", "a visibility timeout of one hour, not extended"),
     ),
 )

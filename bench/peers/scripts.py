@@ -1,4 +1,4 @@
-"""BullMQ's own script that extends locks against emq's, through one bare connection: the server's work alone."""
+"""Compares the server time of emq's lease extension script with that of BullMQ's."""
 
 from __future__ import annotations
 
@@ -7,20 +7,19 @@ import time
 from dataclasses import dataclass
 
 import emq
-from bench.floor import dial
-from emq.connection.resp import MORE, Word, pack, reader
+from bench.floor import BareConnection
+from emq.connection.resp import pack
 from emq.keys import Keyspace
-from emq.scripts import script
 
 SIZES = (10, 100, 1_000)
 ROUNDS = 60
-_TOKEN = "0c5a7a44-1f2b-4a5e-9f3c-6f2f1c7f9d10:0"  # noqa: S105  # as long as those that BullMQ makes
-_FIRST = 1_000_000  # BullMQ counts its jobs
+_TOKEN = "0c5a7a44-1f2b-4a5e-9f3c-6f2f1c7f9d10:0"  # noqa: S105  # as long as BullMQ's tokens
+_FIRST = 1_000_000  # BullMQ's job ids are sequential
 
 
 @dataclass(frozen=True, slots=True)
 class Extension:
-    """How long one call took to extend so many leases, in ms: medians, and the median of the turns' own ratios."""
+    """The median milliseconds of one call of each script, and the median ratio of paired calls."""
 
     leases: int
     emq: float
@@ -28,50 +27,24 @@ class Extension:
     ratio: float
 
 
-class Wire:
-    """Sends one command and waits for its reply."""
-
-    def __init__(self, url: str) -> None:
-        self._wire = dial(url)
-        self._reader = reader()
-
-    def ask(self, *words: Word) -> object:
-        """The reply to one command."""
-        return self.send(pack(words))
-
-    def send(self, packed: bytes) -> object:
-        """The reply to a command that was packed before."""
-        self._wire.sendall(packed)
-        while (reply := self._reader.gets()) is MORE:
-            self._reader.feed(self._wire.recv(1 << 20))
-        return reply
-
-    def close(self) -> None:
-        """Hang up."""
-        self._wire.close()
-
-
 def compare(url: str, bullmq: str) -> list[Extension]:
-    """Extend live leases by both scripts in turn.
+    """Extend leases with both scripts in turn.
 
     Args:
         bullmq: the text of its ``extendLocks``.
     """
-    wire = Wire(url)
-    try:
-        return [_at(wire, size, bullmq) for size in SIZES]
-    finally:
-        wire.close()
+    with BareConnection(url) as server:
+        return [_at(server, size, bullmq) for size in SIZES]
 
 
-def _at(wire: Wire, size: int, bullmq: str) -> Extension:
-    wire.ask("FLUSHALL")
-    calls = [_ours(wire, size), _theirs(wire, size, bullmq)]
+def _at(server: BareConnection, size: int, bullmq: str) -> Extension:
+    server.command("FLUSHALL")
+    calls = [_ours(server, size), _theirs(server, size, bullmq)]
     times: tuple[list[float], list[float]] = ([], [])
     for turn in range(-2, ROUNDS):  # the first two warm up
         for which in (0, 1) if turn % 2 else (1, 0):
             began = time.perf_counter()
-            reply = wire.send(calls[which])
+            (reply,) = server.exchange([calls[which]])
             took = (time.perf_counter() - began) * 1000
             if reply != []:
                 raise RuntimeError(f"leases were not extended: {reply!r:.200}")
@@ -82,34 +55,26 @@ def _at(wire: Wire, size: int, bullmq: str) -> Extension:
     return Extension(size, ours, theirs, statistics.median(ratios))
 
 
-def _ours(wire: Wire, size: int) -> bytes:
+def _ours(server: BareConnection, size: int) -> bytes:
     keys = Keyspace("bench")
     ids = [emq.mint("JOB") for _ in range(size)]
     for id in ids:
-        wire.ask("HSET", keys.job(id), "state", "active", "attempts", "1", "payload", "x" * 100)
-        wire.ask("ZADD", keys.active, 5, id)
-    extend = script("extend_locks")
-    wire.ask("SCRIPT", "LOAD", extend.text)
+        server.command("HSET", keys.job(id), "state", "active", "attempts", "1", "payload", "x" * 100)
+        server.command("ZADD", keys.active, 5, id)
     pairs = [word for id in ids for word in (id, "1")]
-    return pack(("EVALSHA", extend.sha, 2, keys.active, keys.base, 30_000, *pairs))
+    return pack(("EVALSHA", server.load("extend_locks"), 2, keys.active, keys.base, 30_000, *pairs))
 
 
-def _theirs(wire: Wire, size: int, text: str) -> bytes:
+def _theirs(server: BareConnection, size: int, text: str) -> bytes:
     ids = [str(_FIRST + at) for at in range(size)]
     for id in ids:
-        wire.ask("SET", f"bull:bench:{id}:lock", _TOKEN, "PX", 30_000)
-    sha = wire.ask("SCRIPT", "LOAD", text)
+        server.command("SET", f"bull:bench:{id}:lock", _TOKEN, "PX", 30_000)
+    sha = server.command("SCRIPT", "LOAD", text)
     words = _msgpack([_TOKEN] * size), _msgpack(ids)
-    return pack(("EVALSHA", _text(sha), 1, "bull:bench:stalled", "bull:bench:", *words, 30_000))
-
-
-def _text(reply: object) -> str:
-    if not isinstance(reply, bytes):
-        raise RuntimeError(f"the script was not taken: {reply!r:.200}")
-    return reply.decode()
+    return pack(("EVALSHA", sha, 1, "bull:bench:stalled", "bull:bench:", *words, 30_000))
 
 
 def _msgpack(words: list[str]) -> bytes:
-    """A list of short strings, as BullMQ sends it."""
+    """Encode a list of short strings as BullMQ does."""
     packed = [b"\xd9" + len(word).to_bytes(1, "big") + word.encode() for word in words]
     return b"\xdd" + len(words).to_bytes(4, "big") + b"".join(packed)

@@ -1,4 +1,4 @@
-"""The bench of other queues: what it installs is pinned, and its drivers keep to one protocol."""
+"""The benchmark of other queues: its pins, the driver protocol, the baselines and the tables."""
 
 from __future__ import annotations
 
@@ -9,10 +9,15 @@ from pathlib import Path
 
 import pytest
 
-from bench.peers import installing
+import emq
+from bench import floor
+from bench.peers import installing, page
 from bench.peers.driver import Broken, Driver, Missing
 from bench.peers.installing import DRIVERS, Program
-from bench.peers.roster import PEERS
+from bench.peers.measuring import RAW, TASKS, Contender, Lineup
+from bench.peers.roster import EMQ, PEERS
+from emq.keys import Keyspace
+from tests.servers import Kind
 
 PINS = tomllib.loads(Path(installing.__file__).with_name("pins.toml").read_text())
 EXACT = re.compile(r"[A-Za-z0-9._-]+==[^=@/:]+|[a-z0-9-]+@[0-9.]+")
@@ -52,7 +57,7 @@ def test_every_package_is_pinned_and_none_by_its_address():
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_driver_answers_seconds_and_says_what_it_lacks_and_what_broke(tmp_path):
+async def test_a_driver_reports_seconds_missing_operations_and_errors(tmp_path):
     # given
     (tmp_path / "drive.py").write_text(STUB)
     program = Program((sys.executable, str(tmp_path / "drive.py")), {"PYTHONPATH": str(DRIVERS)})
@@ -69,7 +74,7 @@ async def test_a_driver_answers_seconds_and_says_what_it_lacks_and_what_broke(tm
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_driver_that_ends_is_broken_and_its_last_words_are_told(tmp_path):
+async def test_a_driver_that_exits_reports_its_last_line_of_output(tmp_path):
     # given
     program = Program((sys.executable, "-c", "raise SystemExit('no such library')"), {})
 
@@ -77,3 +82,49 @@ async def test_a_driver_that_ends_is_broken_and_its_last_words_are_told(tmp_path
         # then
         with pytest.raises(Broken, match="no such library"):
             await driver.seconds("enqueue", 1)
+
+
+def test_the_baselines_enqueue_and_complete_every_job(valkey_url, queue):
+    keys = Keyspace(queue)
+    with floor.BareConnection(valkey_url) as server:
+        floor.drain_rate(valkey_url, queue, 650, b"x")
+        assert server.command("HGET", f"{keys.base}metrics:completed", "count") == b"650"
+
+        floor.enqueue_rate(valkey_url, queue, 650, b"x")
+        assert (server.command("ZCARD", keys.pending), server.command("ZCARD", keys.active)) == (650, 0)
+
+
+@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.parametrize("server_kind", [Kind.VALKEY])
+async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_server, tmp_path):
+    program = Program((sys.executable, str(DRIVERS / EMQ.driver)), {"PYTHONPATH": str(installing.ROOT)})
+    async with (
+        emq.connect(own_server.url) as conn,
+        Driver(program, own_server.url, tmp_path / "log") as driver,
+    ):
+        contenders = await Lineup(conn, {EMQ.name: driver}).compare("drain", jobs=50, rounds=1)
+
+    assert [(one.name, one.error, len(one.times_s)) for one in contenders] == [
+        (name, None, 1) for name in ("Baseline", RAW, TASKS, "emq, batch handler")
+    ]
+
+
+def test_a_table_is_sorted_by_median_rate_and_reports_failures():
+    async def unused(jobs):
+        raise NotImplementedError
+
+    contenders = [
+        Contender("slow", unused, 1_000, [4.0, 1.0, 2.0], [0, 0, 0]),
+        Contender(RAW, unused, 2_000, [1.0], [460_000]),
+        Contender("lacking", unused, error=Missing()),
+        Contender("broken", unused, error=Broken("no server")),
+    ]
+
+    lines = page.rates("Drain", "", contenders, memory=True).splitlines()
+
+    assert lines[-4:] == [
+        f"| {RAW} | 2,000 | 2,000 | 2,000 to 2,000 |  | 230 |",
+        "| slow | 1,000 | 500 | 250 to 1,000 | 4.00 | 0 |",
+        "",
+        "broken failed: no server",
+    ]

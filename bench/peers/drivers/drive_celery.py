@@ -1,4 +1,4 @@
-"""Celery: tasks are sent one by one, since it has no call for many; no results, a pool of threads."""
+"""Celery: tasks are sent one by one, because it has no bulk call; no results, a pool of threads."""
 
 from __future__ import annotations
 

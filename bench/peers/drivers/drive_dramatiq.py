@@ -1,4 +1,4 @@
-"""dramatiq: messages are enqueued one by one, since it has no call for many; no middleware but retries."""
+"""dramatiq: messages are enqueued one by one, because it has no bulk call; no middleware but retries."""
 
 from __future__ import annotations
 

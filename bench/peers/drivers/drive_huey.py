@@ -1,4 +1,4 @@
-"""huey: tasks are enqueued one by one, since it has no call for many; results are not kept."""
+"""huey: tasks are enqueued one by one, because it has no bulk call; results are not kept."""
 
 from __future__ import annotations
 

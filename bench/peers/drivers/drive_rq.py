@@ -1,4 +1,4 @@
-"""rq: `enqueue_many`, and the worker that forks for nothing."""
+"""rq: `enqueue_many`, and the worker that does not fork."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""saq: jobs are enqueued one by one, here a hundred at once, since it has no call for many."""
+"""saq: jobs are enqueued one by one, here a hundred at once, because it has no bulk call."""
 
 from __future__ import annotations
 

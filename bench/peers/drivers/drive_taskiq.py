@@ -1,4 +1,4 @@
-"""taskiq with the Redis streams that acknowledge; tasks are kicked a hundred at once, since it has no call for many."""
+"""taskiq with the Redis streams that acknowledge; tasks are kicked a hundred at once, because it has no bulk call."""
 
 from __future__ import annotations
 

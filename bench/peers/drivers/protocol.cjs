@@ -1,5 +1,5 @@
 "use strict";
-// What every driver in JavaScript is made of: JSON lines in, JSON lines out. See protocol.py.
+// Shared by the JavaScript drivers. See protocol.py.
 
 const readline = require("node:readline");
 
@@ -29,16 +29,16 @@ exports.timed = async (work) => {
   return (performance.now() - began) / 1000;
 };
 
-/** Answer until the input ends; a verb is a function from a number of jobs to a promise of seconds, or of a text. */
-exports.serve = async (verbs) => {
+/** Answer until the input ends; an operation is a function from a number of jobs to a promise of seconds, or of a text. */
+exports.serve = async (operations) => {
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const asked = JSON.parse(line);
     let answer;
-    if (!(asked.do in verbs)) {
-      answer = { missing: "there is nothing like it" };
+    if (!(asked.do in operations)) {
+      answer = { missing: "unsupported operation" };
     } else {
       try {
-        const found = await verbs[asked.do](asked.jobs);
+        const found = await operations[asked.do](asked.jobs);
         answer = typeof found === "string" ? { text: found } : { seconds: found };
       } catch (error) {
         console.error(error);

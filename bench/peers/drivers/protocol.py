@@ -1,7 +1,7 @@
-"""What every driver in Python is made of: JSON lines in, JSON lines out, and a count of handled jobs.
+"""Shared by the Python drivers: the JSON lines protocol and a counter of handled jobs.
 
-A driver is a module with coroutines or functions named for the verbs, each from a number of jobs to seconds.
-It runs in the environment of its library and can import nothing else of this repository.
+A driver is a module with one function per operation, which takes a number of jobs and returns seconds.
+It runs in its library's environment.
 """
 
 from __future__ import annotations
@@ -19,23 +19,23 @@ from collections.abc import Awaitable, Callable
 URL = sys.argv[1] if len(sys.argv) > 1 else ""
 PAYLOAD = "x" * 100
 
-Verb = Callable[[int], "float | Awaitable[float]"]
+Operation = Callable[[int], "float | Awaitable[float]"]
 
 
 class Handled:
-    """Counts handled jobs, from the first to the last; thread-safe enough for one more than it counts."""
+    """Counts handled jobs, and times them from the first to the last. Thread-safe."""
 
     def __init__(self) -> None:
         self.expect(0)
 
     def expect(self, jobs: int) -> None:
-        """Start to count anew."""
+        """Reset the count."""
         self._jobs, self._done, self._began, self._ended = jobs, 0, 0.0, 0.0
         self._lock = threading.Lock()
         self._all = threading.Event()
 
     def one(self, *_: object) -> None:
-        """A job was handled."""
+        """Count one job."""
         with self._lock:
             self._done += 1
             if self._done == 1:
@@ -46,23 +46,23 @@ class Handled:
 
     @property
     def all(self) -> bool:
-        """Whether that were all of them."""
+        """Whether all expected jobs were handled."""
         return self._all.is_set()
 
     @property
     def seconds(self) -> float:
-        """From the first job to the last."""
+        """The time from the first job to the last."""
         return self._ended - self._began
 
     def wait(self) -> float:
-        """Wait for the last in a thread; the seconds."""
+        """Block until the last job, and return `seconds`."""
         while not self._all.wait(0.5):
             pass
         return self.seconds
 
     async def gathered(self) -> float:
-        """Wait for the last on an event loop; the seconds."""
-        while not self.all:  # noqa: ASYNC110  # threads and loops count alike
+        """Wait for the last job without blocking the loop, and return `seconds`."""
+        while not self.all:  # noqa: ASYNC110  # handlers may run in threads
             await asyncio.sleep(0.002)
         return self.seconds
 
@@ -74,7 +74,7 @@ AT_ONCE = 100
 
 
 async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
-    """Await ``one`` for each of so many jobs, a hundred at once: for libraries without a call for many."""
+    """Await ``one`` ``jobs`` times, 100 at once. This is for libraries without a bulk call."""
 
     async def some(count: int) -> None:
         for _ in range(count):
@@ -83,25 +83,25 @@ async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
     await asyncio.gather(*(some(jobs // AT_ONCE) for _ in range(AT_ONCE)))
 
 
-def serve(*verbs: Verb, use_uvloop: bool = True) -> None:
+def serve(*operations: Operation, use_uvloop: bool = True) -> None:
     """Answer until the input ends. What the library prints goes to stderr."""
     answers = os.fdopen(os.dup(1), "w", buffering=1)
     os.dup2(2, 1)
-    known = {verb.__name__: verb for verb in verbs}
+    known = {operation.__name__: operation for operation in operations}
 
     async def answer() -> None:
         for line in sys.stdin:
             asked = json.loads(line)
-            print(json.dumps(await _said(known, asked["do"], asked["jobs"])), file=answers)
+            print(json.dumps(await _reply(known, asked["do"], asked["jobs"])), file=answers)
 
     _runner(use_uvloop)(answer())
 
 
-async def _said(known: dict[str, Verb], verb: str, jobs: int) -> dict[str, object]:
-    if verb not in known:
-        return {"missing": "there is nothing like it"}
+async def _reply(known: dict[str, Operation], operation: str, jobs: int) -> dict[str, object]:
+    if operation not in known:
+        return {"missing": "unsupported operation"}
     try:
-        found = known[verb](jobs)
+        found = known[operation](jobs)
         return {"seconds": await found if inspect.isawaitable(found) else found}
     except (Exception, asyncio.CancelledError) as error:
         traceback.print_exc()
@@ -109,7 +109,7 @@ async def _said(known: dict[str, Verb], verb: str, jobs: int) -> dict[str, objec
 
 
 def _runner(use_uvloop: bool) -> Callable[..., object]:
-    """uvloop's where it is installed: each peer at its best."""
+    """Return uvloop's runner if it is installed."""
     if use_uvloop:
         try:
             import uvloop

@@ -1,0 +1,139 @@
+"""emq through its public interface, with default options."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, Literal
+
+from protocol import PAYLOAD, URL, handled, serve
+
+import emq
+
+CALL = 1_000
+CHILDREN = 10
+FLOWS_PER_CALL = 100
+RAW = PAYLOAD.encode()
+
+Fill = Callable[[emq.Queue, int], Awaitable[None]]
+
+
+@emq.task
+async def noop(payload: str) -> None:
+    handled.one()
+
+
+async def each(job: emq.HeldJob) -> None:
+    handled.one()
+
+
+async def batch(jobs: Sequence[emq.HeldJob]) -> None:
+    for _ in jobs:
+        handled.one()
+
+
+async def _fill_raw(queue: emq.Queue, jobs: int) -> None:
+    for at in range(0, jobs, CALL):
+        await queue.enqueue_many([(id, RAW) for id in emq.mint_many("JOB", min(CALL, jobs - at))])
+
+
+async def _fill_tasks(queue: emq.Queue, jobs: int) -> None:
+    for at in range(0, jobs, CALL):
+        await queue.enqueue_many([noop.job(PAYLOAD) for _ in range(min(CALL, jobs - at))])
+
+
+async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
+    def flow() -> emq.Flow:
+        parent, *children = [(id, RAW) for id in emq.mint_many("JOB", CHILDREN + 1)]
+        return emq.Flow(parent, children)
+
+    count = jobs // (CHILDREN + 1)
+    for at in range(0, count, FLOWS_PER_CALL):
+        await queue.flows.enqueue_many([flow() for _ in range(min(FLOWS_PER_CALL, count - at))])
+
+
+async def _enqueue(fill: Fill, jobs: int) -> float:
+    async with emq.connect(URL) as conn:
+        queue = conn.queue("bench")
+        began = time.perf_counter()
+        await fill(queue, jobs)
+        return time.perf_counter() - began
+
+
+async def _drain(fill: Fill, jobs: int, **handler: Any) -> float:
+    async with emq.connect(URL) as conn:
+        queue = conn.queue("bench")
+        await fill(queue, jobs)
+        handled.expect(jobs)
+        worker = emq.Worker(queue, **handler)
+        running = asyncio.create_task(worker.run())
+        took = await handled.gathered()
+        worker.stop()
+        await running
+        if worker.stats.completed != jobs:
+            raise RuntimeError(f"{worker.stats.completed} of {jobs} jobs completed")
+        return took
+
+
+async def _extend(jobs: int, wire: Literal[4, 6], earlier: int = 0) -> float:
+    async with emq.connect(URL, wire=wire) as conn:
+        queue = conn.queue("bench")
+        await _fill_raw(queue, jobs)
+        held = [(claim.id, claim.token) for claim in await queue.claim_batch(jobs)]
+        for _ in range(earlier):
+            await queue.extend_locks(held, 30_000)
+        began = time.perf_counter()
+        lost = await queue.extend_locks(held, 30_000)
+        took = time.perf_counter() - began
+        if lost or len(held) != jobs:
+            raise RuntimeError(f"{len(held)} leases held, {len(lost)} lost")
+        return took
+
+
+async def enqueue(jobs: int) -> float:
+    return await _enqueue(_fill_raw, jobs)
+
+
+async def enqueue_tasks(jobs: int) -> float:
+    return await _enqueue(_fill_tasks, jobs)
+
+
+async def drain(jobs: int) -> float:
+    return await _drain(_fill_raw, jobs, handler=each)
+
+
+async def drain_tasks(jobs: int) -> float:
+    return await _drain(_fill_tasks, jobs, handler=emq.tasks(noop))
+
+
+async def drain_batches(jobs: int) -> float:
+    return await _drain(_fill_raw, jobs, batch=batch)
+
+
+async def flows(jobs: int) -> float:
+    return await _enqueue(_fill_flows, jobs)
+
+
+async def drain_flows(jobs: int) -> float:
+    return await _drain(_fill_flows, jobs - jobs % (CHILDREN + 1), handler=each)
+
+
+async def extend(jobs: int) -> float:
+    return await _extend(jobs, wire=4)
+
+
+async def extend_native(jobs: int) -> float:
+    return await _extend(jobs, wire=6)
+
+
+async def extend_native_again(jobs: int) -> float:
+    return await _extend(jobs, wire=6, earlier=1)
+
+
+if __name__ == "__main__":
+    serve(
+        *(enqueue, enqueue_tasks, flows),
+        *(drain, drain_tasks, drain_batches, drain_flows),
+        *(extend, extend_native, extend_native_again),
+    )
