@@ -10,22 +10,21 @@ import contextlib
 import importlib
 import importlib.machinery
 import inspect
+import json
 import os
-import pickle
 import signal
 import socket
 import sys
-import traceback
 from collections.abc import Awaitable
 from functools import cache
 from types import ModuleType
 from typing import Any
 
-from ...results import Again, Dead, Later, described
+from ...results import DONE
 from ..subprocesses import die_with_parent
 from .arguments import parse_payload
+from .child_protocol import LENGTH, Location, encode_raised, encode_returned, framed
 from .definition import Task
-from .processes import LENGTH, Failure, Location
 
 
 def main() -> None:
@@ -37,14 +36,14 @@ def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: None)
     os.register_at_fork(after_in_child=lambda: _leave_to_parent(channel))
     while True:
-        location, sys.argv = _receive(channel)
+        location, sys.argv = json.loads(_receive(channel))
         try:
-            task = _load(location)
+            task = _load(Location(*location))
         except BaseException as error:
-            _send(channel, _failure(error))
+            channel.sendall(framed(encode_raised(error)))
             continue
-        _send(channel, None)
-        _send(channel, _run(task, _receive(channel)))
+        channel.sendall(framed(encode_returned(DONE)))
+        channel.sendall(framed(_run(task, _receive(channel))))
 
 
 def _leave_to_parent(channel: socket.socket) -> None:
@@ -80,12 +79,14 @@ def _load_script(path: str) -> ModuleType:
     return module
 
 
-def _run(task: Task[..., ..., Any], payload: bytes) -> object:
+def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
     try:
         value = task.arguments.call(None, task.parameters.read(parse_payload(payload)[1]))
-        return task.returns.outcome(asyncio.run(_awaited(value)) if inspect.isawaitable(value) else value)
+        if inspect.isawaitable(value):
+            value = asyncio.run(_awaited(value))
+        return encode_returned(task.returns.outcome(value))
     except BaseException as error:
-        return _failure(error)
+        return encode_raised(error)
     finally:
         for stream in (sys.stdout, sys.stderr):  # this process ends by SIGKILL
             with contextlib.suppress(OSError, ValueError):
@@ -96,25 +97,9 @@ async def _awaited(value: Awaitable[object]) -> object:
     return await value
 
 
-def _failure(error: BaseException) -> Failure:
-    pickled = b""
-    # The worker must not receive KeyboardInterrupt and its kin, and a coroutine cannot raise StopIteration.
-    if isinstance(error, Exception) and not isinstance(error, StopIteration):
-        with contextlib.suppress(Exception):
-            pickled = pickle.dumps(error)
-    deliberate = isinstance(error, Again | Later | Dead) and not (error.__cause__ or error.__context__)
-    trace = "" if deliberate else "".join(traceback.format_exception(error, limit=-20))
-    return Failure(pickled, described(error), trace)
-
-
-def _send(channel: socket.socket, message: object) -> None:
-    data = pickle.dumps(message)
-    channel.sendall(LENGTH.pack(len(data)) + data)
-
-
-def _receive(channel: socket.socket) -> Any:
+def _receive(channel: socket.socket) -> bytes:
     (size,) = LENGTH.unpack(_read(channel, LENGTH.size))
-    return pickle.loads(_read(channel, size))  # noqa: S301 - written by our own worker
+    return bytes(_read(channel, size))
 
 
 def _read(channel: socket.socket, size: int) -> bytearray:

@@ -8,50 +8,26 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import os
-import pickle
 import signal
 import socket
-import struct
 import subprocess
 import sys
 import weakref
-from typing import Any, NamedTuple
+from typing import Any
 
 from ...errors import MalformedArgument, ProcessDied
 from ...results import Again
 from ..subprocesses import describe_exit
+from .child_protocol import LENGTH, Location, decode_reply, framed
 from .definition import Task
 
 START_WITHIN_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""
 
-LENGTH = struct.Struct("!Q")
-"""Precedes each pickled message."""
-
 # The path comes first, so that the child finds the same emq as the worker.
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
-
-
-class Location(NamedTuple):
-    """Where a child finds a task. ``script`` is the path of the main script, if that defines it."""
-
-    name: str
-    module: str
-    attribute: str
-    script: str | None
-
-
-class Failure(NamedTuple):
-    """An exception in a child. ``pickled`` is empty if the exception cannot be sent."""
-
-    pickled: bytes
-    description: str
-    traceback: str
-
-
-class ChildTraceback(Exception):
-    """Shows the child's traceback as the cause of the exception that is raised in the worker."""
 
 
 def locate(task: Task[..., ..., Any]) -> Location:
@@ -105,9 +81,7 @@ class ProcessPool:
                 ) from None
             raise
         self._idle.append(child)
-        if isinstance(reply, Failure):
-            raise _exception(reply)
-        return reply
+        return decode_reply(reply)
 
     async def close(self) -> None:
         """Kill the idle children. The pool stays usable."""
@@ -148,26 +122,27 @@ class _Child:
         """Have the child import a task. If that fails, kill the child."""
         try:
             async with asyncio.timeout(START_WITHIN_S):
-                await self.send((location, sys.argv))
-                failure = await self.receive()
+                await self.send(json.dumps([location, sys.argv]).encode())
+                reply = await self.receive()
         except BaseException as error:
             await self.kill()
             if isinstance(error, TimeoutError):
                 raise ProcessDied(f"the task's process did not start within {START_WITHIN_S} s") from None
             raise
-        if failure is not None:
+        try:
+            decode_reply(reply)
+        except Exception:
             await self.kill()
-            raise _exception(failure)
+            raise
         return self
 
-    async def send(self, message: object) -> None:
-        data = pickle.dumps(message)
+    async def send(self, message: bytes) -> None:
         with contextlib.suppress(ConnectionError):  # `receive` reports how the child died
-            await asyncio.get_running_loop().sock_sendall(self._channel, LENGTH.pack(len(data)) + data)
+            await asyncio.get_running_loop().sock_sendall(self._channel, framed(message))
 
-    async def receive(self) -> Any:
+    async def receive(self) -> bytes:
         (size,) = LENGTH.unpack(await self._read(LENGTH.size))
-        return pickle.loads(await self._read(size))  # noqa: S301 - written by our own child
+        return bytes(await self._read(size))
 
     async def kill(self) -> None:
         """Kill the process group, and wait for the child without blocking the event loop."""
@@ -207,15 +182,3 @@ def _reap(owner: int, process: subprocess.Popen[bytes], *sockets: socket.socket)
             process.wait(1)
     for one in sockets:
         one.close()
-
-
-def _exception(failure: Failure) -> Exception:
-    """Rebuild a child's exception, with its own type where that can be unpickled."""
-    error: Exception
-    try:
-        error = pickle.loads(failure.pickled)  # noqa: S301
-    except Exception:
-        error = RuntimeError(failure.description)
-    if failure.traceback:
-        error.__cause__ = ChildTraceback("\n" + failure.traceback.rstrip())
-    return error

@@ -12,7 +12,7 @@ from pathlib import Path
 import emq
 
 
-class Unpicklable(Exception):
+class Custom(Exception):
     def __init__(self, code: int, detail: str) -> None:
         super().__init__(f"{code} {detail}")
 
@@ -37,8 +37,8 @@ async def misbehave(how: str) -> int:
             raise KeyboardInterrupt
         case "raise":
             raise KeyError("missing")
-        case "unpicklable":
-            raise Unpicklable(7, "odd")
+        case "custom":
+            raise Custom(7, "odd")
         case "dead":
             raise emq.Dead("on purpose")
     return "no int"

@@ -50,7 +50,7 @@ async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:
         "sys.exit": "SystemExit: 4",
         "interrupt": "KeyboardInterrupt",
         "raise": "KeyError: 'missing'",
-        "unpicklable": "Unpicklable: 7 odd",
+        "custom": "Custom: 7 odd",
         "dead": "on purpose",
     }
     before = set(children(os.getpid()))

@@ -1,0 +1,111 @@
+"""The messages between a worker and a task's child process.
+
+Each message is preceded by its length. A reply is one line of JSON, followed by the bytes of the result, if any.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import struct
+import sys
+import traceback
+from functools import reduce
+from typing import Any, NamedTuple
+
+from ...results import DONE, Again, Dead, Later, Result, described
+from .returns import RefusedResult
+
+LENGTH = struct.Struct("!Q")
+
+
+class Location(NamedTuple):
+    """Where a child finds a task. ``script`` is the path of the main script, if that defines it."""
+
+    name: str
+    module: str
+    attribute: str
+    script: str | None
+
+
+class ChildTraceback(Exception):
+    """Shows the child's traceback as the cause of the exception that is raised in the worker."""
+
+
+def framed(message: bytes) -> bytes:
+    """Prefix a message with its length."""
+    return LENGTH.pack(len(message)) + message
+
+
+def encode_returned(outcome: object) -> bytes:
+    """Return the reply for the outcome that a task returned."""
+    body = outcome.value if isinstance(outcome, Result) else b""
+    return json.dumps([_fields(outcome), None]).encode() + b"\n" + body
+
+
+def encode_raised(error: BaseException) -> bytes:
+    """Return the reply for an exception that a task raised."""
+    deliberate = isinstance(error, Again | Later | Dead) and not (error.__cause__ or error.__context__)
+    trace = "" if deliberate else "".join(traceback.format_exception(error, limit=-20))
+    return json.dumps([_fields(error), trace]).encode() + b"\n"
+
+
+def decode_reply(reply: bytes) -> Any:
+    """Return what the task returned, or raise what it raised."""
+    header, _, body = reply.partition(b"\n")
+    fields, trace = json.loads(header)
+    value = _rebuilt(fields, body)
+    if trace is None:
+        return value
+    raise value from ChildTraceback("\n" + trace.rstrip()) if trace else None
+
+
+def _fields(value: object) -> list[object]:
+    match value:
+        case RefusedResult():
+            return ["refused", value.reason]
+        case Result():
+            return ["result"]
+        case Again():
+            return ["again", value.delay_ms, str(value.error), str(value.traceback)]
+        case Later():
+            return ["later", value.delay_ms]
+        case Dead():
+            return ["dead", str(value.error), str(value.traceback)]
+        case BaseException():
+            arguments = None
+            with contextlib.suppress(Exception):
+                arguments = json.dumps(
+                    value.__reduce__()[1]
+                )  # unlike `args`, this has an OSError's file name
+            return ["error", described(value), type(value).__module__, type(value).__qualname__, arguments]
+    return ["done"]
+
+
+def _rebuilt(fields: list[Any], body: bytes) -> Any:
+    match fields:
+        case ["refused", reason]:
+            return RefusedResult(reason)
+        case ["result"]:
+            return Result(body)
+        case ["again", delay_ms, error, trace]:
+            return Again(delay_ms, error=error, traceback=trace)
+        case ["later", delay_ms]:
+            return Later(delay_ms)
+        case ["dead", error, trace]:
+            return Dead(error, traceback=trace)
+        case ["error", *details]:
+            return _exception(*details)
+    return DONE
+
+
+def _exception(description: str, module: str, name: str, arguments: str | None) -> Exception:
+    """Rebuild an exception if the worker has its class and the copy reads the same. Otherwise use `RuntimeError`."""
+    with contextlib.suppress(Exception):
+        kind: Any = reduce(getattr, name.split("."), sys.modules[module])
+        # The worker must not receive KeyboardInterrupt or SystemExit, and a coroutine cannot raise StopIteration.
+        if arguments and issubclass(kind, Exception) and not issubclass(kind, StopIteration):
+            error: Exception = kind(*json.loads(arguments))
+            if described(error) == description:
+                return error
+    return RuntimeError(description)
