@@ -17,6 +17,7 @@ from codemojex.store.engine import Store, StoreDown
 from emq.testing import LocalRecords
 from emq.worker.dispatcher import Dispatcher
 from emq.worker.lease import Lease
+from emq.worker.policy import Policies
 from tests.bot.desk import ADA, Desk
 from tests.play.makers import rows, seat
 from tests.system.deployment import until
@@ -92,6 +93,8 @@ class _Late:
 class _Idle(list):
     """A completer with nothing to do."""
 
+    releasing = False
+
     def settle(self, endings):
         self += endings
 
@@ -103,9 +106,9 @@ async def test_a_worker_whose_claim_comes_after_its_leases_claims_again():
     async def work(jobs):
         raise AssertionError("nothing may be worked on")
 
-    dispatcher = Dispatcher(
-        work, 10, _Late(), _Idle(), emq.WorkerOptions(concurrency=1), LocalRecords(None, None)
-    )  # type: ignore[arg-type]
+    options = emq.WorkerOptions(concurrency=1)
+    records, policies = LocalRecords(None, None), Policies(options, work)
+    dispatcher = Dispatcher(work, 10, _Late(), _Idle(), options, records, policies)
     claims = [emq.Claim(emq.mint("JOB"), b"{}", 1, None, 0) for _ in range(3)]
 
     # when
