@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import pkgutil
-import random
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from importlib import import_module
 
 import pytest
 
-import emq
-from codemojex.game.keyboards import Level
 from codemojex.game.refusals import (
     AdminsOnly,
     Banned,
@@ -31,23 +28,14 @@ from codemojex.play import actions
 from codemojex.play.actions import coach, daily, friend_rooms, games, guesses, keyboard, privacy, settings
 from codemojex.play.actions.action import Action
 from codemojex.play.actions.guesses import Typed
-from codemojex.play.actions.runner import Runner
-from codemojex.play.context import Actor, AfterCommit, Rules
+from codemojex.play.context import Actor
 from codemojex.play.people import access
-from codemojex.play.people.players import Person
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.rooms.game_options import Wishes
-from codemojex.play.rooms.games import Limits
-from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.errors import StoreDown
-from tests.play.makers import NEAR, T0, rows
-
-ADA, BO = (Actor.in_private(Person(id, name)) for id, name in ((101, "Ada"), (102, "Bo")))
-GROUP = ChatRef(-1_001, "supergroup", "Fruit")
-HARD = Wishes(Level.HARD)
-GUESS = Typed(NEAR, message_id=1)
+from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group, new_runner
+from tests.play.makers import T0, rows
 
 ACTIONS = {
     f"{module.name}.{name}": each
@@ -55,42 +43,6 @@ ACTIONS = {
     for name, each in vars(import_module(f"{actions.__name__}.{module.name}")).items()
     if isinstance(each, Action)
 }
-
-
-@dataclass
-class Dispatched:
-    """The effects that the runner has passed on."""
-
-    guesses: list = field(default_factory=list)
-    notices: list = field(default_factory=list)
-    calls: list = field(default_factory=list)
-
-
-@pytest.fixture
-def dispatched():
-    return Dispatched()
-
-
-def new_runner(store, dispatched, **rules):
-    after = AfterCommit(
-        dispatched.guesses.extend,
-        dispatched.notices.extend,
-        lambda _: None,
-        reread=lambda: dispatched.calls.append("reread"),
-        requests=lambda: dispatched.calls.append("requests"),
-    )
-    return Runner(
-        store, Rules(Limits(per_second=0), emq.mint, random.Random(7), clock=lambda: T0, **rules), after
-    )
-
-
-@pytest.fixture
-def runner(store, dispatched):
-    return new_runner(store, dispatched)
-
-
-def in_group(actor, **changes):
-    return replace(actor, chat=GROUP, **changes)
 
 
 async def ban(runner, actor):
