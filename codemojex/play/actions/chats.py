@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from codemojex.game.refusals import NotYourGame
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.lifecycle import migration
@@ -31,9 +32,11 @@ def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
     """Record that the actor added the bot to a group, or changed its rights there.
 
     Returns:
-        The language to greet the group in, or None if the bot was already there. A group that becomes a
-        supergroup looks like a new chat, and is not greeted again.
+        The language to greet the group in, or None if the bot was already there or the chat is private.
+        A group that becomes a supergroup looks like a new chat, and is not greeted again.
     """
+    if ctx.actor.private:
+        return None
     chat, person, language = ctx.actor.chat, ctx.actor.person, None
     if added and not rooms.is_in(ctx.tx, chat.id):
         rooms.met(ctx.tx, chat, ctx.now)
@@ -57,9 +60,15 @@ def bot_sees_all(ctx: Context) -> bool:
 
 @action()
 def migrate(ctx: Context, old_id: int, new_id: int) -> None:
-    """Move a group's data to the id it has as a supergroup. Idempotent; ids of people are ignored."""
+    """Move a group's data to the id it has as a supergroup. Idempotent; ids of people are ignored.
+
+    Raises:
+        NotYourGame: the actor is in neither of the two chats.
+    """
     if old_id >= 0 or new_id >= 0:
         return
+    if ctx.actor.chat.id not in (old_id, new_id):
+        raise NotYourGame
     moved = migration.move_chat(ctx.tx, old_id, new_id, ctx.now, ctx.rules.mint, ctx.rules.tz)
     if moved is not None:
         ctx.announce(*moved.notices)

@@ -6,11 +6,14 @@ import secrets
 from dataclasses import dataclass
 from typing import Any
 
+from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.daily import daily, posts, reminders
 from codemojex.play.daily.reminders import Reminder
 from codemojex.play.rooms.games import GameView
+
+_MINUTES_OF_DAY = range(24 * 60)
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +59,13 @@ def reminder(ctx: Context) -> Reminder:
 
 @action(private_only=True)
 def remind_at(ctx: Context, minute: int | None) -> Reminder:
-    """Remind the player at this minute of their day or, for None, shortly after they usually play."""
+    """Remind the player at this minute of their day or, for None, shortly after they usually play.
+
+    Raises:
+        UnknownArgument: ``minute`` is not between 0 and 1,439.
+    """
+    if minute is not None:
+        _check_minute(minute)
     player_id = _register(ctx)
     reminders.choose(ctx.tx, player_id, minute, ctx.now, ctx.rules.tz)
     return _reminder(ctx, player_id)
@@ -72,10 +81,16 @@ def stop_reminders(ctx: Context) -> Reminder:
 
 @action(private_only=True)
 def set_clock(ctx: Context, minute: int) -> Reminder:
-    """Infer the player's time zone from the minute of the day that their clock shows now."""
+    """Infer the player's time zone from the minute of the day that their clock shows. Raises as `remind_at` does."""
+    _check_minute(minute)
     player_id = _register(ctx)
     reminders.set_clock(ctx.tx, player_id, minute, ctx.now, ctx.rules.tz)
     return _reminder(ctx, player_id)
+
+
+def _check_minute(minute: int) -> None:
+    if minute not in _MINUTES_OF_DAY:
+        raise UnknownArgument("/daily", str(minute))
 
 
 def _register(ctx: Context) -> int:

@@ -76,8 +76,9 @@ def start(
     Raises:
         OpenedByAdmins: the group lets only admins start games.
         GameRunning: a game is open and ``if_running`` does not apply.
-        BadOption: the options are invalid.
+        BadOption, BadMinutes: the options are invalid. An open game is left as it is.
     """
+    wishes.check()
     player, room = ctx.player(), _room_to_open(ctx)
     if IfRunning.RESUME in if_running and ctx.actor.private and (game := ctx.running(room)) is not None:
         if player.daily is not None:
@@ -97,7 +98,8 @@ def start(
 
 @action()
 def preview(ctx: Context, wishes: Wishes) -> GameOptions:
-    """Return the options that `start` would use. Raises `OpenedByAdmins` as `start` does."""
+    """Return the options that `start` would use. Refuses non-admins and invalid options as `start` does."""
+    wishes.check()
     player, room = ctx.player(), _room_to_open(ctx)
     return complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
 

@@ -16,6 +16,8 @@ from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.outbox import cards
 
+LAST_PAGE = 1_000_000
+
 
 @dataclass(frozen=True, slots=True)
 class Composed:
@@ -55,6 +57,7 @@ def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int
 
 @action(cost=(Act.TAP,))
 def turn_page(ctx: Context, game_id: int, page: int) -> None:
-    """Show a page of guesses on the group's card. Page 1 has the newest."""
+    """Show a page of guesses on the group's card. Page 1 has the newest; ``page`` is clamped to `LAST_PAGE`."""
     game, _ = ctx.game(game_id)
+    page = max(1, min(page, LAST_PAGE))
     ctx.announce(*cards.turn_to(ctx.tx, ctx.rules.mint, ctx.now, game.id, ctx.actor.chat.id, page))

@@ -18,7 +18,7 @@ from codemojex.game.secret import Dice
 from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameOptions, GameView, Limits
-from codemojex.play.rooms.members import ALPHABET
+from codemojex.play.rooms.members import ALPHABET, may_be_code
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import is_crack
@@ -59,6 +59,8 @@ class Challenge:
 
 def finished(tx: Connection, player_id: int, game_id: int | None = None) -> FinishedGame | None:
     """Return a player's result in the given game or their last one, dailies excluded; None if there is none."""
+    if game_id is not None and not games_.is_valid_id(game_id):
+        return None
     query = _FINISHED if game_id is None else _FINISHED.where(finishes.c.game_id == game_id)
     row = tx.execute(query, {"player": player_id}).first()
     game = None if row is None else games_.game(tx, row.game_id)
@@ -100,7 +102,7 @@ def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime,
         CodeKnown: the player has already played this secret.
         GameRunning: they must finish their open game first.
     """
-    row = tx.execute(_CHALLENGE, {"code": code.upper()}).one_or_none()
+    row = tx.execute(_CHALLENGE, {"code": code.upper()}).one_or_none() if may_be_code(code) else None
     sealed = None if row is None else games_.game(tx, row.game_id)
     if (
         row is None

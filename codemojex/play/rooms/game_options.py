@@ -6,10 +6,11 @@ from dataclasses import dataclass
 
 from sqlalchemy import Connection, bindparam, exists, select
 
-from codemojex.game.keyboards import DEFAULT_THEME, Level
+from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level
 from codemojex.game.modes import DEFAULT_MODE, Mode
+from codemojex.game.refusals import BadOption
 from codemojex.play.people.players import Player
-from codemojex.play.rooms.games import GameOptions
+from codemojex.play.rooms.games import GameOptions, check_minutes
 from codemojex.play.rooms.preferences import Chosen, chosen
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.schema import finishes, games, rooms
@@ -23,6 +24,13 @@ class Wishes:
     mode: Mode | None = None
     theme: str | None = None
     minutes: int | None = None
+
+    def check(self) -> None:
+        """Raise `BadOption` for an unknown theme, or `BadMinutes` for an invalid time limit."""
+        if self.theme is not None and self.theme not in THEMES:
+            raise BadOption(self.theme)
+        if self.minutes is not None:
+            check_minutes(self.minutes)
 
     def before(self, others: Wishes) -> Wishes:
         """Return these wishes, with the open options taken from ``others``."""

@@ -207,7 +207,12 @@ def latest(tx: Connection, room: Room) -> GameView | None:
 
 def game(tx: Connection, game_id: int) -> GameView | None:
     """Return a game by id, with its secret only if it is closed."""
-    return _one(tx, _GAME, {"game": game_id})
+    return _one(tx, _GAME, {"game": game_id}) if is_valid_id(game_id) else None
+
+
+def is_valid_id(game_id: int) -> bool:
+    """Return whether a game can have this id. A query with a larger number would fail."""
+    return 0 < game_id < 2**63
 
 
 def words(options: GameOptions) -> str:
@@ -216,14 +221,19 @@ def words(options: GameOptions) -> str:
     return " ".join(said if options.minutes is None else [*said, str(options.minutes)])
 
 
+def check_minutes(minutes: int) -> None:
+    """Raise `BadMinutes` unless a game can have this time limit."""
+    if not LEAST_MINUTES <= minutes <= MOST_MINUTES:
+        raise BadMinutes(str(minutes), LEAST_MINUTES, MOST_MINUTES)
+
+
 def _closes_at(room: Room, options: GameOptions, now: datetime) -> datetime | None:
     minutes = options.minutes
     if room.kind is RoomKind.DAILY:
         return None
     if minutes is None:
         return None if room.alone else now + timedelta(minutes=_MINUTES_TOGETHER)
-    if not LEAST_MINUTES <= minutes <= MOST_MINUTES:
-        raise BadMinutes(str(minutes), LEAST_MINUTES, MOST_MINUTES)
+    check_minutes(minutes)
     return now + timedelta(minutes=minutes)
 
 

@@ -42,13 +42,18 @@ def open_link(tx: Connection, player: Player, now: datetime, dice: Dice) -> Room
     return room
 
 
+def may_be_code(text: str) -> bool:
+    """Return whether ``text`` can be looked up as a code. A query with a NUL or a lone surrogate would fail."""
+    return text.strip().isprintable()
+
+
 def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
     """Enter the room with ``code``, which is case-insensitive, and leave the previous one.
 
     Raises:
         NoSuchRoom: no room has this code. The player stays where they were.
     """
-    row = tx.execute(_coming_in(code.strip().upper())).one_or_none()
+    row = tx.execute(_coming_in(code.strip().upper())).one_or_none() if may_be_code(code) else None
     if row is None:
         raise NoSuchRoom(code)
     room = as_room(row)

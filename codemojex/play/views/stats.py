@@ -172,11 +172,11 @@ def _played(row: AnyRow) -> PlayedGame:
 
 def replay(tx: Connection, player_id: int, game_id: int) -> tuple[GameView, list[FeedLine]] | None:
     """A game that a person has ended, with its code and their guesses; None where they have not."""
-    theirs = finishes.c.game_id == game_id, finishes.c.player_id == player_id
-    if tx.execute(select(finishes.c.game_id).where(*theirs)).first() is None:
-        return None
     game = games_.game(tx, game_id)
-    return None if game is None else (game, told_guesses(tx, game, player_id))
+    theirs = finishes.c.game_id == game_id, finishes.c.player_id == player_id
+    if game is None or tx.execute(select(finishes.c.game_id).where(*theirs)).first() is None:
+        return None
+    return game, told_guesses(tx, game, player_id)
 
 
 _THEIRS = finishes.c.player_id == bindparam("player")
