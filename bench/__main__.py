@@ -12,10 +12,11 @@ from codemojex.swarm.options import SwarmOptions
 
 HEAD = """# Measurements
 
-Written by `make bench`; run it again to check. Contenders take turns within one run, and a figure is the median of its
-rounds, five or more. Where the first line is the server's limit, it is measured anew on an empty server before each
-turn, and a ratio is the median of the rounds' ratios: a machine that others use too is twice as fast in one second as
-in another. Only the ratios mean anything elsewhere.
+`make bench` generates this page.
+
+Contenders alternate within a run, and each result is the median of at least five rounds. Where the first row is a
+baseline, it is measured again on an empty server before each turn, and each ratio is the median of per-round ratios.
+The speed of a shared machine can vary twofold between seconds, so only the ratios carry over to other machines.
 
 """
 
@@ -47,7 +48,7 @@ async def main() -> None:
         print(section.markdown(), "\n", flush=True)
         parts.append(section.markdown())
     parts.append(await profile.profile(SwarmOptions(rate=200, seconds=20)))
-    parts.append("Lease extension, by script and by native command, is measured in [native.md](native.md).")
+    parts.append("[native.md](native.md) compares lease extension by script and by native command.")
     Path(__file__).with_name("README.md").write_text(HEAD + "\n\n".join(parts) + "\n", encoding="utf-8")
 
 

@@ -123,10 +123,10 @@ async def admission() -> Section:
         lines = await compare(contenders, rounds=5)
     return Section(
         "Admission",
-        f"How fast do guesses in hand become rows? {PLAYERS} players, a game each, from raw updates to the commit.",
+        f"Throughput from raw updates to their commit, with {PLAYERS} players in one game each.",
         "guesses/s",
         lines,
-        "A commit stands on SQLite when the system has it, on PostgreSQL when the disk has it. Five rounds.",
+        "Five rounds. A commit has reached the operating system on SQLite, and the disk on PostgreSQL.",
     )
 
 
@@ -140,15 +140,16 @@ async def _beside_talker(name: str, url: str) -> Section:
     async with _seated(url) as players:
         contenders: dict[str, Round] = {
             "guesses alone": lambda: players.cost(_SHOTS, talker=False),
-            "one other person says a word after each": lambda: players.cost(_SHOTS, talker=True),
+            "with a message after each": lambda: players.cost(_SHOTS, talker=True),
         }
         lines = await compare(contenders, rounds=5)
     return Section(
-        f"A talker, {name}",
-        f"What do {_SHOTS:,} guesses cost when somebody else writes as many words between them?",
-        "µs of processor time a guess",
+        f"Chatter, {name}",
+        f"The cost of {_SHOTS:,} guesses when another person sends a message after each.",
+        "CPU µs per guess",
         lines,
-        "In batches of 100 updates, words included. More than 2 would mean that a flood is paid by those who play.",
+        "Batches have 100 updates, including the chatter. "
+        "A ratio above 2 would mean that it costs more than guesses do.",
     )
 
 

@@ -55,7 +55,7 @@ async def _on(name: str) -> Section:
     most = max(reports, key=lambda report: report.rate_answered)
     lines = []
     for report in reports:
-        asked = f"{report.rate:,.0f} guesses/s asked for"
+        asked = f"{report.rate:,.0f} guesses/s offered"
         lines.append(
             Line(f"{asked}, {report.rate_answered:,.0f} answered, p99", *_p99(report, reports, "answer"))
         )
@@ -69,12 +69,12 @@ async def _on(name: str) -> Section:
     whole = sum(most.processor_us.values())
     return Section(
         f"End to end, {name}",
-        f"How long does a player wait for the answer to a guess? {SECONDS:.0f} s at each rate, {os.cpu_count()} cores.",
+        f"Latency from a guess to its reply, measured for {SECONDS:.0f} s at each rate on {os.cpu_count()} cores.",
         "ms",
         lines,
-        f"At most {most.rate_answered:,.0f} guesses a second were answered. Then a guess took {whole:,.0f} µs of "
-        f"processor time: {used}. "
-        f"{(os.cpu_count() or 1) * 1e6 / whole:,.0f} guesses a second is what that leaves room for; "
+        f"Peak throughput was {most.rate_answered:,.0f} guesses/s. "
+        f"At that rate a guess took {whole:,.0f} µs of CPU time: {used}. "
+        f"{(os.cpu_count() or 1) * 1e6 / whole:,.0f} guesses/s would use all cores; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits). " + _sound(reports),
     )
 
@@ -128,19 +128,20 @@ async def steady(name: str, rate: float, minutes: float) -> str:
 
         options = SwarmOptions(rate=rate, seconds=60 * minutes, database=url)
         report = await swarm(options, _Nobody(), look)
-    head = "| minutes | answered | p99, ms | bot, MiB | its files | worker, MiB | its files | jobs |"
-    head += "" if name == "SQLite" else " dead rows a guess |"
+    head = "| minutes | answered | p99, ms | bot, MiB | open files | worker, MiB | open files | jobs |"
+    head += "" if name == "SQLite" else " dead rows per guess |"
     return "\n".join(
         [
             f"## {minutes:g} minutes at {rate:g} guesses a second, {name}",
             "",
-            "Does anything grow but the past? `python -m bench.endtoend`",
+            "A soak test for leaks: `python -m bench.endtoend`",
             "",
             head,
             "|" + "---:|" * (head.count("|") - 1),
             *rows,
             "",
-            f"{report.answered:,} of {report.sent:,} guesses were scored, the rest refused. {_sound([report])}",
+            f"{report.answered:,} of {report.sent:,} guesses were scored, and the rest were refused. "
+            f"{_sound([report])}",
         ]
     )
 

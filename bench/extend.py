@@ -155,7 +155,7 @@ def table(results: dict[int, dict[str, Figures]]) -> str:
 
 
 async def through_jobs(url: str) -> str:
-    """The same leases through `Jobs.extend_locks`, which sends a call for some hundred."""
+    """The same leases through `Queue.extend_locks`, which sends a call for some hundred."""
     lines = ["| leases | scripts, ms | native, ms | ratio |", "|---|---|---|---|"]
     async with emq.connect(url, wire=4) as four, emq.connect(url, wire=6) as six:
         for size in SIZES:
@@ -184,9 +184,9 @@ def on(kind: Kind, folder: Path, module: Path, say: Callable[[str], None]) -> No
     ).start()
     bench = Bench(server)
     say(f"## {version(bench.raw)}\n")
-    say(f"Alone:\n\n{table({size: bench.measure(size) for size in SIZES})}\n")
+    say(f"Without a replica:\n\n{table({size: bench.measure(size) for size in SIZES})}\n")
     bench.raw.ask("FLUSHALL")
-    say(f"Through `Jobs.extend_locks`, alone:\n\n{asyncio.run(through_jobs(server.url))}\n")
+    say(f"Through `Queue.extend_locks`, without a replica:\n\n{asyncio.run(through_jobs(server.url))}\n")
     replica = ServerProcess(
         kind, folder / "r", "--replicaof", f"127.0.0.1 {port}", "--appendonly", "no", *options
     ).start()
@@ -216,10 +216,10 @@ def machine() -> str:
 HEAD = """\
 # Extending leases: scripts and native commands
 
-Made by `python -m bench.extend --write`; bench/extend.py says how it measures. One call extends all the leases.
-Each cell is the round trip / the time the server was blocked, in ms, medians; ratios are medians of neighbours in time.
-*Native* is the steady state, a keeper's beats: the rows carry the server's epoch already. *New epoch* is the first
-extension after a claim or a restart of the server, which also stamps every row.
+`python -m bench.extend --write` generates this page; that module describes the method. One call extends all leases.
+Each cell is the median round trip / the median time that the server was blocked, in ms. Ratios are computed per round.
+*Native* is the steady state, in which the rows already have the server's epoch. *New epoch* is the first extension
+after a claim or a server restart, which also writes the epoch to every row.
 """
 
 

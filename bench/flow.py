@@ -97,17 +97,17 @@ def _markdown(stages: Sequence[_Stage]) -> str:
     ]
     return "\n".join(
         [
-            "## Ten times too many",
+            "## Tenfold overload",
             "",
-            f"What happens when {SCORED * TIMES:,} guesses a second come in and {SCORED} are worked off? SQLite, "
-            f"batches of {round(SCORED * TIMES * _TURN_S)}.",
+            f"Each second, {SCORED * TIMES:,} guesses arrive and {SCORED} are scored. "
+            f"This uses SQLite and batches of {round(SCORED * TIMES * _TURN_S)}.",
             "",
             "| after, s | admission, median ms | worst ms | held by the bot | waiting in the queue | the oldest, s "
             "| memory, MiB |",
             "|---:|---:|---:|---:|---:|---:|---:|",
             *rows,
             "",
-            "Admission and the bot's memory should stay as they are: what waits, waits in the queue and in its row, "
-            "and grows older.",
+            "Admission latency and the bot's memory should stay flat, "
+            "because the backlog is in the queue and the database.",
         ]
     )

@@ -50,13 +50,13 @@ async def memory(url: str, queue: str = "footprint") -> str:
         [
             "## Memory",
             "",
-            "What does a process hold that enqueues and works off a million jobs of 100 bytes?",
+            "Resident memory of a process that enqueues and processes a million jobs of 100 bytes.",
             "",
-            "| jobs worked | MiB |",
+            "| jobs processed | MiB |",
             "|---|---:|",
             *rows,
             "",
-            f"From the first stage to the last it grew by {grown * 1024:.0f} KiB a stage of {STAGE:,} jobs.",
+            f"Memory grew by {grown * 1024:.0f} KiB per {STAGE:,} jobs.",
         ]
     )
 
@@ -72,16 +72,14 @@ async def start() -> Section:
     lines = await compare(
         {
             "`pass`": lambda: program("pass"),
-            "`import redis.asyncio`, which is most of emq's": lambda: program("import redis.asyncio"),
+            "`import redis.asyncio`": lambda: program("import redis.asyncio"),
             "`import emq`": lambda: program("import emq"),
             "`import codemojex.process.run`, a worker": lambda: program("import codemojex.process.run"),
             "`import codemojex.process.bot`, a bot": lambda: program("import codemojex.process.bot"),
         },
         rounds=11,
     )
-    return Section(
-        "Start", "How long does Python take to start and import what a program needs?", "ms", lines
-    )
+    return Section("Start", "Time to start Python and run one import.", "ms", lines)
 
 
 async def main() -> None:

@@ -112,11 +112,11 @@ class Walk:
             self.guesses += len(ids)
             self._jobs.clear()
             await self._score(ids)
-            await self._tell("messages made", "messages noted as sent")
+            await self._tell("messages built", "messages marked as sent")
 
     async def _score(self, ids: Sequence[str]) -> None:
         now = datetime.now(UTC)
-        with self.costs.of("noted as queued"):
+        with self.costs.of("marked as queued"):
             await self.store.transact(partial(enqueued.mark_enqueued, ids=ids, now=now))
         with self.costs.of("scored"):
             batch = await self.store.transact(partial(scores.score, ids=ids, now=now, mint=emq.mint))
@@ -178,13 +178,13 @@ async def _on(name: str, url: str) -> Section:
     lines = [Line(part, spent, spent / whole) for part, spent in each.items()]
     return Section(
         f"Parts of the path, {name}",
-        f"Where does the time of a guess go? {ALONE} players alone, who ask for a game every {_GUESSES} guesses, "
-        f"{GROUPS} groups of {MEMBERS}, {_AT_ONCE} guesses at a time.",
-        "µs of processor time a guess",
+        f"CPU time by stage. {ALONE} solo players start a game every {_GUESSES} guesses, "
+        f"alongside {GROUPS} groups of {MEMBERS}. A batch has {_AT_ONCE} guesses.",
+        "CPU µs per guess",
         lines,
-        f"{whole:,.0f} µs in all, without the queue, without Telegram"
+        f"{whole:,.0f} µs in total, excluding the queue and Telegram"
         + f"{f'; PostgreSQL itself took {1e6 * own / walk.guesses:,.0f} µs more' if own else ''}. "
-        "The ratio is the share of that.",
+        "The ratio is each stage's share of the total.",
     )
 
 

@@ -179,13 +179,13 @@ async def _on(name: str, url: str, guesses: int, rate: float, turn_s: float, tur
         whole = 1.0 if waits.rows is None else guesses * _ROWS[kind] / waits.rows
         took.append(f"{done} in {waits.worked_s * whole / 60:,.1f} minutes")
     return Section(
-        f"Beside somebody who leaves, {name}",
-        f"How long do others wait for an answer, at {rate:g} guesses a second, while a long past is gone through?",
+        f"Export and deletion, {name}",
+        f"Other players' latency at {rate:g} guesses/s, while one player's long history is processed.",
         "ms",
         lines,
         "`python -m bench.privacy` measures this alone. "
-        f"The work goes on for {turn_s:g} s or more and then pauses for half as long, {turns} times at most. "
-        f"At its pace everything is {' and '.join(took)}. "
+        f"The work runs for at least {turn_s:g} s and pauses for half as long, up to {turns} times. At that rate, "
+        f"everything is {' and '.join(took)}. "
         + (f"BROKEN: {'; '.join(report.broken)}." if report.broken else "The audit was clean."),
     )
 

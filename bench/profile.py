@@ -161,10 +161,10 @@ async def profile(options: SwarmOptions) -> str:
     base = "SQLite" if options.database is None else "PostgreSQL"
     return "\n".join(
         [
-            f"## What ends the rate, {base}",
+            f"## CPU profile, {base}",
             "",
-            f"What does the system do for a guess? `python -m bench.profile`: {report.rate_answered:,.0f} guesses a "
-            f"second, {os.cpu_count()} cores; microseconds of processor time.",
+            f"CPU time per guess, from `python -m bench.profile` at {report.rate_answered:,.0f} guesses/s on "
+            f"{os.cpu_count()} cores.",
             "",
             markdown(report, costs),
         ]
@@ -173,7 +173,7 @@ async def profile(options: SwarmOptions) -> str:
 
 def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
     """The table, and what it says of the rate."""
-    lines = ["| | µs a guess | share |", "|---|---:|---:|"]
+    lines = ["| | µs per guess | share |", "|---|---:|---:|"]
     for name, each in costs.items():
         lines.append(f"| **{name}** | **{each.whole:,.0f}** | |")
         for kind in (each.parts, each.codes):
@@ -181,7 +181,7 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
             rows = sorted(large.items(), key=lambda row: -row[1])
             rows.append(("the rest", each.whole - sum(large.values())))
             lines += [f"| {_shown(what)} | {spent:,.0f} | {spent / each.whole:.0%} |" for what, spent in rows]
-            lines += ["| *the same, by whose code runs* | | |"] if kind is each.parts else []
+            lines += ["| *the same time, by package* | | |"] if kind is each.parts else []
     name, most = max(costs.items(), key=lambda item: item[1].whole)
     part, spent = max(most.parts.items(), key=lambda item: item[1])
     others = ", ".join(f"{who} {us:,.0f}" for who, us in report.processor_us.items() if who not in costs)
@@ -189,9 +189,10 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
         [
             *lines,
             "",
-            f"The {name} ends the rate: one core does {1e6 / most.whole:,.0f} guesses a second of its work at this "
-            f"load, and {1e6 / (most.whole - spent):,.0f} if {_shown(part)} cost nothing. Higher rates make larger "
-            f"batches, and a guess cheaper. Beside them a guess took: {others}.",
+            f"The {name} is the bottleneck. At this load one core can do its work for {1e6 / most.whole:,.0f} "
+            f"guesses/s, or {1e6 / (most.whole - spent):,.0f} without {_shown(part)}. "
+            "Higher rates form larger batches, which lowers the cost per guess. Other processes, in µs per guess: "
+            f"{others}.",
         ]
     )
 

@@ -92,15 +92,15 @@ async def extend(conn: emq.Connector) -> Prepared:
 
 
 STEPS: dict[str, Step] = {
-    "nothing at work": nothing,
-    "`Jobs.enqueue_many`": enqueue,
+    "idle": nothing,
+    "`Queue.enqueue_many`": enqueue,
     "`Lanes.enqueue_many` into 1,000 lanes": lane_enqueue,
-    "`Jobs.claim_batch`": claim,
+    "`Queue.claim_batch`": claim,
     "`Lanes.claim_batch` from 10,000 lanes": lane_claim,
     "`Lanes.claim_any` from 10,000 lanes": claim_any,
-    "`Jobs.complete_many`": complete,
+    "`Queue.complete_many`": complete,
     "`Lanes.complete_many` of 1,000 lanes": lane_complete,
-    "`Jobs.extend_locks`": extend,
+    "`Queue.extend_locks`": extend,
 }
 
 
@@ -134,14 +134,14 @@ async def waits(url: str) -> str:
         [
             "## Another client's longest wait",
             "",
-            f"How long does a client wait at worst for a PING while one call works on {COUNT:,} jobs? Milliseconds.",
+            f"The worst PING latency, in milliseconds, while one call processes {COUNT:,} jobs.",
             "",
             "| | longest wait | longest script call |",
             "|---|---:|---:|",
             *rows,
             "",
-            f"Medians of the longest of {ROUNDS} rounds. The first line is what the machine itself lets a client wait; "
-            "a script call is what the server says it took.",
+            f"Each value is the median of the maxima of {ROUNDS} rounds. The first row is the machine's own noise. "
+            "Script times come from the server's slow log.",
         ]
     )
 

@@ -18,35 +18,35 @@ PAGE = Path(__file__).parents[1] / "growth.md"
 
 HEAD = """# Growth
 
-Does a step become slower with what is stored already, or worse than linearly with its batch? Written by
-`make bench-growth`; run it again to check. All sizes take turns. Figures are medians of {rounds} turns; only the ratios
-mean anything.
+These tables show how each operation scales with the amount of stored data and with its batch size.
+`make bench-growth` generates them. Sizes alternate within a run, and each result is the median of {rounds} rounds.
+Only the ratios carry over to other machines.
 
 {machine}
 """
 
-DEPTH = """## The queue, by what is in it
+DEPTH = """## The queue, by number of jobs
 
-{jobs:,} jobs of 100 bytes come in, are claimed by 100, and completed, in queues where so many others wait or are in
-hand; leases are extended 250 in one call. In lanes, ten jobs wait in each.
+{jobs:,} jobs of 100 bytes are enqueued, claimed in batches of 100, and completed. Each column is the number of
+other jobs that are waiting or active. Leases are extended 250 per call, and each lane has ten waiting jobs.
 """
 
-BATCH = """## The queue, by the batch
+BATCH = """## The queue, by batch size
 
-What one job costs in one call of each size.
+The cost per job of one call of each size.
 """
 
-STORED = """## The game on {name}, by what is in the database
+STORED = """## The game on {name}, by database size
 
-{batch} guesses of as many players are admitted in one batch, scored in another, and their results told; {ended} games
-are given up. In the database there are so many scored guesses already, a tenth as many games, a hundredth as many
-players; one player in ten has blocked the bot. Somebody in the middle of /top has half of the players before them, and
-is told a rank up to 10,000. The last line reads every row there is, as it must.
+{batch} players each make one guess. The guesses are admitted, scored and answered in batches, and {ended} games
+are given up. Each column is the number of stored guesses. There are a tenth as many games and a hundredth as many
+players, and one player in ten has blocked the bot. The median player has half of the others ahead in /top, which
+counts ranks up to 10,000. The full audit has to read every row.
 """
 
-GUESSES = """## The game on {name}, by the batch
+GUESSES = """## The game on {name}, by batch size
 
-What one guess costs in batches of each size.
+The cost per guess in batches of each size.
 """
 
 
@@ -65,7 +65,7 @@ async def _sections(rounds: int, most: int) -> AsyncIterator[str]:
     async with server() as url:
         yield HEAD.format(rounds=rounds, machine=f"Measured on {await machine(url)}.")
         yield DEPTH.format(jobs=queue.JOBS)
-        yield by_depth("so many jobs", await queue.depths(url, _up_to(most, queue.DEPTHS), rounds))
+        yield by_depth("by stored jobs", await queue.depths(url, _up_to(most, queue.DEPTHS), rounds))
         yield BATCH
         yield by_batch(await queue.batches(url, queue.BATCHES, rounds))
     with contextlib.ExitStack() as stack:
@@ -74,7 +74,7 @@ async def _sections(rounds: int, most: int) -> AsyncIterator[str]:
         for name in found[sizes[0]]:
             yield STORED.format(name=name, batch=game.BATCH, ended=game.ENDED)
             urls = {size: each[name] for size, each in found.items()}
-            yield by_depth("so many guesses", await game.stored(urls, rounds))
+            yield by_depth("by stored guesses", await game.stored(urls, rounds))
     with databases() as empty:
         for name, url in empty.items():
             yield GUESSES.format(name=name)

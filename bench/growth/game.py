@@ -66,14 +66,14 @@ class Town:
         """Guesses are admitted in one batch, scored in another, and their results told."""
         took = {"admission": count / await self._players.guess(count, count)}
         ids = [job.id for job in await self.store.read(lambda tx: sweep.unqueued(tx, count))]
-        took["noting what the queue has"] = await self._write(
+        took["marking as queued"] = await self._write(
             lambda tx: enqueued.mark_enqueued(tx, ids, datetime.now(UTC))
         )
         took["scoring"] = await self._write(lambda tx: scores.score(tx, ids, datetime.now(UTC), emq.mint))
         began = time.perf_counter()
         while await self._tell():
             pass
-        took["telling"] = time.perf_counter() - began
+        took["sending"] = time.perf_counter() - began
         return took
 
     async def end_games(self, most: int = ENDED) -> Figures:
@@ -110,7 +110,7 @@ class Town:
         """What the sweep does every ten minutes."""
         old = datetime.now(UTC) - timedelta(hours=72)
         return {
-            "the sweep: old marks of updates": await self._write(
+            "the sweep: old update records": await self._write(
                 lambda tx: retention.forget_updates(tx, old, 200)
             ),
             "the sweep: strangers among 100 people": await self._write(
@@ -123,7 +123,7 @@ class Town:
         now, took = datetime.now(UTC), {}
         for name, since in {
             "the audit of an hour": now - timedelta(hours=1),
-            "the whole audit": None,
+            "the full audit": None,
         }.items():
             began = time.perf_counter()
             report = await self.store.read(lambda tx, since=since: audit.audit(tx, now, since=since))  # type: ignore[misc]
@@ -204,16 +204,16 @@ def _looks(now: datetime) -> dict[str, Look]:
     return {
         "a board": board,
         "/top": lambda tx: leaderboards.board_of_everybody(tx, leaderboards.Period.ALL, now, "UTC"),
-        "/top, for somebody in the middle": lambda tx: leaderboards.board_of_everybody(
+        "/top, for the median player": lambda tx: leaderboards.board_of_everybody(
             tx, leaderboards.Period.ALL, now, "UTC", somebody(50)
         ),
         "/stats": lambda tx: stats.stats(tx, somebody(0), day),
         "the sweep: not in the queue": lambda tx: sweep.unqueued(tx, 1_000),
         "the sweep: not scored": lambda tx: sweep.stuck(tx, old, 1_000),
-        "the sweep: not told": sweep.left_untold,
+        "the sweep: not sent": sweep.left_untold,
         "the sweep: not settled": lambda tx: sweep.unsettled(tx, now),
-        "the notifier: who waits": lambda tx: outbox.chats_waiting(tx, 1_000),
-        "the audit of what waits": what_waits,
+        "the notifier: pending chats": lambda tx: outbox.chats_waiting(tx, 1_000),
+        "the audit of pending work": what_waits,
     }
 
 

@@ -45,7 +45,7 @@ class Pending:
         for at in range(0, JOBS, _CALL):
             took["complete"] += await _timed(lambda at=at: self._jobs.complete_many(held[at : at + _CALL]))  # type: ignore[misc]
         took["stats"] = await _timed(self._jobs.counts)
-        return {f"{name}, so many wait": seconds for name, seconds in took.items()}
+        return {f"{name}, others waiting": seconds for name, seconds in took.items()}
 
     async def _enqueue(self, count: int) -> None:
         await self._jobs.enqueue_many([(emq.mint("JOB"), _PAYLOAD) for _ in range(count)])
@@ -69,7 +69,7 @@ class Active(Pending):
         took["extend"] = await _timed(lambda: self._jobs.extend_locks(held[:1_000], LEASE_MS))
         took["complete"] = await _timed(lambda: self._jobs.complete_many(held))
         took["reap"] = await _timed(lambda: self._jobs.reap(1_000))
-        return {f"{name}, so many in hand": seconds for name, seconds in took.items()}
+        return {f"{name}, others active": seconds for name, seconds in took.items()}
 
 
 class InLanes:
@@ -97,7 +97,7 @@ class InLanes:
         held: Pairs = []
         took["claim"] = await _timed(lambda: _claim(self._lanes, JOBS, 100, held))
         took["complete"] = await _timed(lambda: self._lanes.complete_many(held))
-        return {f"{name}, so many wait in lanes": seconds for name, seconds in took.items()}
+        return {f"{name}, others in lanes": seconds for name, seconds in took.items()}
 
     async def _enqueue(self, count: int, lanes: int, first: int) -> None:
         groups = [emq.group("PLR", 1 + (first + place) % lanes) for place in range(count)]

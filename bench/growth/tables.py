@@ -49,7 +49,7 @@ def by_batch(found: Mapping[int, Figures]) -> str:
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes]
     lines = [
-        f"| µs an item, batches of | {' | '.join(head)} | last ÷ least |",
+        f"| µs per item, by batch size | {' | '.join(head)} | last ÷ lowest |",
         "|---|" + "---:|" * (len(head) + 1),
     ]
     for name in found[sizes[0]]:
