@@ -52,7 +52,8 @@ class Keyspace:
     def __init__(self, queue: str) -> None:
         if not isinstance(queue, str) or not _queue_name(queue) or queue == "emq":
             raise MalformedQueue(
-                f"{queue!r:.60} cannot name a queue: use 1 to {QUEUE_CHARS} of A-Z a-z 0-9 . _ - , and not 'emq'"
+                f"{queue!r:.60} is not a valid queue name: "
+                f"use 1 to {QUEUE_CHARS} characters from A-Za-z0-9._-, other than 'emq'"
             )
         self.queue: str = queue
         base = f"emq:{{{queue}}}:"

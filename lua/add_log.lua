@@ -5,8 +5,8 @@ KEYS   1 row      hash    the job
        2 logs     list    its lines, oldest first
        3 base     string  emq:{q}:
 ARGV   1 line     bytes
-       2 keep     int     how many stay, 1 to 10000
-REPLY  {lines}            how many there are now
+       2 keep     int     how many lines to keep, 1 to 10000
+REPLY  {lines}            the length of the log
        0                  no row
        EMQARG             keep is malformed
 ]]
@@ -17,7 +17,7 @@ local line, keep = ARGV[1], ARGV[2]
 
 keep = positive(keep)
 if not keep or keep > 10000 then
-  return redis.error_reply('EMQARG keep is a whole number from 1 to 10000')
+  return redis.error_reply('EMQARG keep must be a whole number from 1 to 10000')
 end
 if redis.call('HEXISTS', row, 'payload') == 0 then
   return 0

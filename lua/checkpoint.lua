@@ -5,7 +5,7 @@ KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job
        3 base     string  emq:{q}:
 ARGV   1 id       string
-       2 token    int     the fence returned by the claim
+       2 token    int     the fencing token of the claim
        3 lease    int     ms from now
        4 data     bytes   kept as checkpoint, in place of the last one
 REPLY  1                  kept, and the lease now ends at now + lease
@@ -21,7 +21,7 @@ local id, token, lease, data = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 lease = positive(lease)
 if not lease then
-  return redis.error_reply('EMQARG a lease is a whole number of ms above 0')
+  return redis.error_reply('EMQARG a lease must be a whole number of ms above 0')
 end
 local attempts = redis.call('HGET', row, 'attempts')
 if not attempts then

@@ -6,7 +6,7 @@ Lanes are served round-robin. A turn is as many jobs as the lane's weight, 1 by 
 odd job, and either makes up for the other's shortfall. Lanes supply at most 100 jobs, because they are the slower source.
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
-       2 ring       list    rota of groups that can be served
+       2 ring       list    groups that can be served
        3 active     zset    job id -> lease deadline, server ms
        4 base       string  emq:{q}:
 ARGV   1 lease      int     ms from now
@@ -22,10 +22,10 @@ BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit 
        gactive      hash    in-flight count of the group
        gweight      hash    jobs a turn
        grate        hash    rate of the group
-       taken        string  what was handed out lately, where the queue has a rate
+       taken        string  recent claims, if the queue has a rate limit
        taken:<group> string the same of a lane
        resting      zset    lanes that their rates hold back, and until when
-       turn         string  the turn that was cut short: what is left of it, and whose it is
+       turn         string  the remaining jobs and the group of an interrupted turn
        metrics:dropped hash the count of members without a row
        schedule     zset    delayed jobs
        flow:outbox  list    signals for parents in other queues
@@ -51,10 +51,10 @@ local lease, size, source, review = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local mixed = source ~= 'pending' and source ~= 'lanes' and source ~= 'turn'
 lease, size = positive(lease), positive(size)
 if not lease or not size or size > 1000 then
-  return redis.error_reply('EMQARG a lease is a whole number of ms above 0, a size a whole number from 1 to 1000')
+  return redis.error_reply('EMQARG a lease must be a whole number of ms above 0, and a size a whole number from 1 to 1000')
 end
 if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' then
-  return redis.error_reply("EMQARG a source is 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
+  return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
 end
 local settings = redis.call('HGETALL', base .. 'meta') -- most queues have none
 for at = 1, #settings, 2 do

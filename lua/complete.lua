@@ -7,7 +7,7 @@ by one and deleted together.
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 base       string  emq:{q}:
 ARGV   1 remember   int     ms that the id stays taken; 0: it is free at once
-       2.. id, token        pairs: the job, and the fence returned by its claim, then what came of the work after a space
+       2.. id, token        pairs: the job, and the fencing token of its claim, then a space and any result
 BUILT  job:<id>     hash    the job, or its parent
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for

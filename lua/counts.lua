@@ -6,10 +6,10 @@ KEYS   1 pending    zset    waiting jobs without a lane
        3 schedule   zset    jobs that wait for their time
        4 dead       zset    dead jobs
        5 base       string  emq:{q}:
-ARGV   1 limit      int     count the jobs of at most so many lanes, 1 to 1000
+ARGV   1 limit      int     count the jobs of at most this many lanes, 1 to 1000
 BUILT  ring         list    groups whose lane can be served
        groups       set     groups whose lane has jobs
-       paused       set     parked groups
+       paused       set     paused groups
        gactive      hash    groups that have jobs in flight
        glimit       hash    groups that have a limit
        g:<group>:pending zset a lane
@@ -27,7 +27,7 @@ local limit = ARGV[1]
 
 limit = positive(limit)
 if not limit or limit > 1000 then
-  return redis.error_reply('EMQARG a limit is a whole number from 1 to 1000')
+  return redis.error_reply('EMQARG a limit must be a whole number from 1 to 1000')
 end
 -- Whose lane may have jobs: all that are listed anywhere, since one of the lists may have lost some.
 local lists = {

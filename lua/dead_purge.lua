@@ -8,7 +8,7 @@ KEYS   1 dead       zset    dead jobs, all at score 0
 ARGV   1 before     int     unix ms
        2 first      string  the eleven base62 digits of the first id minted then
        3 after      string  go on after this id; '' at the beginning
-       4 limit      int     look at so many, 1 to 1000
+       4 limit      int     how many to examine, 1 to 1000
 BUILT  job:<id>     hash    dead_at, which is its last holder's where `spent` is `attempts`; and the parent
        job:<id>:logs list its log
        job:<id>:dependencies string how many children a parent still waits for
@@ -28,7 +28,7 @@ BUILT  job:<id>     hash    dead_at, which is its last holder's where `spent` is
        groups       set     groups whose lane has jobs
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
-REPLY  {removed, looked, last}  how many are gone, how many were looked at, the last id of these
+REPLY  {removed, looked, last}  jobs deleted, jobs examined, and the last id examined
        EMQARG               before or limit is malformed
 ]]
 local dead, base = KEYS[1], KEYS[2]

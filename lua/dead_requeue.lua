@@ -14,11 +14,11 @@ BUILT  job:<id>:dependencies string how many children it still waits for
        g:<group>:pending zset where it waits with one
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
        wake:emq     list    one token when something became ready
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        de:<dedup>   string  its natural key, which it has again if that is free
 REPLY  1                    it waits
        0                    no row

@@ -6,7 +6,7 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
        3 row        hash    the job
        4 base       string  emq:{q}:
 ARGV   1 id         string
-       2 token      int     the fence returned by the claim
+       2 token      int     the fencing token of the claim
        3 delay      int     ms from now, 0 or more
 BUILT  pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane

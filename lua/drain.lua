@@ -3,7 +3,7 @@ drain: delete the jobs that wait in one set, with their logs. Children of flows 
 
 KEYS   1 source     zset    pending, schedule or a lane
        2 base       string  emq:{q}:
-ARGV   1 group      string  whose lane it is, '' for the others
+ARGV   1 group      string  the group of the lane, or ''
        2 skip       int     members to leave aside, 0 or more
        3 limit      int     at most this many, 1 to 1000
 BUILT  job:<id>     hash    the job
@@ -24,7 +24,7 @@ BUILT  job:<id>     hash    the job
        gordered     hash    ordered group -> the scheduled job that blocks its lane
        paused       set     paused groups
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
-REPLY  {removed, kept}      how many are gone, how many belong to a flow and stay
+REPLY  {removed, kept}      jobs deleted, and children of flows that were kept
        EMQARG               skip or limit is malformed
 ]]
 local source, base = KEYS[1], KEYS[2]

@@ -6,7 +6,7 @@ EMQ.EXTEND in native/emq.c must behave identically.
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job
 ARGV   1 id       string
-       2 token    int     the fence returned by the claim
+       2 token    int     the fencing token of the claim
        3 lease    int     ms from now
 REPLY  1                  the lease now ends at now + lease
        -1                 no row

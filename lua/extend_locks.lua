@@ -8,7 +8,7 @@ EMQ.EXTENDS in native/emq.c must behave identically.
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 base     string  emq:{q}:
 ARGV   1 lease    string  ms from now; 'ms@clock': from that reading of the server's clock, which many calls may share
-       2.. id, token      pairs: the job, and the fence returned by its claim
+       2.. id, token      pairs: the job, and the fencing token of its claim
 BUILT  job:<id>   hash    attempts
 REPLY  {id ...}           the ids not extended, in input order, repeated where they were repeated
        EMQARG             lease or the shape is malformed

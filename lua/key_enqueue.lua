@@ -12,19 +12,19 @@ ARGV   1 id        string  JOB id
        2 payload   bytes
        3 dedup     string  the key
        4 ttl       int     ms that the job has the key, whatever becomes of it; 0: until it has ended
-       5 quiet     int     the last wins, and is due after so many ms without another; '': the first wins
-       6 remember  int     ms that the id stays taken whose payload another job was given; 0: it is free at once
+       5 quiet     int     debounce: the last job wins, and is due after this many ms without another; '': the first wins
+       6 remember  int     ms that a debounced id stays taken after passing on its payload; 0: it is free at once
        7 group     string  the lane that it waits in, '' without one
 BUILT  de:<dedup>  string  the job that has the key
        job:<id>    hash    that job
        g:<group>:pending zset the lane
        gactive    hash    in-flight count of the group
        glimit     hash    limit of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
+       paused     set     paused groups
+       ring       list    groups that can be served
        groups     set     groups whose lane has jobs
        wake:emq   list    one token when nothing waited before, or the job is due before all others
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {1, id}             the job is new, and has the key
        {0, id}             nothing is new; that job has the key, and the new payload if the last wins
        EMQKIND             the id is not JOB-namespaced

@@ -3,7 +3,7 @@ lane_enqueue: add jobs to their lanes, in order.
 
 A known id changes nothing, and an error on one job does not affect the others.
 
-KEYS   1 ring     list    rota of groups that can be served
+KEYS   1 ring     list    groups that can be served
        2 base     string  emq:{q}:
 ARGV   1.. group, id, payload  triples: a branded id, a JOB id, and bytes
 BUILT  job:<id>   hash    the job
@@ -11,9 +11,9 @@ BUILT  job:<id>   hash    the job
        gactive    hash    in-flight count of the group
        glimit     hash    limit of the group
        groups     set     groups whose lane has jobs
-       paused     set     parked groups
-       wake:emq   list    one token when a lane comes into the rota
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       paused     set     paused groups
+       wake:emq   list    one token when a lane enters the ring
+       wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {verdict ...}      one for each triple, in input order; a server's own error on one is its verdict
        1                  the job waits
        0                  the row exists, in whatever state; nothing was written
@@ -37,7 +37,7 @@ local unknown, met = none_known(rows), {}
 local function enqueue(at)
   local group, id, payload, row = ARGV[3 * at - 2], ARGV[3 * at - 1], ARGV[3 * at], rows[at]
   if string.sub(id, 1, 3) ~= 'JOB' then
-    return redis.error_reply('EMQKIND a job id is JOB-namespaced')
+    return redis.error_reply('EMQKIND a job id must begin with JOB')
   end
   if (met[row] or not unknown) and is_known(row) then
     return 0

@@ -2,7 +2,7 @@
 lane_limit: set how many jobs of a group may be in flight, and whether its lane is ordered.
 
 KEYS   1 glimit   hash    limit of the group
-       2 ring     list    rota of groups that can be served
+       2 ring     list    groups that can be served
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
        2 limit    int     1 or more

@@ -1,12 +1,12 @@
 --[[
 lane_pause: stop claims from a lane. Its active jobs continue.
 
-KEYS   1 paused   set     parked groups
-       2 ring     list    rota of groups that can be served
+KEYS   1 paused   set     paused groups
+       2 ring     list    groups that can be served
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
-REPLY  1                  parked
-       0                  it was parked already
+REPLY  1                  paused
+       0                  it was already paused
 ]]
 local paused, ring, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]

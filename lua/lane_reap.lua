@@ -5,18 +5,18 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
        2 lane       zset    the group's waiting jobs, all at score 0
        3 base       string  emq:{q}:
 ARGV   1 group      string  branded id
-       2 skip       int     lapsed members to leave aside, 0 or more
-       3 limit      int     look at so many, 1 to 1000
-BUILT  job:<id>     hash    state, and lapses, their number
+       2 skip       int     expired leases to skip, 0 or more
+       3 limit      int     how many to examine, 1 to 1000
+BUILT  job:<id>     hash    its state, and its count of expired leases
        g:<group>:pending zset the lane, by its name
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
-       wake:emq     list    one token when the lane comes back into the rota
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
-REPLY  {moved, looked}      how many wait again, how many lapsed ones were looked at
+       wake:emq     list    one token when the lane re-enters the ring
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
+REPLY  {moved, looked}      jobs requeued, and expired leases examined
        EMQARG               skip or limit is malformed
 ]]
 local active, lane, base = KEYS[1], KEYS[2], KEYS[3]
@@ -28,7 +28,7 @@ local group, skip, limit = ARGV[1], ARGV[2], ARGV[3]
 
 skip, limit = whole(skip), positive(limit)
 if not skip or not limit or limit > 1000 then
-  return redis.error_reply('EMQARG skip is a whole number, a limit one from 1 to 1000')
+  return redis.error_reply('EMQARG skip must be a whole number, and limit one from 1 to 1000')
 end
 -- include: clock
 

@@ -1,18 +1,18 @@
 --[[
 lane_resume: allow claims from a paused lane again.
 
-KEYS   1 paused   set     parked groups
+KEYS   1 paused   set     paused groups
        2 lane     zset    the group's waiting jobs, all at score 0
        3 base     string  emq:{q}:
 ARGV   1 group    string  branded id
 BUILT  gactive    hash    in-flight count of the group
        glimit     hash    limit of the group
-       ring       list    rota of groups that can be served
+       ring       list    groups that can be served
        groups     set     groups whose lane has jobs
-       wake:emq   list    one token when the lane comes into the rota
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       wake:emq   list    one token when the lane enters the ring
+       wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                  resumed
-       0                  it was not parked
+       0                  it was not paused
 ]]
 local paused, lane, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]

@@ -15,7 +15,7 @@ local group, weight = ARGV[1], ARGV[2]
 
 weight = positive(weight)
 if not weight or weight > 1000 then
-  return redis.error_reply('EMQARG a weight is a whole number from 1 to 1000')
+  return redis.error_reply('EMQARG a weight must be a whole number from 1 to 1000')
 end
 if weight == 1 then
   redis.call('HDEL', gweight, group)

@@ -18,7 +18,7 @@ local owner, ttl = ARGV[1], ARGV[2]
 
 ttl = positive(ttl)
 if not ttl then
-  return redis.error_reply('EMQARG a ttl is a whole number of ms above 0')
+  return redis.error_reply('EMQARG a ttl must be a whole number of ms above 0')
 end
 for at = 3, #ARGV do
   local number = ARGV[at]

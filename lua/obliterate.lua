@@ -7,8 +7,8 @@ for the host to deliver, with a signal for each deleted child whose parent is in
 KEYS   1 meta       hash    `paused`
        2 active     zset    jobs in flight
        3 base       string  emq:{q}:
-ARGV   1 cursor     string  '0' at the beginning, then what the last step answered
-       2 count      int     look at about so many keys of the server, 1 to 10000
+ARGV   1 cursor     string  '0' at first, then the previous step's cursor
+       2 count      int     about how many of the server's keys to examine, 1 to 10000
        3 force      string  'force': jobs in flight go too
 BUILT  pending      zset    waiting jobs without a lane
        schedule     zset    delayed jobs

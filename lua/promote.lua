@@ -21,7 +21,7 @@ BUILT  job:<id>     hash    state; the predecessor of a debounced job
        repeat       zset    name -> next time of repeats with an interval
        cron         zset    the same of those with a cron expression
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  {moved, dropped, ms} how many wait now, how many had no row; ms until the next job or repeat, a day at most, -1: none
+REPLY  {moved, dropped, ms} jobs moved, and ids without a row; ms until the next job or repeat, a day at most, -1: none
        EMQARG               limit is malformed
 ]]
 local schedule, pending, base = KEYS[1], KEYS[2], KEYS[3]

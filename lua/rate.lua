@@ -7,17 +7,17 @@ KEYS   1 meta     hash    `rate` of the queue, and `lane_rates` where a lane has
 ARGV   1 group    string  branded id; '' is the whole queue
        2 jobs     int     0 lifts the rate
        3 period   int     ms, a day at most
-BUILT  taken      string  what was handed out lately
+BUILT  taken      string  recent claims
        taken:<group> string the same of a lane
        resting    zset    lanes that their rates hold back
        g:<group>:pending zset the lane
        glimit     hash    limit of the group
        gactive    hash    in-flight count of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
+       paused     set     paused groups
+       ring       list    groups that can be served
        groups     set     groups whose lane has jobs
        wake:emq   list    one token, since more may be claimed now
-       wake       list    the same for EchoMQ's consumers, when the lane comes into the rota
+       wake       list    the same for EchoMQ's consumers, when the lane enters the ring
 REPLY  1                  set
        EMQARG             jobs or period is malformed
 ]]
@@ -30,7 +30,7 @@ local group, jobs, period = ARGV[1], ARGV[2], ARGV[3]
 
 jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
-  return redis.error_reply('EMQARG jobs is a whole number, a period one of ms above 0, a day at most')
+  return redis.error_reply('EMQARG jobs must be a whole number, and the period from 1 ms to one day')
 end
 -- A server out of memory refuses a first write that could take some; this one cannot, and lets the next through.
 redis.call('PERSIST', meta)

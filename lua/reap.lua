@@ -7,19 +7,19 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
        2 pending    zset    waiting jobs, all at score 0
        3 base       string  emq:{q}:
 ARGV   1 limit      int     at most this many, 1 to 1000
-BUILT  job:<id>     hash    state, and lapses, their number
+BUILT  job:<id>     hash    its state, and its count of expired leases
        schedule     zset    asked about members that are not in flight
        dead         zset    asked about members that are not in flight
        g:<group>:pending zset where a job with a group waits
        gactive      hash    in-flight count of the group
        glimit       hash    limit of the group
-       paused       set     parked groups
-       ring         list    rota of groups that can be served
+       paused       set     paused groups
+       ring         list    groups that can be served
        groups       set     groups whose lane has jobs
        wake:emq     list    one token when something became ready
-       wake         list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        metrics:dropped hash members that had no row
-REPLY  {moved, dropped}     how many wait again, how many were no job in flight
+REPLY  {moved, dropped}     jobs requeued, and members that were not active jobs
        EMQARG               limit is malformed
 ]]
 local active, pending, base = KEYS[1], KEYS[2], KEYS[3]
@@ -49,7 +49,7 @@ end
 
 limit = positive(limit)
 if not limit or limit > 1000 then
-  return redis.error_reply('EMQARG a limit is a whole number from 1 to 1000')
+  return redis.error_reply('EMQARG a limit must be a whole number from 1 to 1000')
 end
 -- include: clock
 

@@ -2,10 +2,10 @@
 recount: one step of a scan that rebuilds the ring and the in-flight counts of lanes from the jobs themselves.
 
 KEYS   1 active     zset    jobs in flight
-       2 ring       list    rota of groups that can be served
+       2 ring       list    groups that can be served
        3 base       string  emq:{q}:
-ARGV   1 cursor     string  '0' at the beginning, then what the last step answered
-       2 count      int     look at about so many keys of the server, 1 to 10000
+ARGV   1 cursor     string  '0' at first, then the previous step's cursor
+       2 count      int     about how many of the server's keys to examine, 1 to 10000
        3 mode       string  'dry' only counts the problems; anything else corrects them
 BUILT  job:<id>     hash    its group
        gactive      hash    in-flight count of the group

@@ -15,11 +15,11 @@ BUILT  repeat     zset    name -> next time of those with an interval
        g:<group>:pending zset its lane, if the repeat has one
        gactive    hash    in-flight count of the group
        glimit     hash    limit of the group
-       paused     set     parked groups
-       ring       list    rota of groups that can be served
+       paused     set     paused groups
+       ring       list    groups that can be served
        groups     set     groups whose lane has jobs
        wake:emq   list    one token when nothing waited before
-       wake       list    the same for EchoMQ's consumers, for each lane that comes into the rota
+       wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                  enqueued
        2                  skipped, because the previous job is unfinished
        0                  another caller was first, or the repeat was cancelled or replaced

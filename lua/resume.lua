@@ -4,7 +4,7 @@ resume: allow claims from a paused queue again.
 KEYS   1 meta     hash    `paused`
        2 pending  zset    waiting jobs
        3 base     string  emq:{q}:
-BUILT  ring       list    rota of groups that can be served
+BUILT  ring       list    groups that can be served
        wake:emq   list    one token when something waits
 REPLY  1                  resumed
 ]]

@@ -7,7 +7,7 @@ KEYS   1 active     zset    job id -> lease deadline, server ms
        4 row        hash    the job
        5 base       string  emq:{q}:
 ARGV   1 id         string
-       2 token      int     the fence returned by the claim
+       2 token      int     the fencing token of the claim
        3 delay      int     ms from now, 0 or more
        4 max        int     attempts that count after which the job is dead, 1 or more
        5 reason     string  kept as last_error, its beginning as a line of history

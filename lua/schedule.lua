@@ -24,11 +24,11 @@ local id, payload, group, mode, ms = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 -- include: known
 
 if string.sub(id, 1, 3) ~= 'JOB' then
-  return redis.error_reply('EMQKIND a job id is JOB-namespaced')
+  return redis.error_reply('EMQKIND a job id must begin with JOB')
 end
 ms = whole(ms)
 if not ms or (mode ~= 'at' and mode ~= 'in') then
-  return redis.error_reply("EMQARG mode is 'at' or 'in' and ms a whole number")
+  return redis.error_reply("EMQARG mode must be 'at' or 'in', and ms a whole number")
 end
 if is_known(row) then
   return 0

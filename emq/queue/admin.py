@@ -172,10 +172,10 @@ class Admin:
         """Return the id and ``due_ms`` of each job that :meth:`browse` would return, without reading any payload."""
         k = self._keys
         if positive(limit, "limit") > LONGEST_PAGE:
-            raise MalformedArgument(f"limit is at most {LONGEST_PAGE:,}, not {limit}")
+            raise MalformedArgument(f"limit must be at most {LONGEST_PAGE:,}, not {limit}")
         if state not in ("pending", "active", "scheduled", "dead", "parents"):
             raise MalformedArgument(
-                f"state is 'pending', 'active', 'scheduled', 'dead' or 'parents', not {state!r:.40}"
+                f"state must be 'pending', 'active', 'scheduled', 'dead' or 'parents', not {state!r:.40}"
             )
         start = f"({gate(before)}" if before else "+"
         due: dict[bytes, int] = {}
@@ -218,7 +218,7 @@ class Admin:
     async def throughput(self, seconds: float = 1.0) -> Throughput:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
         if not 0 < seconds <= 3_600:
-            raise MalformedArgument(f"seconds is {seconds!r}: give more than 0, 3,600 at most")
+            raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {seconds!r}")
         before, began = await self.counts(), asyncio.get_running_loop().time()
         await asyncio.sleep(seconds)
         after, took = await self.counts(), asyncio.get_running_loop().time() - began
@@ -428,7 +428,7 @@ class Admin:
         if before:
             rank = await self._conn.command("ZREVRANK", source, before)
             if rank is None:
-                raise Gone(f"{before} is not there any more: begin with the first page again")
+                raise Gone(f"{before} is no longer in this state: start again from the first page")
             first = int(rank) + 1
         asked = ("ZREVRANGE", source, first, first + limit - 1, "WITHSCORES")
         return with_scores(await self._conn.command(*asked))

@@ -38,13 +38,13 @@ CHUNK = 100
 
 MOST_ITEMS = 1_000
 CHUNK_BYTES = 1 << 16
-"""Bytes of payloads in one script call, for the same reason; a larger payload travels alone."""
+"""Bytes of payloads in one script call, for the same reason; a larger payload is sent alone."""
 
 UNANSWERED = 2
-"""Such calls that a server may have at a time: one that it works on, and the next."""
+"""Calls in flight at once: the one that the server is running, and the next."""
 
 Progress: TypeAlias = Callable[[int], object]
-"""Called after each step of something long, with how many jobs that was so far."""
+"""Called after each step of a long operation, with the number of jobs handled so far."""
 
 Send: TypeAlias = Callable[[Frames], Awaitable[list[Reply]]]
 
@@ -57,15 +57,15 @@ async def flush_each(
     outcomes: list[T | None],
     read: Callable[[Reply], T],
 ) -> list[T]:
-    """Call a script for each empty place of ``outcomes``, and put there what ``read`` makes of its reply.
+    """Call a script once for each ``None`` in ``outcomes``, and store ``read(reply)`` in its place.
 
     Args:
         key: one of the queue's keys.
-        frame: the packed call for a place. Made while those before it travel, so it must not fail.
+        frame: encodes the call for an index. It runs while earlier calls are being sent, so it must not raise.
 
     Raises:
-        NotSent: no byte left.
-        Uncertain: ``.verdicts`` is ``outcomes`` as far as it is known.
+        NotSent: nothing was sent.
+        Uncertain: some replies were lost; ``.verdicts`` has the known outcomes.
     """
     places = _empty(outcomes)
     frames = OnDemand(len(places), lambda at: frame(places[at]))
@@ -84,14 +84,14 @@ async def flush_chunks(
     payloads: Sequence[bytes] = (),
     first: Sequence[int] = (),
 ) -> list[T]:
-    """As :func:`flush_each`, for a script that takes many items at once and answers a list, a reply each.
+    """As :func:`flush_each`, for a script that takes many items and returns a list with one reply per item.
 
     Args:
         keys: the KEYS of every call.
-        columns: an item's words: the first of each column is the first item; a column is all text or all bytes.
-        most: items in one call.
-        payloads: the column that makes calls long, if there is one.
-        first: arguments of every call, before those of its items.
+        columns: one sequence per argument of an item, each either all text or all bytes.
+        most: the maximum number of items per call.
+        payloads: the column that counts towards `CHUNK_BYTES`, if any.
+        first: arguments that precede the items in every call.
     """
     places = _empty(outcomes)
     if len(places) < len(outcomes):
@@ -130,7 +130,7 @@ async def _flush(
 
 
 def _read_all(replies: list[Reply], read: Callable[[Reply], T]) -> list[T]:
-    """What each says; one reading is enough where all say the same, as they nearly always do."""
+    """Read every reply, or only the first in the usual case that all are equal."""
     first = replies[0]
     if type(first) is int and replies.count(first) == len(replies):
         return [read(first)] * len(replies)
@@ -153,7 +153,7 @@ def _chunks(count: int, most: int, payloads: Sequence[bytes]) -> Iterator[slice]
 
 
 def _spread(replies: Sequence[Reply], chunks: Sequence[slice]) -> list[Reply]:
-    """A reply for each item; a call that was refused as a whole, or whose reply is not there, is so for each."""
+    """Return one reply per item. The error or missing reply of a whole call applies to each of its items."""
     spread: list[Reply] = []
     for reply, chunk in zip(replies, chunks, strict=True):
         whole = reply is None or isinstance(reply, ServerError)
@@ -165,7 +165,7 @@ _CODES = {"EMQKIND": "kind", "EMQFLOW": "children"}
 
 
 def read_verdict(reply: Reply) -> Verdict:
-    """What the reply for one enqueued item says."""
+    """Convert the reply for one enqueued item."""
     if reply == 1:
         return ENQUEUED
     if isinstance(reply, ServerError):
@@ -174,7 +174,7 @@ def read_verdict(reply: Reply) -> Verdict:
 
 
 def read_key_verdict(reply: Reply) -> KeyVerdict:
-    """The same for one with a natural key."""
+    """Convert the reply for one item with a natural key."""
     if isinstance(reply, ServerError):
         return KeyVerdict(read_verdict(reply), "")
     new, holder = reply
@@ -182,7 +182,7 @@ def read_key_verdict(reply: Reply) -> KeyVerdict:
 
 
 def read_settlement(reply: Reply) -> Settlement | Refused:
-    """What the reply for one completed item says."""
+    """Convert the reply for one completed item."""
     if isinstance(reply, ServerError):
         return Settlement.STALE if reply.code == "EMQSTALE" else Refused(reply.code, reply.message)
     return Settlement.COMPLETED if reply == 1 else Settlement.GONE
@@ -211,13 +211,13 @@ _claim = tuple.__new__  # a named tuple's own constructor takes twice as long, a
 async def claim_from(
     conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool = False
 ) -> tuple[list[Claim], int | None]:
-    """Up to ``size`` jobs, by slices; trouble after the first slice is not raised: what is in hand is returned.
+    """Claim up to ``size`` jobs, and return them with the milliseconds until a rate limit allows more, or ``None``.
 
-    Where rates hold back what waits, it says too in how many milliseconds they let the next one through.
+    If a call after the first fails, the jobs already claimed are returned.
 
     Raises:
         MalformedArgument: a number is out of range; nothing was sent.
-        ServerRefused, NotSent, Uncertain: as their names say.
+        ServerRefused, NotSent, Uncertain: the first call failed.
     """
     positive(size, "size")
     positive(lease_ms, "lease_ms")
@@ -240,7 +240,7 @@ async def claim_from(
 async def _claim_slice(
     conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool
 ) -> tuple[list[Claim], int | None]:
-    """The jobs of one call, which is repeated while it only cleared away what is no job."""
+    """Make one claim call, and repeat it as long as it only removes invalid entries."""
     declared, args = (keys.pending, keys.ring, keys.active, keys.base), (lease_ms, size, source, int(review))
     while True:
         # Callers count a lease from before the claim, so a longer wait would hand them jobs that seem expired.
@@ -277,15 +277,14 @@ Pairs = tuple[Sequence[str], Sequence[str]]
 
 
 async def extend_all(conn: Connector, keys: Keyspace, held: Pairs, lease_ms: int) -> list[str]:
-    """Extend the leases of jobs that are held to one deadline; the ids not extended, in input order.
+    """Extend leases to one deadline, and return the ids that were not extended, in input order.
 
-    Where they take more than one call, the clock is read first, and all calls count from that.
+    If several calls are needed, all count from one reading of the server's clock.
 
-    A key that is no row refuses the whole call it travels in. One broken key must not cost a thousand leases: it
-    is looked for, counts as not extended, and the others are sent again.
+    A row of the wrong type refuses its whole call. It is then reported as not extended, and the others are resent.
 
     Raises:
-        ServerRefused, NotSent, Uncertain: as their names say.
+        ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
     """
     most, count = EXTEND_SLICE, len(held[0])
     if count > most and await conn.look_for_native():
@@ -309,7 +308,7 @@ def _part(pairs: Pairs, begin: int, end: int) -> Pairs:
 
 
 async def _from_one_clock(conn: Connector, keys: Keyspace, lease_ms: int) -> str:
-    """A lease that ends at the same moment whichever call asks for it."""
+    """Return a lease argument that gives every call the same deadline."""
     return f"{lease_ms}@{await conn.clock(keys.base)}"
 
 

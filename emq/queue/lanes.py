@@ -355,7 +355,7 @@ class Lanes(QueueVerbs):
         """
         if type(jobs_a_turn) is not int or not 1 <= jobs_a_turn <= HEAVIEST:
             raise MalformedArgument(
-                f"a weight is a whole number from 1 to {HEAVIEST:,}, not {jobs_a_turn!r:.40}"
+                f"a weight must be an integer from 1 to {HEAVIEST:,}, not {jobs_a_turn!r:.40}"
             )
         await self._conn.run(
             script("lane_weight"), (self._keys.gweight, self._keys.base), (gate_group(group), jobs_a_turn)

@@ -311,14 +311,16 @@ def _after(cron: str, now_ms: int) -> int:
     try:
         now = datetime.fromtimestamp(now_ms / 1_000, ZoneInfo(tz))
     except (LookupError, OSError, ValueError) as error:
-        raise MalformedArgument(f"{tz!r:.60} is no time zone: use a name such as Europe/Berlin") from error
+        raise MalformedArgument(
+            f"{tz!r:.60} is not a known time zone: use a name such as Europe/Berlin"
+        ) from error
     try:
         # In the hour that clocks go through twice, times of the first pass are named in the second as well.
         found = (int(time.timestamp() * 1_000) for time in CronSim(" ".join(fields), now))
         return next(ms for ms in found if ms > now_ms)
     except CronSimError as error:
         raise MalformedArgument(
-            f"{' '.join(fields)!r:.60} is no cron expression ({error}): use five fields such as '0 9 * * 1-5'"
+            f"{' '.join(fields)!r:.60} is not a valid cron expression ({error}): use five fields such as '0 9 * * 1-5'"
         ) from error
     except StopIteration as error:
-        raise MalformedArgument(f"{' '.join(fields)!r:.60} names no time that will ever come") from error
+        raise MalformedArgument(f"{' '.join(fields)!r:.60} never matches any future time") from error

@@ -23,16 +23,20 @@ from ..results import (
 def positive(number: int, what: str) -> int:
     """Return ``number``, which must be an integer above 0."""
     if type(number) is not int or not 0 < number < 10**15:
-        raise MalformedArgument(f"{what} is a whole number above 0, not {number!r:.40}")
+        raise MalformedArgument(f"{what} must be an integer above 0 and below 10**15, not {number!r:.40}")
     return number
 
 
 def whole(number: int, what: str) -> int:
     """Return ``number``, which must be an integer of at least 0."""
-    return number if number == 0 and type(number) is int else positive(number, f"{what} (if not 0)")
+    if type(number) is not int or not 0 <= number < 10**15:
+        raise MalformedArgument(
+            f"{what} must be an integer of at least 0 and below 10**15, not {number!r:.40}"
+        )
+    return number
 
 
-_SECONDS = range(10**9, 10**11)  # of 2001 and far beyond; as milliseconds, of the first months of 1970
+_SECONDS = range(10**9, 10**11)  # as seconds, 2001 or later; as milliseconds, the early 1970s
 
 
 def moment_ms(moment: int | datetime) -> int:
@@ -43,7 +47,7 @@ def moment_ms(moment: int | datetime) -> int:
     """
     if isinstance(moment, datetime):
         if moment.tzinfo is None:
-            raise MalformedArgument("a moment without a time zone is no moment: use datetime.now(UTC)")
+            raise MalformedArgument("a datetime must have a time zone, as datetime.now(UTC) does")
         return int(moment.timestamp() * 1_000)
     if isinstance(moment, float) or moment in _SECONDS:
         raise MalformedArgument(
@@ -53,9 +57,9 @@ def moment_ms(moment: int | datetime) -> int:
 
 
 NOT_A_JOB = Refused(
-    "kind", "a job id is JOB and eleven base62 digits, as emq.mint('JOB') makes it; nothing was sent"
+    "kind", "a job id must be JOB followed by 11 base62 digits: create one with emq.mint('JOB')"
 )
-NOT_A_GROUP = Refused("kind", "that is no group; emq.group('CUS', 7) makes one, of a number or of a text")
+NOT_A_GROUP = Refused("kind", "the group id is invalid: create one with emq.group('CUS', 7)")
 
 
 def encoded(payload: object) -> bytes:
@@ -73,13 +77,13 @@ def _as_bytes(payload: object) -> bytes:
     if isinstance(payload, bytes):
         return payload
     if not isinstance(payload, str):
-        raise MalformedPayload(f"a payload is bytes or text, not {type(payload).__name__}; nothing was sent")
+        raise MalformedPayload(
+            f"a payload must be bytes or text, not {type(payload).__name__}; nothing was sent"
+        )
     try:
         return payload.encode()
     except UnicodeEncodeError as error:
-        raise MalformedPayload(
-            f"a payload has characters that UTF-8 cannot carry ({error.reason})"
-        ) from error
+        raise MalformedPayload(f"a text payload must be encodable as UTF-8 ({error.reason})") from error
 
 
 def encoded_all(payloads: Sequence[object], verdicts: list[Verdict | None]) -> Sequence[bytes]:
@@ -116,18 +120,18 @@ def admitted(id: str, verdict: Verdict) -> Admission:
 
 def misshapen(item: object, shape: str) -> MalformedArgument:
     """Return the error for a batch item of the wrong shape."""
-    return MalformedArgument(f"an item to enqueue is {shape}, not {item!r:.80}; nothing was sent")
+    return MalformedArgument(f"an item to enqueue must be {shape}, not {item!r:.80}; nothing was sent")
 
 
 def half_an_item(given: object) -> MalformedArgument:
     """Return the error for a call that gave only the id or the payload, or both in one tuple."""
     if isinstance(given, tuple):
         return MalformedArgument(
-            f"{given!r:.60} is id and payload in one: write enqueue(*task.job(...)), with a star"
+            f"{given!r:.60} holds both the id and the payload: write enqueue(*task.job(...)), with a star"
         )
     return MalformedArgument(
-        f"a job is an id and a payload, and {given!r:.40} is one of them: write enqueue(emq.mint('JOB'), payload), and "
-        "keep the id until you know that the job has landed; with key=... the id may be left out"
+        f"a job must have an id and a payload, but only {given!r:.40} was given: "
+        "write enqueue(emq.mint('JOB'), payload), or pass key=... to omit the id"
     )
 
 

@@ -48,7 +48,7 @@ ERROR_LENGTH = 2_000
 TRACEBACK_LENGTH = 4_000
 """Characters that are kept from the end of a traceback."""
 
-NOT_AN_ID = Refused("kind", "not a branded id")
+NOT_AN_ID = Refused("kind", "not a valid job id")
 
 
 class QueueVerbs:
@@ -66,7 +66,7 @@ class QueueVerbs:
     ) -> None:
         self._chunk = CHUNK if chunk is None else positive(chunk, "chunk")
         if self._chunk > MOST_ITEMS:
-            raise MalformedArgument(f"chunk is at most {MOST_ITEMS} items, not {chunk}")
+            raise MalformedArgument(f"chunk must be at most {MOST_ITEMS}, not {chunk}")
         self._conn = conn
         self._keys = Keyspace(queue)
         self._remember_ms = whole(conn.remember_ms if remember_ms is None else remember_ms, "remember_ms")
@@ -399,14 +399,16 @@ class QueueVerbs:
     ) -> list[KeyVerdict]:
         """Enqueue jobs with natural keys in one round trip, skipping those already refused in ``verdicts``."""
         if keys is None or isinstance(keys, str) or len(keys) != len(ids):
-            raise MalformedArgument(f"keys is {keys!r:.60}: give a text for each of the {len(ids)} jobs")
+            raise MalformedArgument(
+                f"keys must have one string for each of the {len(ids)} jobs, not {keys!r:.60}"
+            )
         for key in keys:
             if not key or not isinstance(key, str):
-                raise MalformedArgument(f"key is {key!r:.40}: give a text that says what the job is about")
+                raise MalformedArgument(f"a key must be a non-empty string, not {key!r:.40}")
             require_length(key, KEY_CHARS, "a natural key")
         if ttl_ms is not None and debounce_ms is not None:
             raise MalformedArgument(
-                "with ttl_ms the first job wins, with debounce_ms the last: give one of them"
+                "ttl_ms and debounce_ms cannot be combined: ttl_ms keeps the first job, and debounce_ms the last"
             )
         ttl = 0 if ttl_ms is None else positive(ttl_ms, "ttl_ms")
         quiet = "" if debounce_ms is None else whole(debounce_ms, "debounce_ms")
@@ -480,7 +482,7 @@ def _pair(held: Any) -> tuple[str, int]:
         return (held.id, held.token) if hasattr(held, "token") else tuple(held)
     except TypeError as error:
         raise MalformedArgument(
-            f"give claims, or pairs of JOB id and fencing token, not {held!r:.80}"
+            f"each item must be a claim or a (job id, fencing token) pair, not {held!r:.80}"
         ) from error
 
 
@@ -492,6 +494,6 @@ def _with_result(token: str, result: bytes) -> bytes:
 def _digits(token: int) -> str:
     if type(token) is not int:
         raise MalformedArgument(
-            f"a fencing token is the whole number that the claim returned, not {token!r:.40}"
+            f"a fencing token must be the integer that the claim returned, not {token!r:.40}"
         )
     return str(token)

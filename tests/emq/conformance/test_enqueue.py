@@ -131,7 +131,9 @@ async def test_a_payload_that_no_server_takes_is_refused_at_its_place(jobs: emq.
 async def test_an_item_that_is_no_pair_is_refused_in_a_sentence_before_anything_is_sent(
     jobs: emq.Jobs, item: object
 ) -> None:
-    with pytest.raises(MalformedArgument, match=r"is a pair of JOB id and payload, not .*; nothing was sent"):
+    with pytest.raises(
+        MalformedArgument, match=r"must be a pair of JOB id and payload, not .*; nothing was sent"
+    ):
         await jobs.enqueue_many([(emq.mint("JOB"), b"x"), item])  # type: ignore[list-item]
 
     assert await jobs.pending_size() == 0
@@ -271,5 +273,5 @@ async def test_a_job_in_one_piece_or_half_a_job_is_answered_with_what_to_write(j
         await jobs.enqueue(pairs(1)[0], key="x")  # type: ignore[call-overload]
     with pytest.raises(MalformedArgument, match=r"enqueue\(emq.mint\('JOB'\), payload\)"):
         await jobs.enqueue("hello")  # type: ignore[call-overload]
-    with pytest.raises(emq.ServerRefused, match=r"as emq.mint\('JOB'\) makes it; nothing was sent"):
+    with pytest.raises(emq.ServerRefused, match=r"create one with emq.mint\('JOB'\)"):
         await jobs.enqueue(emq.mint("ORD"), "hello")

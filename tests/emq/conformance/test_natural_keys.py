@@ -177,11 +177,11 @@ async def test_sent_again_it_converges_also_when_its_job_is_done(jobs: emq.Queue
 
 
 async def test_what_cannot_be_is_refused_before_anything_is_sent(jobs: emq.Queue) -> None:
-    with pytest.raises(MalformedArgument, match="give a text"):
+    with pytest.raises(MalformedArgument, match=r"keys? must .* string"):
         await jobs.enqueue("x", key="")
-    with pytest.raises(MalformedArgument, match="give one of them"):
+    with pytest.raises(MalformedArgument, match="cannot be combined"):
         await jobs.enqueue("x", key=KEY, ttl_ms=5, debounce_ms=5)
-    with pytest.raises(MalformedArgument, match="a text for each of the 1 jobs"):
+    with pytest.raises(MalformedArgument, match="one string for each of the 1 jobs"):
         await jobs.enqueue_many([(ids(1)[0], "x")], keys=KEY)
     with pytest.raises(MalformedArgument, match="ttl_ms"):
         await jobs.enqueue("x", key=KEY, ttl_ms=0)

@@ -133,7 +133,7 @@ async def test_what_cannot_be_a_rate_is_refused(admin: Admin, lanes: emq.Lanes) 
         await admin.rate(-1)
     with pytest.raises(MalformedArgument):
         await lanes.rate(A, 1, per_ms=0)
-    with pytest.raises(ServerRefused, match="a day at most"):
+    with pytest.raises(ServerRefused, match="to one day"):
         await admin.rate(1, per_ms=100_000_000)
 
 

@@ -124,7 +124,7 @@ async def test_a_cancelled_repeat_is_not_fired_any_more(
         (
             ("HSET", "cron", "at noon Nowhere/Else", "template", "x"),
             1,
-            "'Nowhere/Else' is no time zone: use a name such as Europe/Berlin",
+            "'Nowhere/Else' is not a known time zone: use a name such as Europe/Berlin",
         ),
         (("HSET", "every_ms", "9" * 30, "template", "x"), 1, NOT_LATER),
         (("HSET", "every_ms", "9", "template", "x"), "-inf", NOT_LATER),
@@ -189,9 +189,9 @@ async def test_a_promotion_tells_when_the_next_repeat_is_due(jobs: emq.Jobs, mak
         ("61 * * * *", "UTC", "five fields"),
         ("0 0 31 2 *", "UTC", "five fields"),
         ("0 0 * 2 MON#5,TUE#6", "UTC", "five fields"),
-        ("* * * * *", "Europe", "no time zone"),
-        ("* * * * *", "Mars/Base", "no time zone"),
-        ("* * * * *", "", "no time zone"),
+        ("* * * * *", "Europe", "not a known time zone"),
+        ("* * * * *", "Mars/Base", "not a known time zone"),
+        ("* * * * *", "", "not a known time zone"),
     ],
 )
 async def test_what_is_no_schedule_is_refused_with_the_cure(

@@ -242,7 +242,7 @@ async def test_a_claim_can_be_settled_and_kept_as_it_is(jobs: emq.Jobs, make: Ma
 
     assert await jobs.extend_locks([claim], 60_000) == []
     assert await jobs.complete_many([claim]) == [COMPLETED]
-    with pytest.raises(MalformedArgument, match="claims"):
+    with pytest.raises(MalformedArgument, match="must be a claim"):
         await jobs.complete_many([7])  # type: ignore[list-item]
 
 

@@ -588,7 +588,7 @@ def test_a_queue_that_cannot_be_is_refused(valkey_url: str) -> None:
     )  # fmt: skip
 
     assert (done.returncode, done.stdout) == (1, "")
-    assert "cannot name a queue" in done.stderr
+    assert "not a valid queue name" in done.stderr
 
 
 @pytest.mark.usefixtures("starts_processes")

@@ -25,7 +25,7 @@ def test_a_queue_name_of_the_allowed_characters_is_taken(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["", "emq", "a b", "a:b", "a{b}", "ä", "x" * 129, "cm\n", None, b"cm"])
 def test_any_other_queue_name_is_refused(name: str) -> None:
-    with pytest.raises(MalformedQueue, match="cannot name a queue"):
+    with pytest.raises(MalformedQueue, match="not a valid queue name"):
         Keyspace(name)
 
 
