@@ -1,7 +1,7 @@
 # Development and CI tasks. They need only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python faults soak lint types docs reference bench bench-peers bench-growth audit-deps clean picture freeze-release
+.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint types docs reference bench bench-peers bench-growth audit-deps clean picture freeze-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -90,6 +90,9 @@ faults: $(VENV)/tests ## Run fault injection: kill processes and drop connection
 
 soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
 	@$(BIN)/python -m tests.faults --minutes $(or $(MINUTES),10)
+
+soak-workers: $(VENV)/tests ## Run emq workers on random jobs, with crashes and restarts, for MINUTES=10 from SEED=1.
+	@$(BIN)/python -m tests.faults.workers --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1)
 
 lint: $(VENV)/tests ## Check style, types and import rules.
 	@$(BIN)/ruff check .

@@ -1,0 +1,5 @@
+"""Real `emq work` processes under a random mix of jobs, restarts and cancellations.
+
+`load` enqueues and cancels jobs, `fleet` restarts the workers, `app` records each run in the `journal`, and `checks`
+compares the journal and the final states with what emq promises. `rounds` puts them together.
+"""

@@ -1,0 +1,63 @@
+"""A long run: ``python -m tests.faults.workers --minutes 20 --seed 1``.
+
+Each round has the next seed, and its own server: Valkey or, if it is installed, Redis. To repeat one round, pass its
+seed with ``--minutes 0``. The journal and logs of a failed round are kept.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import itertools
+import random
+import shutil
+import sys
+import tempfile
+import time
+from collections import Counter
+from pathlib import Path
+
+from tests.faults.workers.rounds import Report, Round, play
+from tests.servers import Kind, ServerProcess, binary_of
+
+SHOWN = 10
+
+
+def play_round(seed: int) -> Report:
+    dice = random.Random(seed)
+    plan = Round(seed, restarts=10, attempts=dice.randint(1, 3), concurrency=dice.choice([2, 4, 8, 16]))
+    kind = Kind.REDIS7 if seed % 2 and binary_of(Kind.REDIS7) else Kind.VALKEY
+    folder = Path(tempfile.mkdtemp(prefix="emq-"))
+    server = ServerProcess(kind, folder / "server").start()
+    try:
+        report = asyncio.run(play(plan, server.url, folder))
+    finally:
+        server.stop()
+    found = report.violations
+    print(f"seed {seed} on {kind}: {report.totals['jobs']:,} jobs, {len(found)} violations", flush=True)
+    if found:
+        print(*found[:SHOWN], f"{plan}; the journal and logs are in {folder}", sep="\n", flush=True)
+    else:
+        shutil.rmtree(folder)
+    return report
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="python -m tests.faults.workers", description=__doc__)
+    parser.add_argument("--minutes", type=float, default=2, help="start rounds for this long")
+    parser.add_argument("--seed", type=int, default=1, help="the seed of the first round")
+    arguments = parser.parse_args()
+    began, totals = time.monotonic(), Counter[str]()
+    for seed in itertools.count(arguments.seed):
+        report = play_round(seed)
+        totals.update(report.totals, rounds=1, violations=len(report.violations))
+        if time.monotonic() - began >= arguments.minutes * 60:
+            break
+    print(f"\nTotals after {(time.monotonic() - began) / 60:.1f} minutes:")
+    for name, count in sorted(totals.items()):
+        print(f"{count:>10,}  {name}")
+    return int(totals["violations"] > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,99 @@
+"""Keeps one `emq work` command running, as a service manager would, and restarts it on request."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import random
+import signal
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from tests.faults.workers.app import CRASH_CODE
+
+ROOT = Path(__file__).parents[3]
+WITHIN_S = 120
+
+
+class Service:
+    """Runs `emq work` with a random grace period and prefetch limit at each start.
+
+    Attributes:
+        stops: the number of graceful shutdowns.
+        overruns: how often a shutdown ran out of time and left jobs to expire, as it may on a starved machine.
+        problems: log lines that show an internal error.
+    """
+
+    def __init__(
+        self,
+        arguments: Sequence[str],
+        environment: Mapping[str, str],
+        log: Path,
+        dice: random.Random,
+        *,
+        crashes: bool,
+    ) -> None:
+        self.stops = 0
+        self.overruns = 0
+        self.problems: list[str] = []
+        self._arguments = arguments
+        self._environment = {**os.environ, **environment}
+        self._log = log
+        self._dice = dice
+        # A supervisor exits with 1 if a process crashes during the shutdown.
+        self._crash_codes = {1 if "--processes" in arguments else CRASH_CODE} if crashes else set()
+        self._process: asyncio.subprocess.Process | None = None
+        self._stopped: asyncio.subprocess.Process | None = None
+        self._working = asyncio.Event()
+
+    async def run(self) -> None:
+        """Start the command again whenever it exits. Cancelling kills it."""
+        while True:
+            await self._run_once()
+
+    async def working(self) -> None:
+        """Wait until the command has started."""
+        async with asyncio.timeout(WITHIN_S):
+            while not self._working.is_set():
+                await self._working.wait()
+
+    async def restart(self) -> None:
+        """Send SIGTERM once the command has started, and wait for its exit."""
+        await self.working()
+        self._working.clear()
+        process = self._stopped = self._process
+        with contextlib.suppress(ProcessLookupError):  # a job has just crashed it
+            os.kill(process.pid, signal.SIGTERM)
+            self.stops += 1
+        await asyncio.wait_for(process.wait(), WITHIN_S)
+
+    async def _run_once(self) -> None:
+        grace, prefetch = self._dice.choice(["0", "0.1", "7"]), self._dice.choice(["0", "5", "400", "400"])
+        self._process = process = await asyncio.create_subprocess_exec(
+            *(sys.executable, "-m", "emq", "work", "tests.faults.workers.app:handler", *self._arguments),
+            *("--grace", grace, "--prefetch", prefetch),
+            cwd=ROOT,
+            env=self._environment,
+            stdin=asyncio.subprocess.DEVNULL,
+            stderr=asyncio.subprocess.PIPE,
+        )
+        try:
+            with self._log.open("a", buffering=1) as log:
+                async for line in process.stderr:
+                    log.write(text := line.decode())
+                    if "working on" in text and process is not self._stopped:
+                        self._working.set()
+                    self.overruns += "when their leases expire" in text
+                    if "Traceback" in text or "ERROR asyncio" in text:  # the handler's own errors have none
+                        self.problems.append(f"{self._log.name} has: {text.strip()}")
+            self._working.clear()
+            code = await process.wait()
+        finally:
+            if process.returncode is None:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(process.pid, signal.SIGKILL)
+                await process.communicate()
+        if code not in self._crash_codes and (code or process is not self._stopped):
+            raise AssertionError(f"emq work exited with {code}; see {self._log}")

@@ -1,0 +1,54 @@
+"""A file in which the handlers of all processes record their runs. Times are in seconds of `emq.clock.now`."""
+
+from __future__ import annotations
+
+import json
+import os
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+VARIABLE = "EMQ_TEST_JOURNAL"
+
+
+@dataclass
+class Run:
+    """One call of the handler.
+
+    Attributes:
+        serial: identifies the payload, which debouncing replaces.
+        confirmed_at: when the worker sent the last claim or extension that the server granted before the start.
+        cancelled_at_start: whether the worker knew of a cancellation when it started the job.
+        outcome: ``done``, ``failed`` or ``interrupted``; ``None`` if the process died first.
+    """
+
+    id: str
+    token: int
+    attempt: int
+    serial: int
+    queue: str
+    pid: int
+    started_at: float
+    confirmed_at: float
+    held_at_start: bool
+    cancelled_at_start: bool
+    ended_at: float | None = None
+    held_at_end: bool = False
+    outcome: str | None = None
+
+
+@cache
+def _descriptor() -> int:
+    return os.open(os.environ[VARIABLE], os.O_WRONLY | os.O_APPEND)
+
+
+def record(run: Run) -> None:
+    """Append the current state of a run. One unbuffered write is atomic and survives a crash."""
+    os.write(_descriptor(), json.dumps(vars(run)).encode() + b"\n")
+
+
+def read(path: Path) -> list[Run]:
+    """Return the last state of every run, in order of their starts."""
+    runs = (Run(**json.loads(line)) for line in path.read_text().splitlines())
+    latest = {(run.id, run.pid, run.started_at): run for run in runs}
+    return sorted(latest.values(), key=lambda run: run.started_at)

@@ -1,0 +1,36 @@
+"""Short rounds of real workers. `make faults` runs longer ones."""
+
+from __future__ import annotations
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from tests.faults.lengths import SEED, WHOLE
+from tests.faults.workers.rounds import Round, play
+
+pytestmark = pytest.mark.usefixtures("starts_processes")
+
+
+async def test_workers_keep_their_promises_under_a_mixed_load(valkey_url: str, tmp_path: Path) -> None:
+    plan = Round(SEED, restarts=10 if WHOLE else 2, attempts=2)
+
+    report = await play(plan, valkey_url, tmp_path)
+
+    assert not report.violations, f"{plan}; the journal and logs are in {tmp_path}"
+    for exercised in ("crashes", "jobs dead", "jobs in lanes", "jobs with keys", "parents", "runs failed"):
+        assert report.totals[exercised], exercised
+
+
+async def test_graceful_restarts_with_one_attempt_leave_no_dead_job(valkey_url: str, tmp_path: Path) -> None:
+    plan = Round(SEED, restarts=20 if WHOLE else 3, attempts=1, concurrency=4, lease_s=10, healthy=True)
+
+    report = await play(plan, valkey_url, tmp_path)
+
+    print(dict(report.totals))
+    assert not report.violations, f"{plan}; the journal and logs are in {tmp_path}"
+    assert report.totals["graceful restarts"] == plan.restarts
+    assert report.totals["jobs completed"] == report.totals["jobs"]
+    successes = Counter(run.id for run in report.history.runs if run.outcome == "done")
+    assert set(successes.values()) == {1} or report.totals["shutdowns that left jobs to expire"]
