@@ -27,7 +27,9 @@ MARKS: Final[frozenset[Field]] = frozenset({"exact", "misplaced"})
 
 @dataclass(frozen=True, kw_only=True)
 class ModeSpec:
-    """The rules of a mode. A field that is in neither `reveals` nor `final` is never shown.
+    """The rules of a mode. Cards, boards and notices show no field that is in neither `reveals` nor `final`.
+
+    The shared result of a finished game is the exception: it shows the marks in every mode.
 
     Attributes:
         rank: the weight of each field in the value of a guess. Players are ranked by their best guess.
