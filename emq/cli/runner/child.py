@@ -1,18 +1,18 @@
 """The entry point of a supervised worker process.
 
-It reads its pickled `Config` from a socket and answers with JSON lines: ``ready`` once startup has succeeded, then
+It reads its `Config` from a socket and answers with JSON lines: ``ready`` once startup has succeeded, then
 ``totals`` after a clean end, or ``error`` with a message.
 """
 
 from __future__ import annotations
 
 import json
-import pickle
 import socket
 import sys
 
 from ...errors import EmqError
 from ...worker.subprocesses import die_with_parent
+from .config import Config
 from .loading import LoadError
 from .process import run_process
 
@@ -25,7 +25,10 @@ def main() -> None:
     channel.set_inheritable(False)
     die_with_parent(int(sys.argv[2]))
     with channel.makefile("rb") as stream:
-        config, sys.argv = pickle.load(stream)  # noqa: S301 - written by our own supervisor
+        fields, sys.argv = json.loads(stream.readline())
+    config = Config(
+        **{name: tuple(value) if type(value) is list else value for name, value in fields.items()}
+    )
 
     def report(**message: object) -> None:
         channel.sendall(json.dumps(message).encode() + b"\n")

@@ -7,13 +7,12 @@ import contextlib
 import json
 import logging
 import os
-import pickle
 import signal
 import socket
 import sys
 import time
 from collections import Counter
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 
 from ...backoff import doubling
 from ...errors import EmqError
@@ -175,7 +174,7 @@ class Supervisor:
         """Send a process its settings, and record its reports in ``run``."""
         reader, writer = await asyncio.open_connection(sock=channel, limit=sys.maxsize)
         with contextlib.closing(writer), contextlib.suppress(ConnectionError):
-            writer.write(pickle.dumps((config, sys.argv)))
+            writer.write(json.dumps([asdict(config), sys.argv]).encode() + b"\n")
             while (line := await reader.readline()).endswith(b"\n"):
                 report = json.loads(line)
                 run.totals, run.error = report.get("totals"), report.get("error")
