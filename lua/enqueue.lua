@@ -44,5 +44,37 @@ local function enqueue(at)
   return 1
 end
 
-local verdicts = each(count, enqueue)
+local was_empty = false
+
+-- Add all ids to `pending` with one command. Returns whether each was new there, so that only its row is left to write.
+-- Otherwise `admit` decides for each job. Either way rows come last, and a member without a row is never served.
+local function add_all()
+  local members = {}
+  for at = 1, count do
+    local id = words[2 * at - 1]
+    if string.sub(id, 1, 3) ~= 'JOB' then
+      return false
+    end
+    members[2 * at - 1], members[2 * at] = '0', id
+  end
+  was_empty = call('ZCARD', pending) == 0
+  return call('ZADD', pending, unpack(members)) == count
+end
+
+local function create(at)
+  call('HSET', rows[at], 'state', 'pending', 'attempts', '0', 'payload', words[2 * at])
+  return 1
+end
+
+local ran, all_new = false, false
+if unknown and count > 1 then
+  ran, all_new = pcall(add_all)
+end
+local verdicts = each(count, ran and all_new and create or enqueue)
+for at = 1, was_empty and count or 0 do
+  if verdicts[at] == 1 then
+    wake(base)
+    break
+  end
+end
 return verdicts
