@@ -36,7 +36,8 @@ typedef int Handler(Ctx *, String **, int);
 
 enum { OK = 0, ERR = 1 };
 enum { API_VERSION = 1, MODULE_VERSION = 1 };
-enum { OPEN_READ = 1 << 0 };
+enum { OPEN_READ = 1 << 0, OPEN_WRITE = 1 << 1 };
+enum { NOTIFY_HASH = 1 << 6 };
 enum { TYPE_EMPTY = 0, TYPE_HASH = 3, TYPE_ZSET = 5 };
 enum { REPLY_INTEGER = 2 };
 enum { IN_CLUSTER = 1 << 5 };
@@ -73,6 +74,9 @@ enum { BEARS_ASYNC_LOADING = 1 << 2, BEARS_SLOT_MIGRATION = 1 << 5 };
     F(void, CloseKey, (Key *))                                                          \
     F(int, KeyType, (Key *))                                                            \
     F(int, HashGet, (Key *, int flags, ...))                                            \
+    F(int, HashSet, (Key *, int flags, ...))                                            \
+    F(int, Replicate, (Ctx *, const char *command, const char *format, ...))            \
+    F(int, NotifyKeyspaceEvent, (Ctx *, int type, const char *event, String *key))      \
     F(int, ZsetScore, (Key *, String *member, double *score))                           \
     F(Reply *, Call, (Ctx *, const char *command, const char *format, ...))             \
     F(int, CallReplyType, (Reply *))                                                    \
@@ -309,8 +313,17 @@ static int written(Ctx *ctx, Reply *reply) {
     return fine;
 }
 
-/* Move every live lease to one deadline. The server runs these commands as its own ("!"), so the append-only file,
- * replicas without this module, keyspace events and WATCH all see a ZADD and some HSETs. */
+/* The effect of an HSET of the epoch, without the cost of running a command. The key was a hash a moment ago. */
+static void stamp_row(Ctx *ctx, String *name) {
+    Key *row = OpenKey(ctx, name, OPEN_WRITE);
+    HashSet(row, 0, epoch_field, epoch, (void *)0);
+    CloseKey(row);
+    Replicate(ctx, "HSET", "sss", name, epoch_field, epoch);
+    NotifyKeyspaceEvent(ctx, NOTIFY_HASH, "hset", name);
+}
+
+/* Move every live lease to one deadline. The append-only file, replicas without this module, keyspace events and WATCH
+ * all see a ZADD and some HSETs. */
 static int extend_live(const Batch *batch, String *deadline) {
     Ctx *ctx = batch->ctx;
     String **words = Alloc(((size_t)batch->count * 2 + 1) * sizeof *words);
@@ -325,8 +338,7 @@ static int extend_live(const Batch *batch, String *deadline) {
     for (long at = 0; fine && at < batch->count; at++) {
         Job *job = &batch->jobs[at];
         if (job->verdict != LIVE || job->stamped) continue;
-        Reply *reply = Call(ctx, "HSET", "!sss", job->row, epoch_field, epoch);
-        if (reply) FreeCallReply(reply); /* it was a hash a moment ago, so there is no error to look for */
+        stamp_row(ctx, job->row);
     }
     Free(words);
     return fine;
