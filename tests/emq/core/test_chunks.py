@@ -270,3 +270,22 @@ async def test_large_payloads_make_short_calls(own_real_server: ServerProcess, q
 def test_a_chunk_is_a_number_of_items(conn: emq.Connector, chunk: Any) -> None:
     with pytest.raises(MalformedArgument):
         emq.Jobs(conn, "cm", chunk=chunk)
+
+
+@pytest.mark.parametrize("case", ["all new", "repeated id", "member without a row", "jobs are pending"])
+async def test_a_batch_of_unknown_ids_has_the_effect_of_single_enqueues(
+    conn: emq.Connector, queue: str, case: str
+) -> None:
+    earlier, *new = ids(6)
+    burst = [(id, b"%d" % at) for at, id in enumerate(new + new[:1] * (case == "repeated id"))]
+    results = []
+    for chunk in (1, 200):
+        keys = Keyspace(f"{queue}.{chunk}")
+        if case == "member without a row":
+            await conn.command("ZADD", keys.pending, 0, new[2])
+        elif case == "jobs are pending":
+            await enqueue(conn, keys.queue, 1, [(earlier, b"")])
+            await conn.command("DEL", keys.own_wake)
+        results.append((told(await enqueue(conn, keys.queue, chunk, burst)), await whole(conn, keys.queue)))
+
+    assert results[0] == results[1]
