@@ -33,7 +33,7 @@ local unknown = none_known(rows)
 local function enqueue(at)
   local id, row = words[2 * at - 1], rows[at]
   if string.sub(id, 1, 3) ~= 'JOB' then
-    return redis.error_reply('EMQKIND a job id is JOB-namespaced')
+    return redis.error_reply('EMQKIND a job id must begin with JOB')
   end
   if not unknown and is_known(row) then
     return 0

@@ -362,7 +362,7 @@ static int extend(const Batch *batch) {
 /* In a cluster the rows must live where the base does. */
 static int shares_slot(const Batch *batch) {
     if (!(GetContextFlags(batch->ctx) & IN_CLUSTER) || has_closed_tag(batch->base)) return 1;
-    return refuse(batch->ctx, "EMQARG in a cluster a base has a closed hash tag, as emq:{q}: has");
+    return refuse(batch->ctx, "EMQARG in a cluster the base must have a closed hash tag, like emq:{q}:");
 }
 
 static int extend_one(Ctx *ctx, String **argv, int argc) {
@@ -376,7 +376,7 @@ static int extend_one(Ctx *ctx, String **argv, int argc) {
     Job job = {argv[4], argv[5], 0, GONE, 0, 0};
     long long lease_ms = positive(text_of(argv[6]));
     Batch batch = {ctx, base, argv[2], lease_ms ? now_ms() + lease_ms : 0, &job, 1};
-    if (batch.deadline == 0) return refuse(ctx, "EMQARG a lease is a whole number of ms above 0");
+    if (batch.deadline == 0) return refuse(ctx, "EMQARG a lease must be a whole number of ms above 0");
     if (!shares_slot(&batch) || !extend(&batch)) return OK;
     switch (job.verdict) {
         case GONE: return ReplyWithLongLong(ctx, -1);
@@ -392,7 +392,7 @@ static int extend_many(Ctx *ctx, String **argv, int argc) {
     Batch batch = {ctx, text_of(argv[3]), argv[2], deadline_of(text_of(argv[4])), 0, (argc - 5) / 2};
     if (!same(text_of(argv[1]), text("2")) || !joined(text_of(argv[2]), batch.base, text("active")))
         return refuse(ctx, "EMQARG EMQ.EXTENDS takes 2 keys: a queue's active set and its base");
-    if (batch.deadline == 0) return refuse(ctx, "EMQARG a lease is a whole number of ms above 0");
+    if (batch.deadline == 0) return refuse(ctx, "EMQARG a lease must be a whole number of ms above 0");
     if (!shares_slot(&batch)) return OK;
     if (batch.count == 0) return ReplyWithArray(ctx, 0);
     batch.jobs = Alloc((size_t)batch.count * sizeof *batch.jobs);
