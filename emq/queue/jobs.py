@@ -310,8 +310,11 @@ class Queue(QueueVerbs):
             Gone: it never existed, was removed, or its result has expired.
             TimeoutError: ``within_s`` has passed.
         """
-        async with asyncio.timeout(within_s):
-            return await self._results.result(id)
+        try:
+            async with asyncio.timeout(within_s):
+                return await self._results.result(id)
+        except TimeoutError:
+            raise TimeoutError(f"job {id} of queue {self.name} did not finish within {within_s} s") from None
 
     async def pending_size(self) -> int:
         """Return the number of pending jobs, excluding those in lanes."""

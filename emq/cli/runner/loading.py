@@ -59,6 +59,8 @@ def _load(path: str, role: str) -> Any:
         found = importlib.import_module(module)
     except Exception as error:
         if isinstance(error, ModuleNotFoundError) and f"{module}.".startswith(f"{error.name}."):
+            if module.endswith(".py"):
+                raise LoadError(f"{role} names a module, not a file: use {module[:-3]}:{name}") from error
             raise LoadError(f"module {error.name} is not installed, and is not in {os.getcwd()}") from error
         echo(_module_traceback(error), err=True)
         raise LoadError(f"cannot import {module}: {described(error)}") from error

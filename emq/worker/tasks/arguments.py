@@ -54,6 +54,7 @@ class Arguments:
 
     def __init__(self, function: Callable[..., object], name: str) -> None:
         self._function = function
+        self._name = name
         self._head = f'{{"task":{dumps(name)},"arguments":{{'
         self._whole = inspect.signature(function)
         self._codecs: dict[str, Codec] = {}
@@ -99,7 +100,10 @@ class Arguments:
                 return zip(self._positional, args, strict=True)
             if not args and kwargs.keys() == self._codecs.keys():
                 return [(name, kwargs[name]) for name in self._codecs]
-        return self._signature.bind(*args, **kwargs).arguments.items()
+        try:
+            return self._signature.bind(*args, **kwargs).arguments.items()
+        except TypeError as error:
+            raise TypeError(f"task {self._name}: {error}") from None
 
     def call(self, job: HeldJob | None, values: Mapping[str, object]) -> Any:
         """Call the function with decoded arguments, and with the job if it takes one."""

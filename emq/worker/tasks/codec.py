@@ -75,7 +75,7 @@ class Codec:
             raise MalformedArgument(f"{self._subject}: {error}") from error
         raise MalformedArgument(
             f"{self._subject} would arrive as {_show(arrived)}, which is not equal to {_show(value)}; "
-            "annotate its exact type, or convert it first"
+            "pass a value of the annotated type, or change the annotation"
         )
 
 

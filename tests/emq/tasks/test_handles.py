@@ -40,7 +40,7 @@ handler = emq.tasks(add, total, lane_of)
 async def test_a_handle_follows_its_job(jobs: emq.Queue) -> None:
     handle = await add.enqueue(jobs, 1, b=2)
     assert (await handle.status(), handle.duplicate) == (State.PENDING, False)
-    with pytest.raises(TimeoutError):
+    with pytest.raises(TimeoutError, match=f"{handle.id} of queue {jobs.name}"):
         await handle.result(timedelta(milliseconds=10))
 
     result, _ = await asyncio.gather(handle.result(60), run_until_empty(jobs, handler))

@@ -249,7 +249,7 @@ async def test_a_value_error_of_the_task_is_not_an_argument_error() -> None:
 
 
 def test_an_invalid_call_is_refused_by_the_sender() -> None:
-    with pytest.raises(TypeError, match="missing a required argument"):
+    with pytest.raises(TypeError, match="task send_letter: missing a required argument"):
         send_letter.job()
     with pytest.raises(ValueError, match=r'copies.*must be int, not "two"'):
         send_letter.job("Ada", copies="two")
