@@ -19,7 +19,7 @@ from bench.queue import PAYLOAD
 JOBS = 20_000
 LEASES = 1_000
 
-RUN_S = 1.5
+RUN_S = 1
 """A slow contender gets only as many jobs as it handles in about this time."""
 
 WARM_UP = 1_000
