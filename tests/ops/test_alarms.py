@@ -249,6 +249,7 @@ FIGURES: dict[tuple[str, ...], Provoke] = {
     ("emq_worker_jobs_total", "gone"): _worker(gone=1),
     ("emq_worker_jobs_total", "lost"): _worker(lost=1),
     ("emq_worker_jobs_total", "refused"): _worker(refused=1),
+    ("emq_worker_jobs_total", "released"): _worker(released=1),
     ("emq_worker_jobs_total", "retried"): _worker(retried=1),
     ("emq_worker_jobs_total", "stale"): _worker(stale=1),
     ("emq_worker_moved_total", "promoted"): _worker(promoted=1),
