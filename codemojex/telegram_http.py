@@ -116,7 +116,7 @@ class Calls(BaseRequest):
             TimedOut, NetworkError: there was none.
         """
         if self._session is None:
-            raise RuntimeError("requests are made after initialize() and before shutdown()")
+            raise RuntimeError("the client is not open: call initialize() before making requests")
         timeout = aiohttp.ClientTimeout(
             total=None,
             sock_connect=_seconds(connect_timeout, self._connect_s),

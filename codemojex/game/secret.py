@@ -38,7 +38,7 @@ def commitment(symbols: Sequence[str], nonce: str) -> str:
         ValueError: the nonce is not 32 lowercase hex digits.
     """
     if not _NONCE.fullmatch(nonce):
-        raise ValueError("a nonce is 32 lowercase hex digits")
+        raise ValueError("a nonce must be 32 lowercase hex digits")
     return hashlib.sha256(_SEPARATOR.join([*symbols, nonce]).encode()).hexdigest()
 
 

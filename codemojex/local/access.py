@@ -46,11 +46,11 @@ class Access:
         """
         host, origin = request.headers.get("Host", ""), request.headers.get("Origin")
         if (self._hosts is not None and host not in self._hosts) or origin not in (None, f"http://{host}"):
-            raise web.HTTPForbidden(text="This address is for this machine.\n")
+            raise web.HTTPForbidden(text="This server accepts only local requests.\n")
         if request.headers.get("Sec-Fetch-Site", "none") not in ("same-origin", "none"):
-            raise web.HTTPForbidden(text="This address is not for other pages.\n")
+            raise web.HTTPForbidden(text="Cross-origin requests are not allowed.\n")
         if not secrets.compare_digest(given.encode("utf-8", "replace"), self.token.encode()):
-            raise web.HTTPNotFound(text="Take the whole address that was printed.\n")
+            raise web.HTTPNotFound(text="Open the full URL that was printed at startup.\n")
 
 
 def is_loopback(host: str) -> bool:

@@ -184,7 +184,7 @@ async def _play(telegram: LocalTelegram, settings: Settings, chosen: GameSetup, 
     if not started.done():
         system.cancel()
         await asyncio.gather(system, return_exceptions=True)
-        raise BadSettings("the game did not start in time; play/play.log in CODEMOJEX_HOME says why")
+        raise BadSettings("the game did not start in time; see play/play.log in CODEMOJEX_HOME")
     app, supervisor = started.result()
     if person is None:
         sitting = asyncio.create_task(_page(telegram, settings, chosen))
@@ -195,9 +195,7 @@ async def _play(telegram: LocalTelegram, settings: Settings, chosen: GameSetup, 
         # A page is left with Ctrl-C, which ends the system: that is the way out. A terminal reads its own keys.
         return sitting.result() if sitting.done() else int(not web)
     except TimeoutError:
-        raise BadSettings(
-            f"no answer within {_ANSWER_S:g} s; play/play.log in CODEMOJEX_HOME says why"
-        ) from None
+        raise BadSettings(f"no answer within {_ANSWER_S:g} s; see play/play.log in CODEMOJEX_HOME") from None
     finally:
         sitting.cancel()
         supervisor.stop()

@@ -46,7 +46,7 @@ class UtcDateTime(TypeDecorator[datetime]):
         if value is None:
             return None
         if value.tzinfo is None:
-            raise ValueError("a naive time cannot be stored: give an aware one, datetime.now(UTC)")
+            raise ValueError("a datetime must have a time zone, as datetime.now(UTC) does")
         utc = value.astimezone(UTC)
         return utc.replace(tzinfo=None) if dialect.name == "sqlite" else utc
 

@@ -171,7 +171,7 @@ def _utc(value: object) -> datetime:
     if not isinstance(value, datetime):
         raise TypeError(f"{type(value).__name__} cannot be given")
     if value.tzinfo is None:
-        raise ValueError("a naive time cannot be stored: give an aware one, datetime.now(UTC)")
+        raise ValueError("a datetime must have a time zone, as datetime.now(UTC) does")
     return value.astimezone(UTC)
 
 

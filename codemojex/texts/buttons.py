@@ -38,5 +38,5 @@ def _button(label: str, command: str) -> dict[str, str]:
     if command.startswith("https://"):
         return {"text": plain(label), "url": command}
     if not command.startswith("/") or len(command.encode()) > MOST_BYTES:
-        raise ValueError(f"a button carries a command of at most {MOST_BYTES} bytes, not {command!r}")
+        raise ValueError(f"a button's command must be at most {MOST_BYTES} bytes, not {command!r}")
     return {"text": plain(label), "callback_data": command}

@@ -141,14 +141,14 @@ class Language:
         for entry in entries:
             key = entry.partition("=")[0].rstrip()
             if key in self._sources:
-                raise ValueError(f"two sentences of {self.code} are called {key}")
+                raise ValueError(f"duplicate message {key} in the {self.code} catalog")
             self._sources[key] = entry
 
     def _parse(self, source: str) -> ast.Resource:
         parsed = FluentParser().parse(source)
         for entry in parsed.body:
             if isinstance(entry, ast.Junk):
-                raise ValueError(f"not Fluent, in the sentences of {self.code}: {entry.content!r}")
+                raise ValueError(f"invalid Fluent syntax in the {self.code} catalog: {entry.content!r}")
         return parsed
 
     def _read(self, key: str) -> frozenset[str]:
@@ -164,14 +164,14 @@ class Language:
         values: dict[str, Any] = {name: f"{_OPENS}{name}{_CLOSES}" for name in self._values(key)}
         if "n" in values:
             if n is None:
-                raise KeyError(f"{key} is said of a number")
+                raise KeyError(f"message {key} requires a number")
             values["n"] = fluent_number(n, useGrouping=False)  # no "1,440 minutes"
         pattern = self._bundle.get_message(key).value
         if pattern is None:
             raise KeyError(key)
         said, errors = self._bundle.format_pattern(pattern, values)
         if errors:
-            raise ValueError(f"{key} cannot be said in {self.code}: {errors[0]}")
+            raise ValueError(f"cannot format message {key} of the {self.code} catalog: {errors[0]}")
         return _MARK.sub(r"{\1}", str(said).replace("{", "{{").replace("}", "}}"))
 
     def _ordinal(self, n: int) -> Any:  # Fluent takes a word, and types it as one of its own values

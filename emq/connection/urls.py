@@ -239,7 +239,7 @@ def _endpoint(
     service: str = "",
 ) -> Endpoint:
     if not tls and any(name.startswith("ssl_") for name in options):
-        raise MalformedUrl(f"{shown} has ssl_ options but no TLS: use the rediss form of the scheme")
+        raise MalformedUrl(f"{shown} has ssl_ options but no TLS: use a TLS scheme such as rediss://")
     sentinel = {
         name.removeprefix("sentinel_"): options.pop(name)
         for name in ("sentinel_username", "sentinel_password")

@@ -92,7 +92,7 @@ class Wire(asyncio.Protocol):
             self._timer = self._loop.call_later(timeout / 4, self._look, timeout)
             replies: list[Reply] = await done
             if self._rest or next(self._parts, None) is not None:
-                raise Broken("the server answered more than it was asked", replies)
+                raise Broken("the server sent more replies than expected", replies)
             return replies
         except BaseException:
             self.abort()

@@ -290,7 +290,7 @@ class Lanes(QueueVerbs):
         Source: lua/claim.lua
         """
         if first not in ("lanes", "pending"):
-            raise MalformedArgument(f"first is 'lanes' or 'pending', not {first!r:.40}")
+            raise MalformedArgument(f"first must be 'lanes' or 'pending', not {first!r:.40}")
         source: Source = "lanes+pending" if first == "lanes" else "pending+lanes"
         return await claim_from(self._conn, self._keys, source, size, lease_ms, review)
 

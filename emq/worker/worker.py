@@ -175,7 +175,7 @@ class Worker:
             EmqError: the worker has already run.
         """
         if self._begun:
-            raise EmqError("a worker runs once: create a new one")
+            raise EmqError("a worker can run only once: create a new one")
         self._begun = True
         try:
             async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:

@@ -47,7 +47,7 @@ def test_a_system_that_stops_answering_ends_a_piped_game_with_a_sentence(short_f
 
     # then
     assert run.returncode == 1
-    assert run.stderr == "codemojex: no answer within 0.5 s; play/play.log in CODEMOJEX_HOME says why\n"
+    assert run.stderr == "codemojex: no answer within 0.5 s; see play/play.log in CODEMOJEX_HOME\n"
 
 
 def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):

@@ -111,7 +111,7 @@ class Actions:
         """Do it.
 
         Raises:
-            KeyError: there is no such act.
+            KeyError: unknown action.
             ValidationError: the body is not what it takes.
             CannotDo: no client would, or could; the text says why.
         """
@@ -186,7 +186,7 @@ class Actions:
     def _person(self, identity: int) -> Person:
         found = self._crowd.people.get(identity)
         if found is None:
-            raise CannotDo("there is nobody with this id")
+            raise CannotDo("no player has this id")
         return found
 
     def _place(self, person_id: int, chat_id: int) -> tuple[Person, Group | None]:

@@ -135,11 +135,11 @@ class Site:
 
     async def _do(self, request: web.Request) -> web.Response:
         if request.content_type != "application/json":
-            raise web.HTTPUnsupportedMediaType(text="an act is JSON\n")
+            raise web.HTTPUnsupportedMediaType(text="the request body must be JSON\n")
         try:
             return web.json_response(await self._acts.do(request.match_info["act"], await request.read()))
         except KeyError:
-            raise web.HTTPNotFound(text="there is no such act\n") from None
+            raise web.HTTPNotFound(text="unknown action\n") from None
         except ValidationError as wrong:
             return web.json_response(
                 {"error": f"That cannot be done: {wrong.errors()[0]['msg']}."}, status=400
@@ -162,7 +162,7 @@ class Site:
         try:
             after = int(request.query.get("after", "0"))
         except ValueError:
-            raise web.HTTPBadRequest(text="after is a number\n") from None
+            raise web.HTTPBadRequest(text="`after` must be a number\n") from None
         if request.query.get("life") != self.feed.life:
             after = NEVER  # that number was one of another run
         socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=BODY_BYTES)

@@ -60,7 +60,7 @@ class People:
             CannotDo: there are two hundred already.
         """
         if len(self.people) >= _MOST_PEOPLE:
-            raise CannotDo(f"{_MOST_PEOPLE} people are as many as the page seats")
+            raise CannotDo(f"the page supports at most {_MOST_PEOPLE} players")
         taken = {person.name for person in self.people.values()}
         fresh = next((each for each in _MORE_NAMES if each not in taken), f"Person {len(taken) + 1}")
         identity = max([FIRST_PERSON - 1, *self.people]) + 1

@@ -93,7 +93,7 @@ def record_all(tx: Connection, marks: Sequence[tuple[UpdateKey, str, str | None]
     values = [_values(*mark) for mark in marks]
     written = tx.execute(_record(tx.dialect.name), {"marks": values, "now": now})
     if written.rowcount < len(marks):
-        raise TryAgain("an update was dealt with by another transaction")
+        raise TryAgain("an update was processed by another transaction")
 
 
 def poisoned(

@@ -90,7 +90,7 @@ def tap_data(tap: Tap) -> str:
     version = "-" if tap.version is None else tap.version
     data = f"g:{tap.game_id}:{tap.key}:{version}"
     if len(data.encode()) > MOST_BYTES:
-        raise ValueError(f"callback data has at most {MOST_BYTES} bytes")
+        raise ValueError(f"callback data must be at most {MOST_BYTES} bytes")
     return data
 
 

@@ -35,7 +35,7 @@ def subject_for(subject: str, player_id: int) -> str:
         ValueError: another subject; what is said of a person must be found when they ask to be forgotten.
     """
     if subject not in OF_EACH:
-        raise ValueError(f"{subject!r} is told to nobody by themselves; add it to told_once.OF_EACH")
+        raise ValueError(f"{subject!r} is not a per-player subject; add it to OF_EACH")
     return f"{subject}:{player_id}"
 
 

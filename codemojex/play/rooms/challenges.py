@@ -88,7 +88,7 @@ def code_of(tx: Connection, player: Player, game: GameView, now: datetime, dice:
         values = {"code": "".join(dice.sample(ALPHABET, CODE_LENGTH)), "game_id": game.id, "root_id": root}
         made = upsert(tx.dialect.name, challenges).on_conflict_do_nothing()
         tx.execute(made, {**values, "player_id": player.id, "created_at": now})
-    raise TryAgain("every challenge code drawn is already in use")
+    raise TryAgain("cannot generate an unused challenge code")
 
 
 def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime, dice: Dice) -> Challenge:

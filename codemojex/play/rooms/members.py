@@ -102,7 +102,7 @@ def change_code(tx: Connection, room: Room, dice: Dice) -> str:
         if tx.execute(_LINK.where(rooms.c.code == code)).first() is None:
             tx.execute(update(rooms).where(rooms.c.id == room.id).values(code=code, title=code))
             return code
-    raise TryAgain("every room code drawn is already in use")
+    raise TryAgain("cannot generate an unused room code")
 
 
 def _draw(dice: Dice) -> str:
@@ -172,7 +172,7 @@ def _open(tx: Connection, now: datetime, dice: Dice) -> Room:
         id = tx.execute(_found(tx.dialect.name), values).scalar_one_or_none()
         if id is not None:
             return Room(id, RoomKind.LINK, None, 0, code, code)
-    raise TryAgain("every room code drawn is already in use")
+    raise TryAgain("cannot generate an unused room code")
 
 
 def _enter(tx: Connection, room: Room, player_id: int, now: datetime) -> None:

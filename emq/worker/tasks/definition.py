@@ -57,7 +57,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
             or inspect.isasyncgenfunction(function)
         ):
             raise MalformedArgument(
-                f"a task must be a function that returns, not {function!r:.80}; pass options by keyword, as in "
+                f"a task must be a regular or async function, not {function!r:.80}; pass options by keyword, as in "
                 "@emq.task(name='send')"
             )
         if name is not None and not (isinstance(name, str) and name and name.isprintable()):

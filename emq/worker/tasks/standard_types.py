@@ -191,7 +191,7 @@ def _union(readers: Collection[Reader]) -> Reader:
     for one in sorted(readers, key=lambda one: one is not integer):
         for kind in one.takes:
             if kind in by_type and not (by_type[kind] is integer and one in fractional):
-                raise UnsupportedType(f"two members of a union are both a {kind.__name__} in JSON")
+                raise UnsupportedType(f"two members of the union have the same JSON type, {kind.__name__}")
             by_type.setdefault(kind, one)
     return Reader(by_type.keys(), lambda loaded: by_type[type(loaded)].read(loaded))
 

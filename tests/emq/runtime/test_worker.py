@@ -507,7 +507,7 @@ async def test_a_worker_runs_once(conn: emq.Connector, queue: str) -> None:
     await worker.run()
 
     # then
-    with pytest.raises(emq.EmqError, match="runs once"):
+    with pytest.raises(emq.EmqError, match="only once"):
         await worker.run()
 
 

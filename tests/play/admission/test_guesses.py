@@ -361,6 +361,6 @@ async def test_a_time_without_a_zone_is_refused_before_it_is_stored(table):
         source = Source(ADA.id, 1, T0)
         Guesses(tx, naive, mint, Limits()).submit(table.game, table.ada, list(NEAR), source)
 
-    with pytest.raises(Exception, match="naive time"):
+    with pytest.raises(Exception, match="must have a time zone"):
         await table.store.transact(submit)
     assert await rows(table.store, schema.guesses) == []
