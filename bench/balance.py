@@ -158,11 +158,13 @@ _TITLES = {Mode.PEGS: "Marks", Mode.CLASSIC: "Points"}
 _ROOT = Path(__file__).parents[1]
 _PAGE = """# Game balance
 
-These tables show how often a player wins on each level. Three simulated players guess a random new code that fits the
-answers they remember: the last two, the last three, or all. The one who remembers three is the *careful player* that
-ratings compare with. The last column is the median number of guesses that this player needs.
+These tables show how often a player wins on each level. Each of three simulated players guesses a random untried
+code that is consistent with the answers it remembers: the last two, the last three, or all of them. The player that
+remembers three answers is the *careful player*, the baseline for ratings. The last column is the median number of
+guesses that this player needs.
 
-`python -m bench.balance` writes this page, from 150 to 4,000 games per level, and the table that ratings use.
+`python -m bench.balance` simulates 150 to 4,000 games per level, and generates both this page and the table that
+ratings use.
 
 {tables}
 
@@ -171,7 +173,7 @@ ratings compare with. The last column is the median number of guesses that this 
 A test checks that:
 
 - players who remember two answers win at least 85% of `first` games;
-- careful players win 80 to 92% of `easy` games, the level of the weekday daily;
+- careful players win 80 to 92% of `easy` games, the level of the daily puzzle on weekdays;
 - each level is clearly harder than the one before.
 """
 _MODULE = '''"""Puzzle difficulty: the guesses that simulated players needed. Written by `python -m bench.balance`.
