@@ -14,9 +14,10 @@ HEAD = """# Measurements
 
 `make bench` generates this page.
 
-Contenders alternate within a run, and each result is the median of at least five rounds. Where the first row is a
-baseline, it is measured again on an empty server before each turn, and each ratio is the median of per-round ratios.
-The speed of a shared machine can vary twofold between seconds, so only the ratios carry over to other machines.
+The variants being compared take turns within a run, and each result is the median of at least five rounds. If the
+first row of a table is a baseline, the baseline is measured again on an empty server before each variant, and each
+ratio is the median of the per-round ratios. The speed of a shared machine can change by a factor of two from one
+second to the next, so only the ratios carry over to other machines.
 
 """
 

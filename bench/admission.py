@@ -123,10 +123,12 @@ async def admission() -> Section:
         lines = await compare(contenders, rounds=5)
     return Section(
         "Admission",
-        f"Throughput from raw updates to their commit, with {PLAYERS} players in one game each.",
+        "Throughput from receiving raw updates to committing them, "
+        f"with {PLAYERS} players who each play their own game.",
         "guesses/s",
         lines,
-        "Five rounds. A commit has reached the operating system on SQLite, and the disk on PostgreSQL.",
+        "Medians of five rounds. On SQLite, a commit returns once the operating system has the data. "
+        "On PostgreSQL, it returns once the data is on disk.",
     )
 
 
@@ -145,11 +147,11 @@ async def _beside_talker(name: str, url: str) -> Section:
         lines = await compare(contenders, rounds=5)
     return Section(
         f"Chatter, {name}",
-        f"The cost of {_SHOTS:,} guesses when another person sends a message after each.",
+        f"The cost of {_SHOTS:,} guesses when another person sends a message after each guess.",
         "CPU µs per guess",
         lines,
-        "Batches have 100 updates, including the chatter. "
-        "A ratio above 2 would mean that it costs more than guesses do.",
+        "Batches have 100 updates, including the chat messages. "
+        "A ratio above 2 would mean that a chat message costs more than a guess.",
     )
 
 

@@ -73,8 +73,8 @@ async def _on(name: str) -> Section:
         "ms",
         lines,
         f"Peak throughput was {most.rate_answered:,.0f} guesses/s. "
-        f"At that rate a guess took {whole:,.0f} µs of CPU time: {used}. "
-        f"{(os.cpu_count() or 1) * 1e6 / whole:,.0f} guesses/s would use all cores; "
+        f"At that rate a guess took {whole:,.0f} µs of CPU time. By process, in µs: {used}. "
+        f"All cores would be saturated at {(os.cpu_count() or 1) * 1e6 / whole:,.0f} guesses/s; "
         "see [Throughput limits](../docs/operating/scale.md#throughput-limits). " + _sound(reports),
     )
 
@@ -134,7 +134,7 @@ async def steady(name: str, rate: float, minutes: float) -> str:
         [
             f"## {minutes:g} minutes at {rate:g} guesses a second, {name}",
             "",
-            "A soak test for leaks: `python -m bench.endtoend`",
+            "This soak test checks for resource leaks. It was run with `python -m bench.endtoend`.",
             "",
             head,
             "|" + "---:|" * (head.count("|") - 1),

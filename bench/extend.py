@@ -216,10 +216,13 @@ def machine() -> str:
 HEAD = """\
 # Extending leases: scripts and native commands
 
-`python -m bench.extend --write` generates this page; that module describes the method. One call extends all leases.
-Each cell is the median round trip / the median time that the server was blocked, in ms. Ratios are computed per round.
+`python -m bench.extend --write` generates this page, and that module's docstring describes the method. In each
+measurement, a single call extends all the leases. Each cell shows two times in milliseconds, separated by a slash: the
+median round trip and the median time for which the server was blocked. Ratios are computed per round.
+
 *Native* is the steady state, in which the rows already have the server's epoch. *New epoch* is the first extension
-after a claim or a server restart, which also writes the epoch to every row.
+after a claim or a server restart, which also writes the epoch to every row. *Hand-tuned* is a script written only
+for speed, without the shipped script's input validation or its handling of errors and of a full server.
 """
 
 

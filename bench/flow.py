@@ -100,7 +100,7 @@ def _markdown(stages: Sequence[_Stage]) -> str:
             "## Tenfold overload",
             "",
             f"Each second, {SCORED * TIMES:,} guesses arrive and {SCORED} are scored. "
-            f"This uses SQLite and batches of {round(SCORED * TIMES * _TURN_S)}.",
+            f"The benchmark uses SQLite and batches of {round(SCORED * TIMES * _TURN_S)}.",
             "",
             "| after, s | admission, median ms | worst ms | held by the bot | waiting in the queue | the oldest, s "
             "| memory, MiB |",

@@ -178,12 +178,12 @@ async def _on(name: str, url: str) -> Section:
     lines = [Line(part, spent, spent / whole) for part, spent in each.items()]
     return Section(
         f"Parts of the path, {name}",
-        f"CPU time by stage. {ALONE} solo players start a game every {_GUESSES} guesses, "
-        f"alongside {GROUPS} groups of {MEMBERS}. A batch has {_AT_ONCE} guesses.",
+        f"CPU time by stage. {ALONE} solo players each start a new game every {_GUESSES} guesses, "
+        f"alongside {GROUPS} groups of {MEMBERS} players. A batch has {_AT_ONCE} guesses.",
         "CPU µs per guess",
         lines,
-        f"{whole:,.0f} µs in total, excluding the queue and Telegram"
-        + f"{f'; PostgreSQL itself took {1e6 * own / walk.guesses:,.0f} µs more' if own else ''}. "
+        f"A guess takes {whole:,.0f} µs in total, excluding the queue and Telegram"
+        + f"{f'; PostgreSQL itself takes another {1e6 * own / walk.guesses:,.0f} µs' if own else ''}. "
         "The ratio is each stage's share of the total.",
     )
 

@@ -174,18 +174,19 @@ async def _on(name: str, url: str, guesses: int, rate: float, turn_s: float, tur
         done = _ASKED[kind][1]
         for share in ("p50", "p99"):
             before, now = getattr(waits.usual, share), getattr(waits.meanwhile, share)
-            lines.append(Line(f"{share} in the pauses", before, 1.0))
+            lines.append(Line(f"{share} during pauses", before, 1.0))
             lines.append(Line(f"{share} while {guesses:,} guesses are {done}", now, now / before))
         whole = 1.0 if waits.rows is None else guesses * _ROWS[kind] / waits.rows
         took.append(f"{done} in {waits.worked_s * whole / 60:,.1f} minutes")
     return Section(
         f"Export and deletion, {name}",
-        f"Other players' latency at {rate:g} guesses/s, while one player's long history is processed.",
+        f"Latency for other players at {rate:g} guesses/s, while one player's long history is exported or deleted.",
         "ms",
         lines,
-        "`python -m bench.privacy` measures this alone. "
-        f"The work runs for at least {turn_s:g} s and pauses for half as long, up to {turns} times. At that rate, "
-        f"everything is {' and '.join(took)}. "
+        "`python -m bench.privacy` runs only this benchmark. "
+        f"The export or deletion runs for at least {turn_s:g} s and then pauses for half as long, "
+        f"for up to {turns} cycles. At the measured rate, "
+        f"the whole history is {' and '.join(took)}. "
         + (f"BROKEN: {'; '.join(report.broken)}." if report.broken else "The audit was clean."),
     )
 

@@ -189,9 +189,10 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
         [
             *lines,
             "",
-            f"The {name} is the bottleneck. At this load one core can do its work for {1e6 / most.whole:,.0f} "
-            f"guesses/s, or {1e6 / (most.whole - spent):,.0f} without {_shown(part)}. "
-            "Higher rates form larger batches, which lowers the cost per guess. Other processes, in µs per guess: "
+            f"The {name} is the bottleneck. At this load one core could run it at up to {1e6 / most.whole:,.0f} "
+            f"guesses/s, or {1e6 / (most.whole - spent):,.0f} guesses/s without {_shown(part)}. "
+            "At higher rates the batches are larger, which lowers the cost per guess. "
+            "CPU time of the other processes, in µs per guess: "
             f"{others}.",
         ]
     )

@@ -140,7 +140,8 @@ async def waits(url: str) -> str:
             "|---|---:|---:|",
             *rows,
             "",
-            f"Each value is the median of the maxima of {ROUNDS} rounds. The first row is the machine's own noise. "
+            f"Each value is the median, over {ROUNDS} rounds, of the maximum in each round. "
+            "The first row shows the background latency of an idle server. "
             "Script times come from the server's slow log.",
         ]
     )

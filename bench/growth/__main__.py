@@ -19,7 +19,7 @@ PAGE = Path(__file__).parents[1] / "growth.md"
 HEAD = """# Growth
 
 These tables show how each operation scales with the amount of stored data and with its batch size.
-`make bench-growth` generates them. Sizes alternate within a run, and each result is the median of {rounds} rounds.
+`make bench-growth` generates them. The sizes take turns within a run, and each result is the median of {rounds} rounds.
 Only the ratios carry over to other machines.
 
 {machine}
@@ -27,26 +27,28 @@ Only the ratios carry over to other machines.
 
 DEPTH = """## The queue, by number of jobs
 
-{jobs:,} jobs of 100 bytes are enqueued, claimed in batches of 100, and completed. Each column is the number of
-other jobs that are waiting or active. Leases are extended 250 per call, and each lane has ten waiting jobs.
+{jobs:,} jobs of 100 bytes are enqueued, claimed in batches of 100, and completed. Each column heading is the
+number of other jobs that are waiting or active. Each script call extends 250 leases, and each lane has ten
+waiting jobs.
 """
 
 BATCH = """## The queue, by batch size
 
-The cost per job of one call of each size.
+The time per job for a single call at each batch size.
 """
 
 STORED = """## The game on {name}, by database size
 
 {batch} players each make one guess. The guesses are admitted, scored and answered in batches, and {ended} games
-are given up. Each column is the number of stored guesses. There are a tenth as many games and a hundredth as many
-players, and one player in ten has blocked the bot. The median player has half of the others ahead in /top, which
-counts ranks up to 10,000. The full audit has to read every row.
+end because their players give up. Each column heading is the number of stored guesses. The database holds one game
+per 10 guesses and one player per 100 guesses, and one player in ten has blocked the bot. The median player is ranked
+halfway down the /top leaderboard, which computes ranks only for the first 10,000 places. The full audit has to read
+every row.
 """
 
 GUESSES = """## The game on {name}, by batch size
 
-The cost per guess in batches of each size.
+The time per guess at each batch size.
 """
 
 
