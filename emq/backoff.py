@@ -52,8 +52,8 @@ def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) ->
     """Return a backoff that waits a random time between 0 and the delay of ``inner``.
 
     Args:
-        inner: gives the maximum delay after each attempt.
-        dice: returns a random number from 0 to 1.
+        inner: the backoff that sets the maximum delay after each attempt.
+        dice: a function that returns a random number from 0 to 1.
     """
     return _Named(f"full_jitter({inner!r})", lambda attempts: round(inner(attempts) * dice()))
 
@@ -73,12 +73,13 @@ def exponential(
 ) -> Backoff:
     """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, with jitter.
 
-    Each delay is a random 50 to 100% of that value, so jobs that failed together do not retry together.
+    Each delay is chosen at random between 50% and 100% of the doubled value, so jobs that failed together do not retry
+    together.
 
     Args:
         first_ms: the maximum delay after the first attempt, at least 0.
         cap_ms: the maximum delay of any attempt, at least ``first_ms``.
-        dice: returns a random number from 0 to 1.
+        dice: a function that returns a random number from 0 to 1.
 
     Raises:
         ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
@@ -147,7 +148,7 @@ async def until_reached(
     """Call ``connect`` until a server is reachable. Permanent errors, like a wrong password, are not retried.
 
     Args:
-        within_s: seconds after which the last error is raised. 0 tries once; ``None`` retries forever.
+        within_s: seconds after which the last error is raised. Pass 0 to try only once, or ``None`` to retry forever.
     """
     ends = None if within_s is None else time.monotonic() + within_s
     outage = Outage(who, log)

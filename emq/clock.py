@@ -7,5 +7,5 @@ _BOOT: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTON
 
 
 def now() -> float:
-    """Return seconds on a clock that never goes back and, where possible, includes time spent suspended."""
+    """Return the time in seconds on a monotonic clock that, where possible, includes time spent suspended."""
     return time.monotonic() if _BOOT is None else time.clock_gettime(_BOOT)

@@ -18,7 +18,8 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
     """Return ``duration`` in milliseconds, rounded up.
 
     Raises:
-        MalformedArgument: it is not a duration, or it is out of range. The message calls it ``name``.
+        MalformedArgument: the value is not a duration, or is out of range. The error message refers to the value as
+            ``name``.
     """
     seconds: object = duration.total_seconds() if isinstance(duration, timedelta) else duration
     if isinstance(seconds, bool) or not isinstance(seconds, int | float):

@@ -34,7 +34,7 @@ def _revived(kind: type[Picklable], args: tuple[Any, ...], attributes: dict[str,
 
 
 def reason_of(error: BaseException) -> str:
-    """Return an error's message without the advice for the caller."""
+    """Return an error's message without the advice on what to do next."""
     return (error.reason if isinstance(error, Uncertain) else str(error)) or type(error).__name__
 
 
@@ -55,11 +55,11 @@ class MalformedPayload(EmqError, TypeError):
 
 
 class MalformedArgument(EmqError, ValueError):
-    """An argument is invalid, such as a number out of range. The message names it. Nothing was sent."""
+    """An argument is invalid, such as a number out of range. The message names the argument. Nothing was sent."""
 
 
 class MalformedUrl(EmqError, ValueError):
-    """A server URL is invalid. The message gives the fix and never includes a password."""
+    """A server URL is invalid. The message explains how to fix the URL and never includes a password."""
 
 
 class EmptyPipeline(EmqError, ValueError):
@@ -71,7 +71,7 @@ class NotSent(EmqError):
 
 
 class Closed(NotSent):
-    """The connector is closed or belongs to another event loop. Open a new one with ``emq.connect``."""
+    """The connector is closed or belongs to another event loop. Open a new connector with ``emq.connect``."""
 
 
 class Unreachable(NotSent):
@@ -91,13 +91,13 @@ class Uncertain(EmqError):
 
     Args:
         cause: what failed.
-        reason: a short form of ``cause``, which is then used as the whole message.
+        reason: a short form of ``cause``. If it is passed, ``cause`` is used as the whole message.
 
     Attributes:
         verdicts: the result of each enqueued item, in input order; ``None`` where it is unknown.
-        settlements: the same for completions.
+        settlements: the result of each completion, in the same form as ``verdicts``.
         replies: the raw replies, for callers of :meth:`emq.Connector.flush`.
-        reason: the message without the advice.
+        reason: the error message without the advice on what to do next.
     """
 
     @argument_aliases(message="cause")
@@ -120,8 +120,8 @@ class ServerRefused(EmqError):
     """The server replied with an error, or emq rejected a malformed id or payload before sending it.
 
     Attributes:
-        code: the first word of the error reply, such as ``OOM`` or ``NOPERM``. It is ``kind``, ``payload`` or
-            ``size`` for an item that was not sent.
+        code: the first word of the error reply, such as ``OOM`` or ``NOPERM``. For an item that emq rejected before
+            sending, the code is ``kind``, ``payload`` or ``size``.
         message: the rest of the reply.
     """
 
@@ -165,7 +165,8 @@ class Cancelled(Gone):
 class Died(EmqError):
     """The job whose result was requested failed permanently and is a dead letter.
 
-    This is not :class:`Dead`, which would also dead-letter the job of a handler that awaits the result.
+    This exception is distinct from :class:`Dead`, so a handler that awaits another job's result does not dead-letter
+    its own job when that job fails.
 
     Attributes:
         reason: the error of its last attempt.
@@ -181,7 +182,7 @@ class ResultError(EmqError):
 
 
 class ProcessDied(EmqError):
-    """The child process of a task crashed or did not start. This fails one attempt of one job."""
+    """The child process of a task crashed or did not start. This counts as one failed attempt for that job only."""
 
 
 class Stale(EmqError):
@@ -189,7 +190,7 @@ class Stale(EmqError):
 
 
 class NotActive(EmqError):
-    """The job is not active: its lease was reaped, or it is scheduled or dead. Stop working on it."""
+    """The job is not active: its expired lease was reaped, or it is scheduled or dead. Stop working on the job."""
 
 
 class WrongState(EmqError):
@@ -201,7 +202,7 @@ class Locked(EmqError):
 
 
 class LeaseLost(EmqError):
-    """The job's lease expired or could not be extended. Stop working on it and write nothing for it."""
+    """The job's lease expired or could not be extended. Stop working on the job, and do not write its results."""
 
 
 class NodeLapsed(EmqError):
@@ -209,7 +210,7 @@ class NodeLapsed(EmqError):
 
 
 class NoNode(EmqError):
-    """`emq.lease_node` found all node ids taken."""
+    """`emq.lease_node` found that all node ids are in use."""
 
 
 class NoNative(EmqError):

@@ -187,13 +187,14 @@ _whole_number = re.compile(r"0|-?[1-9][0-9]{0,18}").fullmatch
 
 @argument_aliases(number="of")
 def group(namespace: str, of: int | str) -> str:
-    """Return the group id for a number or a string. The same input always gives the same id.
+    """Return the group id for a number or a string. The same input always produces the same id.
 
     Different numbers never share a group. Negative numbers, such as Telegram's group chat ids, are supported:
     0, -1, 1, -2, 2 ... are stored as 0, 1, 2, 3, 4 ...
 
     A string, such as a UUID, is stored as a 62-bit hash. Among a million strings, the chance of any collision is one in
-    nine million; colliding strings share a lane and its limit. A string that spells an integer is treated as one.
+    nine million; colliding strings share a lane and its limit. A string that represents an integer, such as ``"42"``,
+    is treated as that integer.
 
     Args:
         namespace: three capital letters.
@@ -220,7 +221,7 @@ def _numbered(text: str) -> int:
 
 
 def group_number(group: str) -> int:
-    """Return the number from which :func:`group` made ``group``, or the hash if it was a string.
+    """Return the number from which :func:`group` made ``group``, or the hash if it was made from a string.
 
     Raises:
         MalformedId: ``group`` is not well formed.
@@ -261,7 +262,7 @@ class Minter:
     After a fork, the child picks a random node id that none of its ancestors used, so it never repeats their ids.
 
     Args:
-        node: the node id, 0 to 1023. By default it is random until `emq.connect` leases one.
+        node: the node id, 0 to 1023. By default, a random node id is used until `emq.connect` leases one.
         clock: returns the wall clock time in Unix milliseconds.
     """
 
@@ -291,8 +292,8 @@ class Minter:
     def set_node(self, node: int, until: float = math.inf) -> None:
         """Use the node id ``node`` from now on, instead of one leased by `emq.connect`.
 
-        Ids keep increasing across the change: the first id on another node is in a later millisecond.
-        From ``until`` on, in seconds of `emq.clock.now`, minting raises ``NodeLapsed``.
+        Ids keep increasing across the change: the first id with the new node id has a later timestamp. Once
+        `emq.clock.now` reaches ``until`` (in seconds), minting raises ``NodeLapsed``.
         """
         _checked(node)
         with self._lock:
@@ -428,7 +429,7 @@ def process_minter() -> Minter:
 def mint(namespace: str) -> str:
     """Return a new, unique id in ``namespace`` (three capital letters).
 
-    Ids increase strictly within a process. The function is thread-safe and never waits for the clock.
+    Within a process, ids are strictly increasing. The function is thread-safe and never waits for the clock.
 
     Raises:
         MalformedId: the namespace is not three capital letters.

@@ -35,12 +35,12 @@ OF_QUEUES = "emq:{*}:[^j]*"
 
 
 class Keyspace:
-    """The key names of one queue. Creating it opens no connection.
+    """The key names of one queue. Creating a keyspace does not open a connection.
 
-    Methods that take an id or a group raise ``MalformedId`` if it is not a branded id.
+    Methods that take an id or a group raise ``MalformedId`` if the argument is not a branded id.
 
     Raises:
-        MalformedQueue: the name is not 1-128 of ``A-Za-z0-9._-``, or it is ``emq``.
+        MalformedQueue: the name is not 1 to 128 characters from ``A-Za-z0-9._-``, or is the reserved name ``emq``.
     """
 
     __slots__ = (
@@ -89,7 +89,7 @@ class Keyspace:
         return f"<Keyspace {self.base}*>"
 
     def job(self, id: str) -> str:
-        """Return the key of a job's row."""
+        """Return the key of the hash that stores a job."""
         return self.row + gate(id)
 
     def lane(self, group: str) -> str:
@@ -105,7 +105,7 @@ class Keyspace:
         return f"{self.job(id)}:{what}"
 
     def dedup(self, dedup_id: str) -> str:
-        """Return the key that names the holder of a deduplication id."""
+        """Return the key that stores which job holds a deduplication key."""
         return f"{self.base}de:{dedup_id}"
 
     def record(self, name: str) -> str:

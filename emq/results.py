@@ -50,7 +50,10 @@ class Admission(Enum):
 
 
 class Settlement(Enum):
-    """The result of completing or releasing a job. ``GONE``: it has no row. ``STALE``: the token is outdated."""
+    """The result of completing or releasing a job.
+
+    ``GONE`` means that the job no longer exists, and ``STALE`` that the fencing token is out of date.
+    """
 
     COMPLETED = "completed"
     RELEASED = "released"
@@ -89,7 +92,8 @@ class Claim(NamedTuple):
         payload: the enqueued bytes.
         token: the fencing token, which is the number of this claim (1 for the first).
         group: the job's lane, if any.
-        uncounted: how many of its claims do not count as attempts: delayed, released, excused, or before a requeue.
+        uncounted: the number of the job's claims that do not count as attempts. These are claims that ended in a delay,
+            a release or a lease expiry that was not blamed on the job, and claims made before a requeue.
     """
 
     id: str
@@ -141,7 +145,7 @@ class Counts:
     """The number of jobs in each state, and totals of finished jobs.
 
     Attributes:
-        pending: jobs waiting outside lanes.
+        pending: waiting jobs that are not in a lane.
         dropped: ids that a claim, promotion or reap discarded because the job's data was missing.
         in_lanes: jobs waiting in lanes.
         parents: jobs waiting for their children.
@@ -168,8 +172,9 @@ class Refused:
     """The item was rejected and changed nothing. Other items in the batch are unaffected.
 
     Attributes:
-        code: ``kind`` for an invalid JOB id, ``payload`` for a payload that is not text or bytes, ``size`` for one
-            that is too large, ``children`` for a flow with invalid children, or the server's code, such as ``OOM``.
+        code: ``kind`` for an invalid JOB id, ``payload`` for a payload that is not text or bytes, ``size`` for a
+            payload that is too large, ``children`` for a flow with invalid children, or the server's code, such as
+            ``OOM``.
         message: an explanation, or the server's error text.
     """
 
@@ -260,12 +265,13 @@ def _checked(delay_ms: int | timedelta) -> int:
 
 
 class Again(Picklable):
-    """Retry the job later. A handler raises it; a ``batch`` handler returns it for individual jobs.
+    """Retry the job later. A handler raises this exception; a ``batch`` handler returns it for individual jobs.
 
     Args:
         delay_ms: milliseconds until the retry, at least 0. The default is the worker's backoff.
         error: stored on the job as ``last_error``.
-        traceback: stored with the error. If this was raised because of another exception, it defaults to that one's.
+        traceback: stored with the error. If another exception caused this one, the default is that exception's
+            traceback.
 
     The worker's ``max_attempts`` still applies: after the last attempt, the job becomes a dead letter.
     """
@@ -286,8 +292,8 @@ class Again(Picklable):
 class Later(Picklable):
     """Postpone the job without using up an attempt.
 
-    The job's token becomes invalid, and its lane serves the next job immediately. A handler raises it; a ``batch``
-    handler returns it for individual jobs.
+    The job's token becomes invalid, and its lane serves the next job immediately. A handler raises this exception; a
+    ``batch`` handler returns it for individual jobs.
 
     Args:
         delay_ms: milliseconds until the job can be claimed again, at least 0.
@@ -300,7 +306,7 @@ class Later(Picklable):
 
 
 class Dead(Picklable):
-    """Fail the job permanently. It becomes a dead letter that keeps ``error`` and ``traceback``."""
+    """Fail the job permanently. The job becomes a dead letter, stored with ``error`` and ``traceback``."""
 
     def __init__(self, error: str, *, traceback: str = "") -> None:
         super().__init__(error)

@@ -33,13 +33,13 @@ Target = TypeVar("Target")
 class Producer:
     """A connection for code that has no event loop. Create one per process and share it between threads.
 
-    It connects on first use, and again in a forked process. It is closed by ``close()``, at the end of a ``with``
-    block, at exit, or by the garbage collector.
+    The producer connects on first use, and reconnects after a fork. It is closed by ``close()``, at the end of a
+    ``with`` block, at exit, or by the garbage collector.
 
     Args:
         url, remember_ms: as for `emq.connect`.
-        within_s: how many seconds a call keeps trying to make the first connection. 0 tries once, and ``None`` never
-            gives up. ``send_until_landed`` has its own limit.
+        within_s: how many seconds a call keeps trying to make the first connection. Pass 0 to try only once, or
+            ``None`` to retry forever. ``send_until_landed`` has its own time limit.
     """
 
     def __init__(self, url: str, *, remember_ms: int = REMEMBER_MS, within_s: float | None = 0) -> None:
@@ -124,7 +124,7 @@ class _Verbs(_Blocking[Side], Generic[Side, Item]):
     """What a queue, its lanes and its flows have in common."""
 
     def send_until_landed(self, items: Iterable[Item], *, within_s: float | None = None) -> list[Verdict]:
-        """Enqueue a burst with `emq.send_until_landed`, also retrying the first connection."""
+        """Enqueue a batch with `emq.send_until_landed`. The initial connection is also retried."""
         line = self._producer.line()
         queue: Enqueues[Item] = _Connecting(line, self._side)
         return line.run(send_until_landed(queue, list(items), within_s=within_s))
@@ -197,7 +197,10 @@ class Queue(_Verbs[jobs.Queue, tuple[str, str | bytes]]):
     counts: Final = _blocking(jobs.Queue.counts)
 
     def status(self, id: str) -> State:
-        """Return the state of a job. It is ``ABSENT`` for an unknown job, or one older than ``remember_ms``."""
+        """Return the state of a job.
+
+        The state is ``ABSENT`` if the job is unknown or finished more than ``remember_ms`` ago.
+        """
         return self.call(lambda queue: queue.admin.state(id))
 
     @property

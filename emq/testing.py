@@ -91,12 +91,13 @@ async def run_until_empty(
 ) -> WorkerStats:
     """Run a real worker until no job can be claimed, and return its totals, such as ``completed`` and ``dead``.
 
-    A failed job is retried at once, unless ``options`` or its task has a backoff.
+    A failed job is retried at once, unless ``options`` or the job's task sets a backoff.
 
     Args:
         queue, handler, batch, options: as for `emq.Worker`.
         skip_delays: ``True`` also runs delayed jobs and retries, in the order in which they are due, without waiting.
-            A duration skips only that much time. Repeats, rates and key lifetimes still follow the real clock.
+            Pass a duration to skip only that much time. Repeats, rate limits and deduplication key lifetimes still
+            follow the real clock.
 
     Raises:
         EmqError: ``skip_delays`` is ``True`` and a job keeps postponing itself.

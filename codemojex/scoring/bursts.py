@@ -36,20 +36,21 @@ log = structlog.get_logger(__name__)
 
 
 class Enqueues(Protocol):
-    """The one verb a burst needs; `GuessLanes` has it."""
+    """The only queue method that `Bursts` needs. `GuessLanes` implements it."""
 
     async def enqueue_many(self, jobs: Sequence[GuessJob], /) -> list[emq.Verdict]: ...
 
 
 @dataclass(frozen=True, slots=True)
 class BurstLimits:
-    """How much a burst buffer holds and how hard it tries.
+    """The size limits and retry delays of a burst buffer.
 
     Attributes:
-        held: guesses kept in memory; beyond it the rows wait in the database.
-        flush: guesses in one flush.
-        first_wait_s, longest_wait_s: the pauses after failed flushes, see `Retry`.
-        mark_after_s: how long a guess may have its job without a mark of it: most are scored by then.
+        held: the maximum number of guesses in memory. Further guesses wait in the database.
+        flush: the maximum number of guesses per flush.
+        first_wait_s, longest_wait_s: the first and the longest delay after a failed flush; see `Retry`.
+        mark_after_s: seconds to wait before marking a guess as enqueued in the database. Most guesses are scored by
+            then and need no mark.
     """
 
     held: int = 10_000
@@ -61,7 +62,7 @@ class BurstLimits:
 
 @dataclass(slots=True)
 class BurstCounts:
-    """What a buffer has done since it started; every number only grows."""
+    """The counters of a burst buffer since it started. They never decrease."""
 
     flushes: int = 0
     enqueued: int = 0
@@ -72,7 +73,7 @@ class BurstCounts:
 
 @dataclass(slots=True)
 class _Buffer:
-    """Ids on their way: waiting (by shard), in a burst, or landed but not yet marked in the database."""
+    """Buffered ids: waiting (by shard), being sent, or enqueued but not yet marked in the database."""
 
     waiting: dict[int, deque[GuessJob]] = field(default_factory=dict)
     landed: list[str] = field(default_factory=list)
@@ -84,10 +85,10 @@ _LATELY_S = 30.0
 
 
 class Bursts:
-    """The buffer between admission and the queue.
+    """Buffers admitted guesses and enqueues them in bursts.
 
     Args:
-        shard_of: guesses with different answers are flushed side by side.
+        shard_of: a function that returns a guess's shard. Different shards are flushed concurrently.
     """
 
     def __init__(
@@ -113,7 +114,10 @@ class Bursts:
         self._arrived.set()
 
     def add(self, items: Sequence[GuessJob]) -> None:
-        """Take guesses whose rows are committed. Never waits; what does not fit stays in its row."""
+        """Buffer guesses whose rows are committed.
+
+        This method never blocks. Guesses that do not fit in the buffer are read from the database later.
+        """
         fresh = [item for item in items if item.id not in self._buffer.ids]
         if self._buffer.overflowed or len(self._buffer.ids) + len(fresh) > self._limits.held:
             self._buffer.overflowed = True
@@ -122,26 +126,29 @@ class Bursts:
         self._arrived.set()
 
     def reread(self) -> None:
-        """Look for rows that nobody added: a commit whose answer was lost may have left some."""
+        """Check the database for guesses that were never passed to `add`.
+
+        Such guesses can exist if the reply to a commit was lost.
+        """
         self._buffer.overflowed = True
         self._arrived.set()
 
     def held(self) -> int:
-        """How many guesses are in memory; never above the limit."""
+        """Return the number of guesses in memory, which never exceeds the limit."""
         return len(self._buffer.ids)
 
     def failing_s(self) -> float:
-        """For how many seconds the queue has not taken a burst; 0 while it takes them."""
+        """Return how long enqueueing has been failing, in seconds, or 0 if it is working."""
         return time.monotonic() - min(self._failing_since.values()) if self._failing_since else 0.0
 
     def is_troubled(self) -> bool:
-        """Whether guesses may wait that the queue has not taken: it takes no burst, or has refused some lately."""
+        """Return whether enqueueing is failing or the queue recently refused guesses, so that some may be delayed."""
         return bool(self._failing_since) or time.monotonic() - self._refused_at < _LATELY_S
 
     async def run(self) -> None:
-        """Flush until told to stop; then flush what is held and return.
+        """Flush guesses until `stop` is called, then flush the remaining guesses and return.
 
-        May be run again after it failed; what was held then is read from its rows.
+        This method can be called again after a failure. Guesses that were buffered are then reloaded from the database.
         """
         self._buffer = _Buffer()
         self._arrived.set()
@@ -166,13 +173,13 @@ class Bursts:
             await asyncio.gather(marking, *flushing.values(), return_exceptions=True)
 
     def _start(self, work: Coroutine[None, None, None]) -> asyncio.Task[None]:
-        """Begin ``work``; `run` looks around when it ends."""
+        """Start ``work`` as a task that wakes `run` when it ends."""
         task = asyncio.create_task(work, name="bursts")
         task.add_done_callback(lambda _: self._arrived.set())
         return task
 
     def stop(self) -> None:
-        """Ask `run` to flush what it holds and to return. The rows keep what it cannot."""
+        """Ask `run` to flush the buffered guesses and return. Guesses that cannot be flushed remain in the database."""
         self._stop.set()
         self._arrived.set()
 
@@ -182,7 +189,7 @@ class Bursts:
         self._buffer.ids.update(item.id for item in items)
 
     async def _refill(self) -> None:
-        """Read back rows that did not fit, oldest first, once there is room for a flush of them."""
+        """Reload guesses that did not fit in the buffer, oldest first, once there is room for a full flush."""
         buffer, limits = self._buffer, self._limits
         while buffer.overflowed and not self._stop.is_set() and len(buffer.ids) <= limits.held // 2:
             room = limits.held - len(buffer.ids)
@@ -206,7 +213,7 @@ class Bursts:
             self._hold(fresh[:room])
 
     async def _flush(self, shard: int) -> None:
-        """Send a shard's guesses, burst by burst, until none wait."""
+        """Send a shard's guesses in bursts until none are waiting."""
         waiting = self._buffer.waiting[shard]
         while waiting:
             size = min(len(waiting), self._limits.flush)
@@ -215,7 +222,7 @@ class Bursts:
         del self._buffer.waiting[shard]
 
     async def _land(self, burst: list[GuessJob], shard: int) -> None:
-        """Send one burst until each of its guesses has a verdict that stands."""
+        """Send one burst until each of its guesses has a final verdict."""
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
         said = False
         while burst:
@@ -245,7 +252,7 @@ class Bursts:
         self.counts.flushes += 1
 
     def _settle(self, burst: Sequence[GuessJob], verdicts: Sequence[emq.Verdict]) -> list[GuessJob]:
-        """Count each verdict; return what has to go again because the server may yet take it."""
+        """Count each verdict, and return the guesses to resend because their errors were transient."""
         again: list[GuessJob] = []
         refused: list[str] = []
         for item, verdict in zip(burst, verdicts, strict=True):
@@ -282,7 +289,7 @@ class Bursts:
         self._buffer.ids.difference_update(ids)
 
     async def _mark_landed(self) -> None:
-        """Write `enqueued_at` for what has landed and has no score after a while; a score brings it along."""
+        """Set `enqueued_at` on enqueued guesses that are still unscored after a delay. Scoring also sets it."""
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
         while True:
             await self._landed.wait()
@@ -305,5 +312,5 @@ class Bursts:
             self._arrived.set()
 
     async def _pause(self, seconds: float) -> None:
-        """Wait, but not through a stop."""
+        """Wait, but return early if `stop` is called."""
         await rest(self._stop, seconds)

@@ -43,12 +43,12 @@ Announce = Callable[[Sequence[outbox.NoticeRef]], None]
 
 
 class _LeaseWent(Exception):  # it asks for another try
-    """A lease ended inside the transaction; it is rolled back and tried without that job."""
+    """A lease was lost during the transaction, which is rolled back and retried without that job."""
 
 
 @dataclass(slots=True)
 class ScoreCounts:
-    """What this worker has done since it started; every number only grows."""
+    """The counters of a worker since it started. They never decrease."""
 
     scored: int = 0
     already: int = 0
@@ -57,7 +57,7 @@ class ScoreCounts:
 
 
 class RestartableWorker:
-    """Runs a worker of the queue; after a failure the next run is another one's.
+    """Runs a queue worker. After a failure, the next run uses a new worker.
 
     Args:
         make: makes a worker that has not run yet.
@@ -68,7 +68,7 @@ class RestartableWorker:
         self.worker = make()
 
     async def run(self) -> None:
-        """Work until `stop`; an outage of the queue is waited out."""
+        """Process jobs until `stop` is called. The worker keeps running through queue outages."""
         try:
             await self.worker.run()
         except Exception:
@@ -76,21 +76,21 @@ class RestartableWorker:
             raise
 
     def stop(self) -> None:
-        """Claim no more; `run` returns when what is claimed is settled."""
+        """Stop claiming guesses. `run` returns once the claimed guesses are settled."""
         self.worker.stop()
 
 
 class ScoreWorker:
-    """Claims guesses in batches, players in turn, and scores them under leases it keeps alive.
+    """Claims guesses in batches, round-robin across players, and scores them while extending their leases.
 
-    Each shard has a batch in hand at any time, so none waits for another's flood.
+    Each shard has its own batch in flight, so a backlog in one shard does not delay the others.
 
     Args:
-        lanes: where guesses wait; shards that it learns of later are served, too.
+        lanes: the queues in which guesses wait. Shards that are discovered later are also served.
 
     Attributes:
-        queue_wait: from the admission of a guess to the beginning of its scoring.
-        scoring: from there to the commit of its score.
+        queue_wait: the time from the admission of a guess to the start of its scoring.
+        scoring: the time from the start of a guess's scoring to the commit of its score.
     """
 
     def __init__(
@@ -115,11 +115,11 @@ class ScoreWorker:
 
     @property
     def stats(self) -> dict[str, WorkerStats]:
-        """What the workers of the queues underneath did, by queue."""
+        """The counters of the underlying queue workers, by queue name."""
         return {name: worker.stats for name, worker in self._workers.items()}
 
     async def run(self) -> None:
-        """Score until `stop`; an outage of the queue or the database is waited out."""
+        """Score guesses until `stop` is called. The worker keeps running through queue and database outages."""
         self._workers.clear()
         async with asyncio.TaskGroup() as running:
             while not self._stop.is_set():
@@ -132,13 +132,13 @@ class ScoreWorker:
                 await rest(self._stop, _LOOK_S)
 
     def stop(self) -> None:
-        """Claim no more; `run` returns when the batches in hand are settled."""
+        """Stop claiming guesses. `run` returns once the batches in flight are settled."""
         self._stop.set()
         for worker in self._workers.values():
             worker.stop()
 
     async def _score(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
-        """Score a batch; where that fails each guess by itself, so that one that cannot be scored holds up no other."""
+        """Score a batch. If that fails, score each guess separately, so that a bad guess does not block the others."""
         ids = [job.id for job in jobs]
         with bound_contextvars(**named(job=ids, guess=ids)):
             return await self._score_or_part(jobs)
@@ -160,7 +160,7 @@ class ScoreWorker:
             return {jobs[0].id: emq.Again(error=f"{type(error).__name__}: {error}")}
 
     async def _score_all(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
-        """Score a batch, all or none of it; an outage is waited out.
+        """Score a batch atomically, retrying during an outage.
 
         Raises:
             StoreLocked: somebody keeps a row that one of them needs.

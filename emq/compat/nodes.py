@@ -32,7 +32,7 @@ async def lease_node(conn: Connector, ttl_s: float = 3600, *, minter: Minter | N
 
     Args:
         conn: an open connector, used until the lease is released.
-        ttl_s: seconds without a renewal after which ``minter`` raises ``NodeLapsed``.
+        ttl_s: if the lease is not renewed for this many seconds, ``minter`` raises ``NodeLapsed``.
         minter: the minter that gets the node id.
 
     Raises:
@@ -47,7 +47,7 @@ async def lease_node(conn: Connector, ttl_s: float = 3600, *, minter: Minter | N
 
 
 class NodeLease:
-    """A leased node id, returned by :func:`lease_node`. Release it, or use it in ``async with``."""
+    """A leased node id, returned by :func:`lease_node`. Call :meth:`release` when done, or use it in ``async with``."""
 
     def __init__(self, conn: Connector, ttl_s: float, minter: Minter) -> None:
         self._conn = conn
@@ -68,11 +68,11 @@ class NodeLease:
 
     @property
     def number(self) -> int:
-        """The node id. It changes if another process takes it."""
+        """The leased node id. If another process takes this id, a different one is leased."""
         return self._minter.node
 
     async def take(self) -> None:
-        """Lease the minter's node id, or any other if that one is taken. Raises ``NoNode`` if all are."""
+        """Lease the minter's node id, or another if it is in use. Raises ``NoNode`` if all node ids are in use."""
         if self._kept_by_connector:
             return
         until = now() + self._ttl_s
@@ -88,7 +88,10 @@ class NodeLease:
             self._renewing = asyncio.create_task(self._renew(), name="emq-node")
 
     async def release(self) -> None:
-        """Give the node id back. Idempotent; if the server is unavailable, the lease expires by itself."""
+        """Release the node id.
+
+        This method is idempotent. If the server is unavailable, the lease expires on its own.
+        """
         renewing, self._renewing = self._renewing, None
         if renewing is None:
             return

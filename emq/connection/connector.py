@@ -106,28 +106,29 @@ async def connect(
 ) -> Connector:
     """Connect to the queue server at ``url`` and check its protocol version.
 
-    ``async with emq.connect(url) as conn:`` closes the connector on exit. After ``await emq.connect(url)``, close it
-    yourself.
+    ``async with emq.connect(url) as conn:`` closes the connector on exit. If you use ``await emq.connect(url)``
+    instead, close the connector yourself.
 
-    The process leases a node id for its job ids until its last connector closes. If that fails, it logs a warning and
-    uses a random node id.
+    The process leases a node id for its job ids until its last connector closes. If no node id can be leased, emq logs
+    a warning and uses a random one.
 
-    Logs a warning, once per process, if the server's ``maxmemory-policy`` lets it evict keys.
+    A warning is logged, once per process, if the server's ``maxmemory-policy`` lets it evict keys.
 
     Args:
         url: ``redis://``, ``rediss://``, ``unix://``, or their cluster and sentinel forms; see emq/connection/urls.py.
-        wire: 4 uses Lua scripts, 6 requires native commands, and "auto" uses them if every primary has them.
-        node: this process's node id (0-1023), like EMQ_NODE. If it is given, none is leased.
+        wire: 4 uses Lua scripts, 6 requires native commands, and "auto" uses native commands if every primary supports
+            them.
+        node: this process's node id (0-1023), as an alternative to EMQ_NODE. If you pass it, no node id is leased.
         remember_ms: how long a completed job's id is remembered, so that a resent job does not run twice.
-            0 forgets it immediately, as EchoMQ does.
+            With 0, the id is forgotten immediately, as in EchoMQ.
         within_s: seconds to keep retrying while the server is unreachable, for a program that may start before its
-            server. 0 tries once; ``None`` retries forever.
+            server. Pass 0 to try only once, or ``None`` to retry forever.
 
     Raises:
         MalformedUrl: the URL is invalid.
         Unreachable: no server responded, or it refused the connection.
         VersionMismatch: the server's queues use another protocol version.
-        NoNative: ``wire=6``, and a primary lacks the native commands.
+        NoNative: ``wire=6`` was requested, but a primary lacks the native commands.
     """
     if node is not None:
         set_node(node)
@@ -172,8 +173,8 @@ class Connector:
         url: the server URL, including any credentials.
         topology: finds the server for each slot.
         executors: chooses between scripts and native commands.
-        timeout_s: seconds without any data after which a request fails.
-        limit: the maximum number of concurrent requests; others wait.
+        timeout_s: a request fails if no data arrives for this many seconds.
+        limit: the maximum number of concurrent requests. Further requests wait.
         remember_ms: as for :func:`connect`.
     """
 
@@ -202,14 +203,16 @@ class Connector:
 
     @property
     def address(self) -> str:
-        """The URL without user name, password and options, safe to display."""
+        """The URL without the user name, password and options, so that it is safe to display."""
         return parse_url(self.url).shown
 
     def queue(self, name: str, *, chunk: int | None = None, remember_ms: int | None = None) -> Queue:
-        """Return the queue called ``name``. Nothing is sent; a queue is created by its first job.
+        """Return the queue called ``name``.
+
+        This does not contact the server; a queue is created when its first job is enqueued.
 
         Args:
-            name: 1-128 characters from ``A-Za-z0-9._-``, other than ``emq``.
+            name: 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
             chunk, remember_ms: as for :class:`emq.Queue`.
 
         Raises:
@@ -249,10 +252,12 @@ class Connector:
         return self._executors.last
 
     async def command(self, *words: Word) -> Reply:
-        """Send one command, whose second word must be its key, and return the reply. It is never executed twice.
+        """Send one command, whose first argument must be its key, and return the reply.
+
+        The command is never executed twice.
 
         Raises:
-            ServerRefused: the server answered with an error.
+            ServerRefused: the server returned an error.
             NotSent, Uncertain: the connection failed.
         """
         (reply,) = await self.pipeline([words])
@@ -290,7 +295,7 @@ class Connector:
         """Send one command to every primary and return (address, reply) pairs. Error replies are returned as values.
 
         Raises:
-            NotSent, Uncertain: the first connection failure.
+            NotSent, Uncertain: a connection failed. If several fail, the first error is raised.
         """
         self._check()
         return await on_each_primary(self._topology, pack(words), self._timeout_s)
@@ -303,13 +308,14 @@ class Connector:
         *,
         migration_timeout_s: float = math.inf,
     ) -> Reply:
-        """Run one script, loading it first if the server does not have it. It is never executed twice.
+        """Run one script, loading it first if the server does not have it. The script is never executed twice.
 
         Args:
-            migration_timeout_s: shortens the wait for a migrating slot that the URL's ``migration_timeout`` allows.
+            migration_timeout_s: the maximum number of seconds to wait for a migrating slot, if that is shorter than the
+                URL's ``migration_timeout``.
 
         Raises:
-            Stale, NotActive, WrongKind, ServerRefused: the script or the server refused.
+            Stale, NotActive, WrongKind, ServerRefused: the script or the server rejected the call.
             NotSent, Uncertain: the connection failed.
         """
         if script.twin is None:
@@ -325,7 +331,7 @@ class Connector:
         """Run a script that calls SCAN until the scan is complete, and yield the reply of each step.
 
         The script receives the cursor before ``args`` and returns a list that starts with the next cursor. A cursor is
-        valid only on the server that issued it, so the scan restarts when the slot moves to another one.
+        valid only on the server that issued it, so the scan restarts when the slot moves to another server.
 
         Raises:
             ServerRefused, NotSent, Uncertain: as for :meth:`run`.
@@ -352,8 +358,8 @@ class Connector:
         """Pipeline several calls of one script on one queue.
 
         This is not a transaction: nothing is rolled back, and other clients' commands may run in between. Calls that
-        fail with NOSCRIPT are resent after loading the script. A script with a native equivalent uses it if every
-        primary has it, and otherwise falls back to the script.
+        fail with NOSCRIPT are resent after loading the script. If the script has an equivalent native command and every
+        primary supports that command, the command is used instead.
 
         Args:
             calls: each call's keys, arguments and any item columns. All keys must be in one slot.
@@ -365,8 +371,8 @@ class Connector:
         Raises:
             EmptyPipeline: ``calls`` is empty.
             NotSent: nothing was sent.
-            Uncertain: some replies were lost; ``.replies`` has the others.
-            NoNative: ``wire=6``, and a primary no longer has the native command.
+            Uncertain: some replies were lost; ``.replies`` contains the replies that arrived.
+            NoNative: ``wire=6`` was requested, but a primary no longer has the native command.
         """
         if script.twin is None or not calls:
             return await self._flush_scripts(script, calls, unanswered)
@@ -397,7 +403,9 @@ class Connector:
         return await self.flush_frames(script, calls[0][0][0] if calls else "", frames)
 
     async def flush_frames(self, script: Script, key: str, frames: Frames) -> list[Reply]:
-        """Like :meth:`flush`, for calls that are already encoded or are encoded lazily. Never uses native commands.
+        """Like :meth:`flush`, for calls that are already encoded or are encoded lazily.
+
+        This method never uses native commands.
 
         Args:
             script: the script that every call invokes.
@@ -410,12 +418,14 @@ class Connector:
         return await self._delivery(frames, slot(key), script).run()
 
     async def block_pop(self, key: str, timeout_s: float, *more: str) -> bytes | None:
-        """Pop an element from the list ``key`` or from ``more``, waiting up to ``timeout_s`` seconds (at least 0.01).
+        """Pop an element from the list ``key`` or a list in ``more``.
+
+        Wait up to ``timeout_s`` seconds (at least 0.01) for an element to arrive.
 
         The wait uses a dedicated connection with a longer read timeout. Cancelling the wait closes that connection.
 
         Raises:
-            ServerRefused: the server answered with an error.
+            ServerRefused: the server returned an error.
             NotSent, Uncertain: the connection failed. With ``Uncertain``, an element may be lost.
         """
         self._check()

@@ -112,7 +112,7 @@ class Delivery:
         slot: the slot of every command's keys.
         frames: the packed commands.
         load: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
-        timeout_s: seconds without any data after which a request fails.
+        timeout_s: a request fails if no data arrives for this many seconds.
         migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
         gate: entered for each exchange, and not held during the pauses between them.
 

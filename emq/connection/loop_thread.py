@@ -37,7 +37,7 @@ class _Loop(asyncio.SelectorEventLoop):
 
 
 class LoopThread:
-    """Runs coroutines for other threads, and opens a connector when one of them first needs it."""
+    """Runs coroutines for other threads, and opens a connector on first use."""
 
     def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
         self._connect = connect
@@ -67,7 +67,7 @@ class LoopThread:
 
         Raises:
             Closed: the thread was closed before the call.
-            Uncertain: it was closed during the call.
+            Uncertain: the thread was closed during the call.
         """
         done = greenlets.new_signal()
         started: list[asyncio.Task[T]] = []

@@ -43,7 +43,7 @@ class NativeSupport:
     Args:
         topology: finds the primaries.
         wire: 4 for scripts, 6 for native commands, "auto" for native commands where every primary has them.
-        timeout_s: seconds without any data after which a request fails.
+        timeout_s: a request fails if no data arrives for this many seconds.
 
     Attributes:
         wire: the requested mode.

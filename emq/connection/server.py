@@ -32,7 +32,7 @@ class Server:
         pool: used only to open connections. Its ``get_connection`` holds a lock while connecting in
             redis-py 6.4, so the timeouts of concurrent callers would add up.
         shown: the address, for messages.
-        timeout_s: seconds without any data after which a request fails.
+        timeout_s: a request fails if no data arrives for this many seconds.
 
     Attributes:
         lost: the number of broken or discarded connections. After one, another server may have the address.

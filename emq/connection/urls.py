@@ -142,7 +142,7 @@ def parse_url(url: str) -> Endpoint:
     """Parse a server URL.
 
     Raises:
-        MalformedUrl: the URL is invalid. The message gives the fix and never includes a password.
+        MalformedUrl: the URL is invalid. The message explains how to fix the URL and never includes a password.
     """
     if not isinstance(url, str) or "://" not in url:
         raise MalformedUrl(f"a server URL must start with {_FORMS}")

@@ -189,9 +189,9 @@ class _Attempt:
 class EmbeddedServer:
     """An embedded queue server, shared by all processes that use the same folder.
 
-    The first process starts the server and owns it. The server exits with that process, even if it is killed, and
-    keeps its data for the next start. Other processes connect to it. After the owner exits, calling ``ensure()`` in
-    any of them restarts the server at the same address.
+    The first process starts the server and owns it. The server exits when that process does, even if the process is
+    killed, and keeps its data for the next start. Other processes connect to the running server. After the owner exits,
+    calling ``ensure()`` in any other process restarts the server at the same address.
 
     Attributes:
         url: its address, ``unix:///path?db=0``.
@@ -259,7 +259,7 @@ class EmbeddedServer:
 
     @property
     def owned(self) -> bool:
-        """Whether this process started the server, rather than joining it."""
+        """Whether this process started the server, rather than connecting to one that was already running."""
         return self._running is not None
 
     @property
@@ -268,7 +268,7 @@ class EmbeddedServer:
         return self._folder.log_path
 
     async def ensure(self) -> None:
-        """Restart the server if it is gone. When it is healthy, this costs one ping.
+        """Restart the server if it is not running. If the server is healthy, this only sends one ping.
 
         Raises:
             NoServer: no server responds, and none could be started.
@@ -294,7 +294,10 @@ class EmbeddedServer:
                 ) from error
 
     async def stop(self) -> None:
-        """Stop the server if this process owns it, and wait for it to exit. The data is kept. Idempotent."""
+        """Stop the server if this process owns it, and wait for it to exit.
+
+        The data is kept. This method is idempotent.
+        """
         async with self._turn:
             if self._running is not None:
                 await end(self._running.child)

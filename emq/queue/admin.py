@@ -38,12 +38,12 @@ _STEP = 1_000  # keys of the server that one step of an obliteration looks at
 class Admin:
     """Inspect, pause, drain, repair and delete a queue.
 
-    Every method except ``remove`` and ``add_log`` is safe to repeat. They raise ``MalformedId`` for an invalid id,
-    ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
+    Every method except ``remove`` and ``add_log`` is safe to repeat. The methods raise ``MalformedId`` for an invalid
+    id, ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
         conn: an open connector.
-        queue: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
     """
 
     def __init__(self, conn: Connector, queue: str) -> None:
@@ -81,7 +81,8 @@ class Admin:
     async def rate(self, jobs: int, *, per_ms: int = 1_000) -> None:
         """Allow at most ``jobs`` claims in any ``per_ms`` milliseconds; 0 removes the limit.
 
-        Retries count again, and claims before this call do not count. A job may start up to 2% of the period late.
+        Each retry counts as another claim. Claims made before this call do not count. The limiter may delay a job by up
+        to 2% of the period longer than necessary.
 
         Args:
             jobs: the limit for the whole queue, including its lanes.
@@ -89,7 +90,7 @@ class Admin:
 
         Raises:
             MalformedArgument: a number is invalid; nothing was sent.
-            ServerRefused: with the code ``EMQARG``, the period is too long.
+            ServerRefused: the period is too long (error code ``EMQARG``).
 
         Source: lua/rate.lua
         """
@@ -98,7 +99,7 @@ class Admin:
     async def counts(self) -> Counts:
         """Return the number of jobs in each state, including lanes, as one snapshot.
 
-        With more than 1,000 lanes, their jobs are counted separately afterwards.
+        If there are more than 1,000 lanes, the jobs in lanes are counted separately, after the snapshot.
 
         Source: lua/counts.lua
         """
@@ -150,13 +151,13 @@ class Admin:
         Scheduled jobs are ordered by due time and active jobs by lease deadline, latest first.
 
         Args:
-            state: ``pending`` includes jobs in lanes. ``parents`` are those waiting for their children.
-            limit: the page size, at most 1,000. A shorter page is the last.
+            state: ``pending`` includes jobs in lanes. ``parents`` selects jobs that are waiting for their children.
+            limit: the page size, at most 1,000. A page with fewer jobs than this is the last page.
             before: the last id of the previous page.
 
         Raises:
             MalformedArgument, MalformedId: an argument is invalid; nothing was sent.
-            Gone: ``before`` is no longer scheduled or active. Start again from the first page.
+            Gone: the job named by ``before`` is no longer scheduled or active. Start again from the first page.
         """
         named = await self.browse_ids(state, limit, before=before)
         rows = await self._pipeline(*(("HMGET", self._keys.job(id), *FIELDS) for id in named))
@@ -189,7 +190,7 @@ class Admin:
         return {id.decode(): due.get(id) for id in found if is_valid(id.decode(errors="replace"))}
 
     async def browse_lanes(self, limit: int = 50) -> list[LaneRow]:
-        """Return the lanes that have jobs, a limit or a pause, deepest first."""
+        """Return the lanes that have jobs, have a limit or are paused, largest backlog first."""
         k = self._keys
         depths = await self._lanes.depths()
         parked, ordered, rates, *numbers = await self._pipeline(
@@ -228,9 +229,9 @@ class Admin:
     async def drain(
         self, *, scheduled: bool = False, lanes: bool = False, progress: Progress | None = None
     ) -> int:
-        """Delete the pending jobs, except children of flows, and return how many.
+        """Delete the pending jobs, except children of flows, and return the number deleted.
 
-        It deletes 200 per step, so jobs that are enqueued meanwhile may be deleted too.
+        Jobs are deleted in steps of 200, so jobs that are enqueued during the call may also be deleted.
 
         Args:
             scheduled: delete scheduled jobs too.
@@ -251,19 +252,20 @@ class Admin:
     async def obliterate(
         self, *, force: bool = False, budget: int | None = None, progress: Progress | None = None
     ) -> bool:
-        """Delete everything a paused queue has: jobs, lanes, counters and finally the pause.
+        """Delete a paused queue entirely: its jobs, lanes and counters, and finally its paused flag.
 
-        It scans the server's keys, 1,000 per step. Call it again if an error or ``budget`` stops it half-way. Jobs
-        that are enqueued meanwhile may be deleted too. A child whose parent is in another queue follows its
-        ``on_death``. If that queue is unavailable the error is raised, and ``flows.deliver()`` completes the work.
+        This method scans the server's keys, 1,000 keys per step. Call it again if it stops early because of an error or
+        the ``budget`` limit. Jobs that are enqueued during the call may also be deleted. If a deleted job has a parent
+        in another queue, the job's ``on_death`` policy is applied to that parent. If the parent's queue is unavailable,
+        the error is raised, and a later ``flows.deliver()`` notifies the parent.
 
         Args:
-            force: delete active jobs too. Their workers find them gone.
+            force: delete active jobs too. Their workers then find that the jobs no longer exist.
             budget: stop after deleting about this many keys.
             progress: called after each step with the number of keys deleted so far.
 
         Returns:
-            Whether nothing is left.
+            Whether the queue has been deleted completely.
 
         Raises:
             WrongState: the queue is not paused, or it has active jobs and ``force`` is false. Nothing was deleted.
@@ -287,11 +289,13 @@ class Admin:
         return False
 
     async def repair(self, *, apply: bool = False, progress: Progress | None = None) -> list[Orphan]:
-        """Return the orphaned jobs, whose rows belong to no set. Safe on a live queue.
+        """Return the orphaned jobs: those that are stored but are not in any state's set.
+
+        This is safe to run on a live queue.
 
         Args:
-            apply: also put them back, and recount the lanes. Dead jobs stay dead. Scheduled jobs become pending
-                at once, because their due time was lost. The default is a dry run.
+            apply: also return the orphans to the queue, and recount the lanes. Dead jobs stay dead. Scheduled jobs
+                become pending at once, because their due time was lost. The default is a dry run.
             progress: called after each step with the number of orphans so far.
 
         Source: lua/repair.lua
@@ -301,11 +305,11 @@ class Admin:
         return await repair_orphans(self._conn, self._keys, apply, progress)
 
     async def job(self, id: str) -> dict[str, bytes] | None:
-        """Return the fields of a job's row, or ``None`` if it has none."""
+        """Return the stored fields of a job, or ``None`` if there is no such job."""
         return pairs(await self._conn.command("HGETALL", self._keys.job(id))) or None
 
     async def state(self, id: str) -> State:
-        """Return the state of a job, according to the set that holds it.
+        """Return the state of a job, based on which of the queue's sets contains the job.
 
         Source: lua/state.lua
         """
@@ -313,7 +317,7 @@ class Admin:
         return state
 
     async def states(self, ids: Iterable[str]) -> list[State]:
-        """Return the states of several jobs in one round trip, in input order. It is not a snapshot.
+        """Return the states of several jobs in one round trip, in input order. The result is not an atomic snapshot.
 
         Source: lua/state.lua
         """
@@ -323,7 +327,7 @@ class Admin:
         return [_state(checked(reply)) for reply in replies]
 
     async def update_data(self, id: str, payload: str | bytes) -> None:
-        """Replace a job's payload. A worker that already holds the job keeps the old one.
+        """Replace a job's payload. A worker that already holds the job keeps the old payload.
 
         Raises:
             Gone: there is no such job.
@@ -338,7 +342,7 @@ class Admin:
         """Store a job's progress, truncated at 1 MiB, and publish it as an event.
 
         Raises:
-            Gone: it has no row.
+            Gone: there is no such job.
 
         Source: lua/update_progress.lua
         """
@@ -348,12 +352,13 @@ class Admin:
         await self._events.publish("progress", id, {"progress": value.decode(errors="replace")})
 
     async def add_log(self, id: str, line: str, *, keep: int = LOG_KEEP) -> int:
-        """Add a line to a job's log and keep the last ``keep`` (to 10,000); returns how many there are now.
+        """Append a line to a job's log, and return the number of lines in the log.
 
-        A line is truncated at 1 MiB. The log is deleted with the job.
+        Only the last ``keep`` lines are kept; ``keep`` can be at most 10,000. Each line is truncated at 1 MiB. The log
+        is deleted with the job.
 
         Raises:
-            Gone: it has no row.
+            Gone: there is no such job.
             MalformedArgument: ``keep`` is out of range; nothing was sent.
 
         Source: lua/add_log.lua
@@ -377,18 +382,19 @@ class Admin:
         return [line.decode(errors="replace") for line in checked(lines)]
 
     async def remove(self, id: str, *, dedup_id: str | None = None) -> None:
-        """Delete a job, wherever it is, and free its id. A worker that holds it finds it gone.
+        """Delete a job in any state, and free its id for reuse.
 
-        Its parent continues as if it never had this child, whatever ``on_death`` says, and its own children run
-        without a parent. :meth:`emq.Queue.cancel` stops a flow instead.
+        A worker that holds the job finds that it no longer exists. The job's parent continues as if it never had this
+        child, regardless of ``on_death``, and the job's own children run without a parent. To stop a whole flow, use
+        :meth:`emq.Queue.cancel` instead.
 
         Args:
-            id: the job. The id of a recently completed or cancelled job is freed too.
-            dedup_id: a deduplication key to delete, if it still names this job.
+            id: the job id. The id of a recently completed or cancelled job is freed too.
+            dedup_id: a deduplication key to delete, if this job still holds it.
 
         Raises:
             Gone: there is no such job.
-            Locked: an EchoMQ worker holds its lock.
+            Locked: an EchoMQ worker holds the job's lock.
 
         Source: lua/remove.lua
         """
@@ -398,7 +404,7 @@ class Admin:
         require_row(reply, id)
 
     async def dedup_owner(self, dedup_id: str) -> str | None:
-        """Return the id of the job that holds a deduplication key, or ``None`` if it is free."""
+        """Return the id of the job that holds a deduplication key, or ``None`` if the key is free."""
         owner = await self._conn.command("GET", self._keys.dedup(dedup_id))
         return None if owner is None else bytes(owner).decode(errors="replace")
 

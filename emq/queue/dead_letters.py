@@ -24,14 +24,16 @@ _STEP = 500  # jobs that one step of a purge looks at
 
 
 class DeadLetters:
-    """The dead letters of one queue, in id order. Each keeps its reason and history until it is deleted.
+    """The dead letters of one queue, in id order.
 
-    Every method is safe to repeat. They raise ``MalformedId`` for an invalid id, ``ServerRefused`` for a server
+    Each dead letter keeps its error and failure history until it is deleted.
+
+    Every method is safe to repeat. The methods raise ``MalformedId`` for an invalid id, ``ServerRefused`` for a server
     error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
         conn: an open connector.
-        queue: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
     """
 
     def __init__(self, conn: Connector, queue: str) -> None:
@@ -55,7 +57,10 @@ class DeadLetters:
         return [id.decode(errors="replace") for id in ids if is_valid(id.decode(errors="replace"))]
 
     async def browse(self, limit: int = PAGE, *, after: str = "", newest: bool = False) -> list[DeadLetter]:
-        """Return up to ``limit`` dead letters, oldest or ``newest`` first; ``after`` is the previous page's last id."""
+        """Return up to ``limit`` dead letters, oldest first, or newest first if ``newest`` is true.
+
+        To get the next page, pass the last id of the previous page as ``after``.
+        """
         named = await self.ids(limit, after=after, newest=newest)
         if not named:
             return []
@@ -69,13 +74,13 @@ class DeadLetters:
         return dead_letter(id, await self._admin.job(id) or {})
 
     async def requeue(self, id: str) -> None:
-        """Return a dead job to its lane, or to ``pending``, with all its attempts.
+        """Move a dead job back to its lane, or to ``pending``, and reset its attempt count.
 
-        Its fencing token keeps growing, so no earlier holder can settle it.
+        The job's fencing token is not reset, so a worker that claimed it earlier cannot settle it.
 
         Raises:
             Gone: there is no such job.
-            WrongState: it is not dead, it lost a required child, or its flow was cancelled.
+            WrongState: the job is not dead, a required child failed, or its flow was cancelled.
 
         Source: lua/dead_requeue.lua
         """
@@ -87,11 +92,12 @@ class DeadLetters:
     async def requeue_many(self, ids: Iterable[str]) -> list[Requeued | Refused]:
         """Requeue several jobs in one round trip, and return the outcome of each in input order.
 
-        A job that lost a required child, or whose flow was cancelled, is ``refused:children``.
+        The outcome is ``refused:children`` for a job whose required child failed or whose flow was cancelled.
 
         Raises:
             EmptyPipeline: ``ids`` is empty.
-            Uncertain: call it again. Jobs that were requeued by the first call are then ``NOT_DEAD``.
+            Uncertain: the reply was lost. Call this method again; jobs that the first call requeued are then reported
+                as ``NOT_DEAD``.
 
         Source: lua/dead_requeue.lua
         """
@@ -106,11 +112,13 @@ class DeadLetters:
         return await flush_each(self._conn, how, k.base, frame, outcomes, _requeued)
 
     async def remove(self, id: str) -> None:
-        """Delete a dead letter. A parent that requires it stays dead; see :meth:`emq.Admin.remove` to avoid that.
+        """Delete a dead letter.
+
+        A parent that requires this job stays dead; to avoid that, use :meth:`emq.Admin.remove`.
 
         Raises:
             Gone: there is no such job.
-            WrongState: it is not dead.
+            WrongState: the job is not a dead letter.
 
         Source: lua/dead_remove.lua
         """
@@ -120,9 +128,10 @@ class DeadLetters:
         require_row(reply, id)
 
     async def purge(self, *, before: datetime, progress: Progress | None = None) -> int:
-        """Delete the jobs that died before a given time, as :meth:`remove` does, and return how many.
+        """Delete the jobs that were dead-lettered before a given time, and return the number deleted.
 
-        EchoMQ records no time of death, so a job that it dead-lettered is as old as its id.
+        Each job is deleted as by :meth:`remove`. EchoMQ does not record when it dead-letters a job, so the creation
+        time in the job's id is used for those jobs.
 
         Args:
             before: a datetime with a time zone.

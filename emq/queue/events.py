@@ -109,7 +109,7 @@ class Events:
             )
 
     async def heard(self) -> bool:
-        """Return whether the queue's server has a subscriber. Return true if that cannot be determined."""
+        """Return whether the queue's server has a subscriber. If that cannot be determined, return true."""
         try:
             # PUBSUB has no key, so the first command routes the pipeline to the queue's server.
             asked = (("EXISTS", self._channel), ("PUBSUB", "NUMSUB", self._channel))
@@ -122,11 +122,11 @@ class Events:
     async def listen(self, *, ready: asyncio.Event | None = None) -> AsyncIterator[Event]:
         """Yield events as they are published, reconnecting whenever necessary.
 
-        Events published while disconnected are missed. Up to 10,000 are buffered for a slow listener, after which the
-        oldest are dropped.
+        Events published while disconnected are missed. Up to 10,000 events are buffered for a slow listener; beyond
+        that, the oldest events are dropped.
 
         Args:
-            ready: set once the server has confirmed the subscription, and cleared while disconnected.
+            ready: an event that is set once the server has confirmed the subscription, and cleared while disconnected.
 
         Raises:
             Closed: the connector was closed.

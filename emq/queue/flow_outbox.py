@@ -122,7 +122,7 @@ class Outbox:
         Signals for an unavailable queue stay in place and do not count. Those that no queue can take are quarantined.
 
         Raises:
-            EmqError: why some signals were not delivered. The others were.
+            EmqError: some outcomes could not be delivered; the error explains why. All other outcomes were delivered.
 
         Source: lua/flow_deliver.lua
         """

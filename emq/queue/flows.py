@@ -50,7 +50,8 @@ class Flow:
 
     Attributes:
         job: a pair of JOB id and payload.
-        children: at least one. Each is a pair, a nested ``Flow``, or a :class:`Child` with options.
+        children: one or more children. Each is a (JOB id, payload) pair, a nested ``Flow``, or a :class:`Child` with
+            options.
         group: the lane in which the job waits once it can run. The default is its parent's lane.
     """
 
@@ -61,13 +62,14 @@ class Flow:
 
 @dataclass(frozen=True, slots=True)
 class Child(Flow):
-    """A child with options.
+    """A child job in a flow, with its options.
 
     Attributes:
         children: its own children, if any.
-        queue: its queue. The default is its parent's queue.
+        queue: the child's queue. The default is the parent's queue.
         on_death: what happens if the child is dead-lettered or cancelled. ``fail`` dead-letters the parent.
-            ``ignore`` lets the parent run and read the reason. ``remove`` lets it run as if it never had this child.
+            ``ignore`` lets the parent run and read the child's error. ``remove`` lets the parent run as if it never had
+            this child.
 
     Raises:
         MalformedQueue, MalformedArgument: ``queue`` or ``on_death`` is invalid.
@@ -91,7 +93,7 @@ class Flows:
 
     Args:
         conn: an open connector.
-        queue: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
     """
 
     def __init__(self, conn: Connector, queue: str) -> None:
@@ -102,10 +104,12 @@ class Flows:
         return f"<Flows of {self._keys.queue} on {self._conn.address}>"
 
     async def enqueue(self, flow: Flow) -> Admission:
-        """Enqueue one flow. It is safe to repeat: a known flow is a duplicate, and only its missing jobs are added.
+        """Enqueue one flow.
+
+        This is idempotent: an existing flow is reported as a duplicate, and only its missing jobs are added.
 
         Raises:
-            ServerRefused: it was refused; ``code`` is that of :class:`emq.Refused`.
+            ServerRefused: the flow was refused; ``code`` is one of the :class:`emq.Refused` codes.
             NotSent, Uncertain: the connection failed. Send the same flow again.
 
         Source: lua/flow_enqueue.lua
@@ -115,22 +119,24 @@ class Flows:
         return admitted(flow.job[0], verdict)
 
     async def enqueue_many(self, flows: Iterable[Flow]) -> list[Verdict]:
-        """Enqueue flows independently of each other. Sending a flow again restarts none of its jobs.
+        """Enqueue flows independently of each other. Resending a flow does not restart any of its jobs.
 
-        A flow of up to 200 jobs in this queue is enqueued atomically. Any other is sent parents first, so an
-        interrupted call must be repeated or the parents keep waiting.
+        A flow of up to 200 jobs in this queue is enqueued atomically. Larger flows, and flows that span queues, are
+        sent in steps with the parents first. If such a call is interrupted, repeat it; otherwise, the parents keep
+        waiting.
 
         Returns:
-            A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its root is known) or
+            A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its root job already exists) or
             ``Refused(code, message)``. The codes are those of :meth:`emq.Queue.enqueue_many`, and ``children`` for
-            a flow with no children, a repeated id, or the id of an unrelated job. ``size`` also means more than
-            5,000 levels or 1,000,000 jobs; nothing of that flow was sent.
+            a flow with no children, a repeated id, or the id of an unrelated job. ``size`` is also returned for a flow
+                with more than 5,000 levels or 1,000,000 jobs; no part of such a flow is sent.
 
         Raises:
             EmptyPipeline: ``flows`` is empty.
             MalformedArgument: an item is not a flow, or a job is not a pair; nothing was sent.
             NotSent: nothing was sent. Send the same flows again.
-            Uncertain: some replies were lost; ``.verdicts`` has ``None`` for those flows. Send the same flows again.
+            Uncertain: some replies were lost; ``.verdicts`` contains ``None`` for the affected flows. Send the same
+                flows again.
 
         Source: lua/flow_enqueue.lua
         Source: lua/flow_link.lua
@@ -171,13 +177,13 @@ class Flows:
         return read_children(*(pairs(checked(reply)) for reply in await self._conn.pipeline(asked)))
 
     async def deliver(self, limit: int = 1_000) -> int:
-        """Deliver the outcomes of this queue's children to parents in other queues, and return how many.
+        """Deliver the outcomes of this queue's children to parents in other queues, and return the number delivered.
 
-        It also finishes interrupted cancellations. Workers call it; a program that settles jobs without a worker
-        must call it too, like :meth:`emq.Queue.reap` and ``promote``. It is safe to repeat.
+        This method also finishes interrupted cancellations, and is idempotent. Workers call it automatically. A program
+        that settles jobs without a worker must call it, as well as :meth:`emq.Queue.reap` and ``promote``.
 
         Raises:
-            EmqError: why some signals were not delivered. The others were.
+            EmqError: some outcomes could not be delivered; the error explains why. All other outcomes were delivered.
 
         Source: lua/flow_deliver.lua
         Source: lua/flow_cancel.lua

@@ -35,14 +35,16 @@ log: logging.Logger = logging.getLogger("emq.sending")
 class Queue(QueueVerbs):
     """One queue, as returned by ``conn.queue("mail")``.
 
-    Its other features are attributes: :attr:`lanes`, :attr:`flows`, :attr:`repeats`, :attr:`dead_letters`,
-    :attr:`events` and :attr:`admin`.
+    Further features are available through these attributes: :attr:`lanes`, :attr:`flows`, :attr:`repeats`,
+    :attr:`dead_letters`, :attr:`events` and :attr:`admin`.
 
     Args:
         conn: an open connector.
-        queue: its name, 1-128 of ``A-Za-z0-9._-``, not ``emq``.
-        chunk: items per script call, 100 by default and at most 1,000. It does not affect the verdicts.
-        remember_ms: how long the id of a completed job stays taken. The default is the connector's.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
+        chunk: the number of items per script call, 100 by default and at most 1,000. The chunk size does not affect the
+            verdicts.
+        remember_ms: how long the id of a completed job stays reserved, in milliseconds. The default is the connector's
+            setting.
 
     Raises:
         MalformedQueue: the name is invalid.
@@ -130,21 +132,27 @@ class Queue(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> Admission | KeyVerdict:
-        """Enqueue one job. It is idempotent: a known id is a duplicate and changes nothing.
+        """Enqueue one job.
 
-        With a ``key``, one job holds that key at a time, and the result names it. The id may then be omitted:
-        ``await queue.enqueue("…", key="invoice:42")``. Give an id if a retry must not run a completed job again.
+        This is idempotent: enqueueing an existing id changes nothing and is reported as a duplicate.
+
+        If you pass a ``key``, only one job can hold that key at a time, and the result includes that job's id. You may
+        then omit the id: ``await queue.enqueue("…", key="invoice:42")``. Pass an id if retrying the enqueue must not
+        run a completed job again.
 
         Args:
-            key: a deduplication key. It is freed when its job is completed, dead, cancelled or removed.
-            ttl_ms: throttle instead: the first job holds the key for this long, even after it has ended.
-            debounce_ms: debounce instead: a waiting job takes the new payload, and is due after this long without
-                another. If the job is already running, the new one starts after it has ended.
+            key: a deduplication key. The key is released when its job is completed, dead-lettered, cancelled or
+                removed.
+            ttl_ms: throttle by key. The first job holds the key for this many milliseconds, even if the job ends
+                sooner.
+            debounce_ms: debounce by key. The new payload replaces that of the waiting job, which becomes due once this
+                many milliseconds pass without another enqueue. If the job is already running, a new job starts after it
+                ends.
 
         Raises:
-            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
             MalformedArgument: an argument is invalid; nothing was sent.
-            NotSent, Uncertain: the connection failed. Send the same id again.
+            NotSent, Uncertain: the connection failed. Retry with the same id.
 
         Source: lua/enqueue.lua
         Source: lua/key_enqueue.lua, with a key
@@ -184,26 +192,27 @@ class Queue(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
-        """Enqueue jobs in one round trip. It is idempotent, so a batch can be sent again.
+        """Enqueue jobs in one round trip. This is idempotent, so it is safe to resend a batch.
 
-        It is not a transaction: a refused item does not affect the others.
+        The batch is not a transaction: a refused item does not affect the others.
 
         Args:
-            pairs: any number of (JOB id, payload).
-            keys: a deduplication key for each pair. Each verdict then comes with the id of the job that holds it.
+            pairs: any number of (JOB id, payload) pairs.
+            keys: a deduplication key for each pair. Each verdict then comes with the id of the job that holds the key.
             ttl_ms, debounce_ms: as for :meth:`enqueue`; they apply to all pairs.
 
         Returns:
-            A verdict per pair, in input order: ``ENQUEUED``, ``DUPLICATE`` (the id is known, in any state) or
+            A verdict per pair, in input order: ``ENQUEUED``, ``DUPLICATE`` (a job with this id exists, in any state) or
             ``Refused(code, message)``. The code is ``kind`` for an invalid id, ``payload`` for a payload that is
-            neither text nor bytes, and ``size`` for one above 512 MiB.
+            neither text nor bytes, and ``size`` for a payload larger than 512 MiB.
 
         Raises:
             EmptyPipeline: ``pairs`` is empty.
-            MalformedArgument: an item is not a pair, or ``keys`` has another length; nothing was sent.
-            NotSent: nothing was sent. Send the same ids again.
-            Uncertain: some replies were lost; ``.verdicts`` has ``None`` for those items. Send the same ids again:
-                the jobs that were enqueued are then ``DUPLICATE``.
+            MalformedArgument: an item is not a pair, or the number of ``keys`` differs from the number of items;
+                nothing was sent.
+            NotSent: nothing was sent. Retry with the same ids.
+            Uncertain: some replies were lost; ``.verdicts`` contains ``None`` for the affected items. Retry with the
+                same ids; jobs that were already enqueued are then reported as ``DUPLICATE``.
 
         Source: lua/enqueue.lua
         Source: lua/key_enqueue.lua, with keys
@@ -227,14 +236,16 @@ class Queue(QueueVerbs):
         return await self._flush("enqueue", keys, (ids, bodies), verdicts, read_verdict, bodies)
 
     async def enqueue_at(self, id: str, payload: str | bytes, at_ms: int | datetime) -> Admission:
-        """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime. A past time is due at once.
+        """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime.
 
-        The job can be claimed after :meth:`promote`, which workers call, finds it due.
+        If that time is in the past, the job is due immediately.
+
+        Once the job is due, :meth:`promote` makes it claimable. Workers call that method automatically.
 
         Raises:
-            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
             MalformedArgument: an argument is invalid; nothing was sent.
-            NotSent, Uncertain: the connection failed. Send the same id again.
+            NotSent, Uncertain: the connection failed. Retry with the same id.
 
         Source: lua/schedule.lua
         """
@@ -245,14 +256,16 @@ class Queue(QueueVerbs):
         return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"))
 
     async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
-        """Claim the oldest pending job for ``lease_ms``. Return ``None`` if there is none or the queue is paused.
+        """Claim the oldest pending job under a lease of ``lease_ms`` milliseconds.
 
-        Ids without a row are dropped and counted in ``metrics:dropped``.
+        Return ``None`` if no job is pending or the queue is paused.
+
+        Ids whose job data is missing are dropped and counted in ``metrics:dropped``.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
             ServerRefused, NotSent: nothing was claimed.
-            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
+            Uncertain: the reply was lost. Any jobs that were claimed return to the queue when their leases expire.
 
         Source: lua/claim.lua
         """
@@ -260,30 +273,35 @@ class Queue(QueueVerbs):
         return claims[0] if claims else None
 
     async def claim_batch(self, size: int, *, lease_ms: int = 30_000) -> list[Claim]:
-        """Claim up to ``size`` pending jobs for ``lease_ms``, oldest first. A paused queue returns none.
+        """Claim up to ``size`` pending jobs, oldest first, under leases of ``lease_ms`` milliseconds.
 
-        Jobs are claimed 200 per call; if a later call fails, those already claimed are returned.
+        A paused queue returns no jobs.
+
+        Each script call claims at most 200 jobs. If a later call fails, this method returns the jobs claimed so far.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
             ServerRefused, NotSent: nothing was claimed.
-            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
+            Uncertain: the reply was lost. Any jobs that were claimed return to the queue when their leases expire.
 
         Source: lua/claim.lua
         """
         return await self._claim("pending", size, lease_ms)
 
     async def cancel(self, id: str) -> None:
-        """Cancel a job. It leaves the queue at once, and its id stays taken for ``remember_ms``. It is safe to repeat.
+        """Cancel a job.
 
-        Its worker cancels a running handler; what the handler has already done stands. In a flow, the job follows its
-        ``on_death``, and its unfinished descendants in all queues are cancelled before this returns.
+        The job leaves the queue immediately, and its id stays reserved for ``remember_ms``. This method is idempotent.
+
+        If the job is running, its worker cancels the handler; work that the handler has already done is not undone. In
+        a flow, the job's ``on_death`` policy is applied to its parent, and its unfinished descendants in all queues are
+        cancelled before this method returns.
 
         Raises:
             Gone: there is no such job, or it has completed.
-            WrongState: it is a dead letter.
-            Locked: an EchoMQ worker holds its lock.
-            ServerRefused, NotSent, Uncertain: its queue or a descendant's is unavailable. Call it again.
+            WrongState: the job is a dead letter.
+            Locked: an EchoMQ worker holds the job's lock.
+            ServerRefused, NotSent, Uncertain: the queue of the job or of a descendant is unavailable. Retry the call.
 
         Source: lua/remove.lua
         """
@@ -297,18 +315,19 @@ class Queue(QueueVerbs):
             await finish_cancellations(self._conn, k.queue)
 
     async def result(self, id: str, *, within_s: float | None = None) -> bytes:
-        """Wait for a job to end, and return its :class:`emq.Result`, or empty bytes if it had none.
+        """Wait for a job to end, and return its :class:`emq.Result`, or empty bytes if it returned no result.
 
-        The result is kept for the ``remember_ms`` of the worker that completed the job. It is safe to call again.
+        The ``remember_ms`` setting of the worker that completed the job determines how long the result is kept. It is
+        safe to call this method more than once.
 
         Args:
-            within_s: the most seconds to wait. By default there is no limit.
+            within_s: the maximum time to wait, in seconds. By default there is no limit.
 
         Raises:
             Died: the job is a dead letter; ``reason`` says why.
-            Cancelled: it was cancelled.
-            Gone: it never existed, was removed, or its result has expired.
-            TimeoutError: ``within_s`` has passed.
+            Cancelled: the job was cancelled.
+            Gone: the job never existed or was removed, or its result has expired.
+            TimeoutError: the job did not end within ``within_s`` seconds.
         """
         try:
             async with asyncio.timeout(within_s):
@@ -348,12 +367,14 @@ async def send_until_landed(
     """Enqueue a batch, and retry its unresolved items until each has a final verdict.
 
     An item is retried while its outcome is unknown, and while the server is unreachable, full, loading or failing
-    over. The pauses grow to 2 s. It is safe to cancel the call and send the same items later.
+    over. The delay between retries increases up to 2 seconds. It is safe to cancel the call and send the same items
+    later.
 
     Args:
-        queue: a queue for (JOB id, payload), or its lanes for (group, JOB id, payload).
-        items: the argument of its ``enqueue_many``. Do not change them until this returns.
-        within_s: seconds after which to give up. By default it never does.
+        queue: a queue, if the items are (JOB id, payload) pairs, or a queue's lanes, if they are (group, JOB id,
+            payload) triples.
+        items: the items to pass to ``enqueue_many``. Do not modify them until this function returns.
+        within_s: the number of seconds after which to give up. By default, there is no time limit.
 
     Returns:
         A verdict per item, in input order: ``ENQUEUED``, ``DUPLICATE`` (also a success) or a permanent ``Refused``.
@@ -361,8 +382,8 @@ async def send_until_landed(
     Raises:
         EmptyPipeline, MalformedArgument: as for ``enqueue_many``; nothing was sent.
         Closed: the connector was closed.
-        NotSent: the time is up, and nothing was sent.
-        Uncertain: the time is up. ``.verdicts`` has ``None`` for an unknown outcome, and a ``transient``
+        NotSent: the time limit expired, and nothing was sent.
+        Uncertain: the time limit expired. ``.verdicts`` contains ``None`` for an unknown outcome, and a ``transient``
             ``Refused`` for an item that the server rejected.
     """
     burst = _Burst(queue, list(items))

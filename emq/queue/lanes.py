@@ -69,15 +69,15 @@ def _refusals(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]
 
 
 class Lanes(QueueVerbs):
-    """The lanes of one queue. A flood in one lane delays another by at most one turn.
+    """The lanes of one queue. Lanes take turns, so a backlog in one lane delays any other lane by at most one turn.
 
     A lane exists while it has jobs. Claimed jobs are settled and extended with the same methods as on
     :class:`emq.Queue`.
 
     Args:
         conn: an open connector.
-        queue: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
-        chunk: items per script call, at most 1,000. It does not affect the verdicts.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
+        chunk: the number of items per script call, at most 1,000. The chunk size does not affect the verdicts.
 
     Raises:
         MalformedQueue: the name is invalid.
@@ -109,15 +109,18 @@ class Lanes(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> Admission | KeyVerdict:
-        """Enqueue one job in a lane. It is idempotent: a known id is a duplicate and changes nothing.
+        """Enqueue one job in a lane.
+
+        This is idempotent: enqueueing an existing id changes nothing and is reported as a duplicate.
 
         Args:
-            key, ttl_ms, debounce_ms: as for :meth:`emq.Queue.enqueue`. All lanes of a queue share its keys.
+            key, ttl_ms, debounce_ms: as for :meth:`emq.Queue.enqueue`. Deduplication keys are shared by all lanes of a
+                queue.
 
         Raises:
-            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
             MalformedArgument: an argument is invalid; nothing was sent.
-            NotSent, Uncertain: the connection failed. Send the same id again.
+            NotSent, Uncertain: the connection failed. Retry with the same id.
 
         Source: lua/lane_enqueue.lua
         Source: lua/key_enqueue.lua, with a key
@@ -152,25 +155,26 @@ class Lanes(QueueVerbs):
         ttl_ms: int | None = None,
         debounce_ms: int | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
-        """Enqueue jobs in their lanes in one round trip. It is idempotent, so a batch can be sent again.
+        """Enqueue jobs in their lanes in one round trip. This is idempotent, so it is safe to resend a batch.
 
-        It is not a transaction: a refused item does not affect the others. A known id is a duplicate, and its job
-        stays in the lane that it is in.
+        The batch is not a transaction: a refused item does not affect the others. An existing id is reported as a
+        duplicate, and that job stays in its current lane.
 
         Args:
-            items: any number of (group, JOB id, payload). A group is a branded id of any namespace.
+            items: any number of (group, JOB id, payload) triples. A group is a branded id of any namespace.
             keys, ttl_ms, debounce_ms: as for :meth:`emq.Queue.enqueue_many`.
 
         Returns:
-            A verdict per item, in input order, as for :meth:`emq.Queue.enqueue_many`. An invalid group is
-            ``refused:kind``.
+            A verdict per item, in input order, as for :meth:`emq.Queue.enqueue_many`. The verdict for an item with an
+                invalid group is ``refused:kind``.
 
         Raises:
             EmptyPipeline: ``items`` is empty.
-            MalformedArgument: an item is not a triple, or ``keys`` has another length; nothing was sent.
-            NotSent: nothing was sent. Send the same ids again.
-            Uncertain: some replies were lost; ``.verdicts`` has ``None`` for those items. Send the same ids again:
-                the jobs that were enqueued are then ``DUPLICATE``.
+            MalformedArgument: an item is not a triple, or the number of ``keys`` differs from the number of items;
+                nothing was sent.
+            NotSent: nothing was sent. Retry with the same ids.
+            Uncertain: some replies were lost; ``.verdicts`` contains ``None`` for the affected items. Retry with the
+                same ids; jobs that were already enqueued are then reported as ``DUPLICATE``.
 
         Source: lua/lane_enqueue.lua
         Source: lua/key_enqueue.lua, with keys
@@ -196,14 +200,16 @@ class Lanes(QueueVerbs):
         return await self._flush("lane_enqueue", keys, columns, verdicts, read_verdict, bodies)
 
     async def enqueue_at(self, group: str, id: str, payload: str | bytes, at_ms: int | datetime) -> Admission:
-        """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime. A past time is due at once.
+        """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime.
 
-        The job enters its lane when :meth:`promote`, which workers call, finds it due.
+        If that time is in the past, the job is due immediately.
+
+        Once the job is due, :meth:`promote` moves it to its lane. Workers call that method automatically.
 
         Raises:
-            ServerRefused: the job was refused; ``code`` is that of :class:`emq.Refused`.
+            ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
             MalformedArgument: an argument is invalid; nothing was sent.
-            NotSent, Uncertain: the connection failed. Send the same id again.
+            NotSent, Uncertain: the connection failed. Retry with the same id.
 
         Source: lua/schedule.lua
         """
@@ -212,18 +218,18 @@ class Lanes(QueueVerbs):
     async def enqueue_in(
         self, group: str, id: str, payload: str | bytes, delay_ms: int | timedelta
     ) -> Admission:
-        """Schedule a job to enter its lane in ``delay_ms`` milliseconds. Otherwise it is like :meth:`enqueue_at`."""
+        """Schedule a job to enter its lane in ``delay_ms`` milliseconds. See :meth:`enqueue_at` for details."""
         return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"), group)
 
     async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
         """Claim the oldest job of the next lane. Return ``None`` if no lane can be served or the queue is paused.
 
-        A lane with weight *n* gets *n* claims in a row.
+        A lane with weight *n* is served for *n* consecutive claims.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
             ServerRefused, NotSent: nothing was claimed.
-            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
+            Uncertain: the reply was lost. Any jobs that were claimed return to the queue when their leases expire.
 
         Source: lua/claim.lua
         """
@@ -233,20 +239,23 @@ class Lanes(QueueVerbs):
     async def claim_batch(self, size: int, *, lease_ms: int = 30_000) -> list[Claim]:
         """Claim up to ``size`` jobs from the lanes in turn, oldest first within each.
 
-        A turn is one job, or the lane's weight. A turn that ``size`` cuts short continues in the next claim. Jobs
-        are claimed 100 per call; if a later call fails, those already claimed are returned.
+        In each turn, a lane supplies as many jobs as its weight (one by default). If ``size`` cuts a turn short, the
+        turn continues in the next claim. Each script call claims at most 100 jobs. If a later call fails, this method
+        returns the jobs claimed so far.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
             ServerRefused, NotSent: nothing was claimed.
-            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
+            Uncertain: the reply was lost. Any jobs that were claimed return to the queue when their leases expire.
 
         Source: lua/claim.lua
         """
         return await self._claim("lanes", size, lease_ms)
 
     async def claim_turn(self, *, lease_ms: int = 30_000) -> list[Claim]:
-        """Claim the whole turn of the next lane: as many of its jobs as its weight. It raises as :meth:`claim` does.
+        """Claim one full turn from the next lane, that is, as many jobs as the lane's weight.
+
+        This raises the same exceptions as :meth:`claim`.
 
         Source: lua/claim.lua
         """
@@ -255,17 +264,20 @@ class Lanes(QueueVerbs):
     async def claim_any(
         self, size: int, *, lease_ms: int = 30_000, first: Literal["lanes", "pending"] = "lanes"
     ) -> list[Claim]:
-        """Claim up to ``size`` jobs, half from lanes and half without a lane. Either side fills in for the other.
+        """Claim up to ``size`` jobs, half from lanes and half from the pending jobs that have no lane.
+
+        If one source has too few jobs, the rest are claimed from the other.
 
         Args:
-            size: the maximum. Jobs are claimed 200 per call.
+            size: the maximum number of jobs to claim. Each script call claims at most 200 jobs.
             lease_ms: milliseconds until the leases expire.
-            first: the side that gets the odd job. Alternate it if you always claim one at a time.
+            first: the source that supplies the extra job when ``size`` is odd. If you always claim a single job,
+                alternate between the two values so that neither source is starved.
 
         Raises:
             MalformedArgument: a number is out of range; nothing was sent.
             ServerRefused, NotSent: nothing was claimed.
-            Uncertain: the reply was lost. Any jobs that it claimed return when their leases expire.
+            Uncertain: the reply was lost. Any jobs that were claimed return to the queue when their leases expire.
 
         Source: lua/claim.lua
         """
@@ -280,12 +292,12 @@ class Lanes(QueueVerbs):
         first: Literal["lanes", "pending"] = "lanes",
         review: bool = False,
     ) -> tuple[list[Claim], int | None]:
-        """As :meth:`claim_any`, but also return the milliseconds until a rate limit admits a job, or ``None``.
+        """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
         Args:
-            review: do not count an expired lease as an attempt unless the job ran alone, and return such a job as an
-                :class:`emq.results.Suspect`. The caller must :meth:`isolate` suspects, or a job that crashes its
-                workers is retried forever.
+            review: count an expired lease as an attempt only if the job ran alone in its process, and return jobs whose
+                leases expired as :class:`emq.results.Suspect` objects. The caller must :meth:`isolate` each suspect;
+                otherwise, a job that crashes its workers is retried forever.
 
         Source: lua/claim.lua
         """
@@ -318,9 +330,10 @@ class Lanes(QueueVerbs):
 
         Args:
             group: the lane.
-            at_most: the limit. With 1 its jobs run one at a time, but later jobs pass one that waits for a retry.
-            ordered: keep strict id order: later jobs also wait for an earlier job's retries and delays. It requires
-                a limit of 1. A later call without it turns the ordering off.
+            at_most: the limit. With a limit of 1, the lane's jobs run one at a time, but later jobs can overtake a job
+                that is waiting for a retry.
+            ordered: keep strict id order: later jobs also wait for an earlier job's retries and delays. This option
+                requires a limit of 1. Calling the method again without ``ordered`` turns strict ordering off.
 
         Source: lua/lane_limit.lua
         """
@@ -331,7 +344,7 @@ class Lanes(QueueVerbs):
         await self._conn.run(script("lane_limit"), (k.glimit, k.ring, k.base), args)
 
     async def unlimit(self, group: str) -> bool:
-        """Remove the limit and the ordering of a lane. Return whether it had a limit.
+        """Remove a lane's concurrency limit and strict ordering. Return whether the lane had a limit.
 
         Source: lua/lane_unlimit.lua
         """
@@ -342,14 +355,14 @@ class Lanes(QueueVerbs):
     async def rate(self, group: str, jobs: int, *, per_ms: int = 1_000) -> None:
         """Allow at most ``jobs`` claims from a lane in any ``per_ms`` milliseconds; 0 removes the limit.
 
-        It works like :meth:`emq.queue.admin.Admin.rate`, and does not slow the other lanes.
+        The limit works like :meth:`emq.queue.admin.Admin.rate`, and does not slow the other lanes.
 
         Source: lua/rate.lua
         """
         await set_rate(self._conn, self._keys, gate_group(group), jobs, per_ms)
 
     async def weight(self, group: str, jobs_a_turn: int) -> None:
-        """Set how many jobs a lane gets per turn, from 1 (the default) to 1,000.
+        """Set how many jobs are claimed from a lane in each turn, from 1 (the default) to 1,000.
 
         Source: lua/lane_weight.lua
         """
@@ -362,11 +375,13 @@ class Lanes(QueueVerbs):
         )
 
     async def reassign(self, id: str, group: str) -> bool:
-        """Move a waiting, scheduled or dead job to another lane, in id order. Return false if it was already there.
+        """Move a waiting, scheduled or dead job to another lane, where it takes its place in id order.
+
+        Return false if the job was already in that lane.
 
         Raises:
             Gone: there is no such job.
-            WrongState: it is active.
+            WrongState: the job is active.
 
         Source: lua/lane_reassign.lua
         """
@@ -379,17 +394,17 @@ class Lanes(QueueVerbs):
         return bool(reply == 1)
 
     async def drain(self, group: str, *, progress: Progress | None = None) -> int:
-        """Delete the jobs waiting in a lane, except children of flows, and return how many.
+        """Delete the jobs waiting in a lane, except children of flows, and return the number deleted.
 
-        It deletes 200 per step, so jobs that are enqueued meanwhile may be deleted too. ``progress`` is called
-        after each step with the number so far.
+        Jobs are deleted in steps of 200, so jobs that are enqueued during the call may also be deleted. ``progress`` is
+        called after each step with the number of jobs deleted so far.
 
         Source: lua/drain.lua
         """
         return await drain(self._conn, self._keys, self._keys.lane(group), group, progress)
 
     async def reap_group(self, group: str, limit: int = 100) -> int:
-        """Return up to ``limit`` jobs of one lane whose leases have expired to that lane, and return how many.
+        """Requeue up to ``limit`` of one lane's jobs whose leases have expired, and return the number requeued.
 
         Source: lua/lane_reap.lua
         """
@@ -405,17 +420,17 @@ class Lanes(QueueVerbs):
         return limit - left
 
     async def recount(self, *, apply: bool = True) -> int:
-        """Rebuild the ring, the in-flight counts and the list of waiting parents from the jobs themselves.
+        """Rebuild the round-robin ring, the in-flight counts and the list of waiting parents from the stored jobs.
 
-        Use it after another client or an operator has changed the queue's keys. It scans the server's keys, 5,000
-        per step.
+        Use this method after another client or an operator has changed the queue's keys. It scans the server's keys,
+        5,000 keys per step.
 
         Args:
             apply: correct the problems. If false, only count them.
 
         Returns:
             The number of problems: lanes missing from the ring, wrong in-flight counts, parents that no longer wait,
-            and children that ended without their parent being signalled.
+            and children that ended without notifying their parent.
 
         Raises:
             WrongState: more than 10,000 jobs are in flight; nothing was done.
@@ -437,7 +452,7 @@ class Lanes(QueueVerbs):
     async def depths(self, groups: Iterable[str] | None = None) -> dict[str, int]:
         """Return the number of waiting jobs in each of ``groups``, or in every non-empty lane.
 
-        Lanes are read 500 per round trip, so the result is not a snapshot.
+        Each round trip reads up to 500 lanes, so the result is not an atomic snapshot.
         """
         asked = [gate_group(group) for group in groups] if groups is not None else await self.groups()
         depths: dict[str, int] = {}
@@ -453,7 +468,7 @@ class Lanes(QueueVerbs):
         return sorted(group.decode() for group in members)
 
     async def groups(self) -> list[str]:
-        """Return every group that may have a waiting job, starting with those in the ring, in its order."""
+        """Return every group that may have a waiting job. Groups in the round-robin ring come first, in ring order."""
         k = self._keys
         # More than one list, since a lane may be missing in any of them.
         asked = (

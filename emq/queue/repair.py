@@ -21,10 +21,10 @@ log: logging.Logger = logging.getLogger("emq.repair")
 
 @dataclass(frozen=True, slots=True)
 class Orphan:
-    """A job whose row belongs to no set.
+    """A job that is stored but is not in any state's set.
 
     Attributes:
-        old_state: the state recorded in its row.
+        old_state: the state recorded in the job's stored fields.
         new_state: its state after the repair, pending or dead.
         group: its lane, if it has one.
     """

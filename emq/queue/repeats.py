@@ -37,7 +37,8 @@ class Repeat:
     Attributes:
         name: unique within its queue.
         payload: the payload of each of its jobs.
-        next_ms: its next due time, in Unix milliseconds by the server's clock. It is in the past until it is fired.
+        next_ms: its next due time, in Unix milliseconds by the server's clock. The time is in the past if the repeat is
+            due but has not fired yet.
         every_ms: its interval, or 0 for a cron repeat.
         cron: its expression followed by its time zone, or empty for an interval.
         group: the lane of its jobs, or empty.
@@ -78,12 +79,13 @@ class Repeat:
 class Repeats:
     """The repeats of one queue. Its workers fire them by the server's clock, once per occurrence.
 
-    Occurrences that were missed while no worker ran produce one job together. Every method is safe to repeat. They
-    raise ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
+    Occurrences that were missed while no worker was running are combined into a single job. Every method is safe to
+    repeat. The methods raise ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection
+    fails.
 
     Args:
         conn: an open connector.
-        queue: 1-128 of ``A-Za-z0-9._-``, not ``emq``.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
         clock: returns Unix milliseconds to use instead of the server's clock, for simulations.
     """
 
@@ -107,12 +109,13 @@ class Repeats:
     ) -> bool:
         """Enqueue ``payload`` at a fixed interval, starting one interval from now.
 
-        Call it each time the program starts. An existing repeat keeps its next time and takes the new arguments.
+        Call this method each time the program starts. An existing repeat keeps its next due time and is updated with
+        the new arguments.
 
         Args:
             name: identifies the repeat within the queue.
             every_ms: the interval, as milliseconds or a ``timedelta`` of at least one millisecond.
-            group: the lane of its jobs. By default they have none.
+            group: the lane for the repeat's jobs. By default, they are not in a lane.
             overlap: if false, skip an occurrence while the previous job is waiting, running or being retried.
 
         Returns:
@@ -137,10 +140,10 @@ class Repeats:
         group: str | None = None,
         overlap: bool = True,
     ) -> bool:
-        """Enqueue ``payload`` on a cron schedule. It requires ``cronsim``.
+        """Enqueue ``payload`` on a cron schedule. This requires the ``cronsim`` package.
 
-        When clocks go forward, a skipped time fires right after the gap. When they go back, an expression with a
-        fixed hour fires once.
+        When clocks go forward for daylight saving time, an occurrence in the skipped period fires immediately after the
+        change. When clocks go back, an expression with a fixed hour fires once.
 
         Args:
             name, payload, group, overlap: as for :meth:`every`.
@@ -163,7 +166,7 @@ class Repeats:
         return await self._register(name, "cron", schedule, first, payload, group, overlap)
 
     async def cancel(self, name: str) -> bool:
-        """Delete a repeat and return whether it existed. Jobs that it has already enqueued stay."""
+        """Delete a repeat and return whether it existed. Jobs that it has already enqueued remain in the queue."""
         k = self._keys
         commands = [("ZREM", k.repeat, name), ("ZREM", k.cron, name), ("DEL", k.record(name))]
         removed = [checked(reply) for reply in await self._conn.pipeline(commands)]
@@ -189,12 +192,13 @@ class Repeats:
         return sorted(times.items(), key=lambda entry: (entry[1], entry[0]))
 
     async def fire(self) -> int:
-        """Enqueue a job for each repeat that is due. Workers call it.
+        """Enqueue a job for each repeat that is due. Workers call this method automatically.
 
         A repeat that cannot be fired is logged once and does not affect the others.
 
         Returns:
-            How many of the others were due, including those that were skipped or fired by another caller.
+            The number of due repeats, excluding any that could not be fired, but including those that were skipped or
+                fired by another caller.
 
         Source: lua/repeat_fire.lua
         """

@@ -66,7 +66,7 @@ def encoded(payload: object) -> bytes:
     """Return a payload, result or checkpoint as bytes.
 
     Raises:
-        MalformedPayload: it is neither bytes nor valid text, or it is too large.
+        MalformedPayload: the value is neither bytes nor valid text, or is too large.
     """
     if oversized(payload) or len(body := _as_bytes(payload)) > VALUE_BYTES:
         raise MalformedPayload(TOO_LARGE)

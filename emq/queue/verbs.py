@@ -56,9 +56,10 @@ class QueueVerbs:
 
     Args:
         conn: an open connector.
-        queue: its name, 1-128 of ``A-Za-z0-9._-``, not ``emq``.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
         chunk: items per script call, 100 by default and at most 1,000. It does not affect the results.
-        remember_ms: how long the id of a completed job stays taken. The default is the connector's.
+        remember_ms: how long the id of a completed job stays reserved, in milliseconds. The default is the connector's
+            setting.
     """
 
     def __init__(
@@ -86,7 +87,7 @@ class QueueVerbs:
 
     @property
     def remember_ms(self) -> int:
-        """How long the id of a completed job stays taken."""
+        """How long the id of a completed job stays reserved, in milliseconds."""
         return self._remember_ms
 
     @property
@@ -95,9 +96,9 @@ class QueueVerbs:
         return self.name
 
     async def complete(self, id: str, token: int, result: str | bytes = b"") -> None:
-        """Complete a claimed job. It leaves the queue, and its id stays taken for ``remember_ms``.
+        """Complete a claimed job. The job leaves the queue, and its id stays reserved for ``remember_ms``.
 
-        If the reply is lost, it is safe to call this again. That raises :class:`Gone` if the first call succeeded.
+        If the reply is lost, it is safe to retry. The second call raises :class:`Gone` if the first call succeeded.
 
         Args:
             result: a value for :meth:`emq.Queue.result` and for the job's parent, kept for ``remember_ms``.
@@ -132,7 +133,8 @@ class QueueVerbs:
         Raises:
             EmptyPipeline: ``held`` is empty.
             NotSent: nothing was sent.
-            Uncertain: some replies were lost; ``.settlements`` has ``None`` for those. Repeating is safe.
+            Uncertain: some replies were lost; ``.settlements`` contains ``None`` for the affected jobs. It is safe to
+                retry the call.
 
         Source: lua/complete.lua
         """
@@ -158,12 +160,13 @@ class QueueVerbs:
         """Record a failed attempt: schedule the job again, or dead-letter it if it has no attempts left.
 
         Args:
-            id: the job.
+            id: the job id.
             token: its fencing token.
-            delay_ms: milliseconds until it is due, 0 or more.
-            max_attempts: the number of attempts after which the job is dead. Delays do not count.
-            error: the reason. Its first 2,000 characters are stored, and it is added to the job's history.
-            traceback: where it failed. The last 4,000 characters are kept until the next failure.
+            delay_ms: milliseconds until the retry is due, 0 or more.
+            max_attempts: the number of attempts after which the job is dead-lettered. Delays do not count as attempts.
+            error: the error message. Its first 2,000 characters are stored, and the failure is added to the job's
+                history.
+            traceback: the traceback of the failure. The last 4,000 characters are kept until the next failure.
 
         Raises:
             Gone, Stale, ServerRefused, MalformedId, NotSent, Uncertain: as for :meth:`complete`.
@@ -186,9 +189,9 @@ class QueueVerbs:
         return "dead" if reply == b"dead" else "scheduled"
 
     async def delay(self, id: str, token: int, *, delay_ms: int) -> None:
-        """Postpone a claimed job by ``delay_ms`` milliseconds (0 or more), without using an attempt.
+        """Postpone a claimed job by ``delay_ms`` milliseconds (0 or more), without using up an attempt.
 
-        Its token becomes stale, and it no longer counts against its lane's limit.
+        The job's token becomes stale, and the job no longer counts against its lane's limit.
 
         Raises:
             Gone, Stale, ServerRefused, MalformedId, NotSent, Uncertain: as for :meth:`complete`.
@@ -206,19 +209,19 @@ class QueueVerbs:
     async def release_many(
         self, held: Iterable[tuple[str, int] | Held], *, started: bool = False
     ) -> list[Settlement | Refused]:
-        """Return claimed jobs to their original places in the queue or their lanes, without using an attempt.
+        """Return claimed jobs to their original places in the queue or their lanes, without using up an attempt.
 
-        Each token is spent, so the caller can no longer settle or extend that job.
+        Each job's token is invalidated, so the caller can no longer settle or extend that job.
 
         Args:
             held: claims, or (job id, fencing token) pairs.
-            started: whether work on the jobs began. If not, their rate limit permits are refunded.
+            started: whether work on the jobs has begun. If false, their claims no longer count against the rate limit.
 
         Returns:
             For each job, in input order: ``RELEASED``, ``GONE``, ``STALE``, or :class:`Refused` for a server error.
 
         Raises:
-            EmptyPipeline, NotSent, Uncertain: as for :meth:`complete_many`. Repeating is safe.
+            EmptyPipeline, NotSent, Uncertain: as for :meth:`complete_many`. It is safe to retry the call.
 
         Source: lua/release.lua
         """
@@ -227,11 +230,11 @@ class QueueVerbs:
         return await self._flush("release", keys, (ids, tokens), outcomes, _read_release, first=first)
 
     async def isolate(self, id: str, token: int) -> None:
-        """Record that a claimed job will run alone in its process, so that an expired lease counts as its failure.
+        """Record that a claimed job will run alone in its process, so that a lease expiry counts as a failure.
 
         Raises:
             Gone, Stale, NotActive, MalformedId, ServerRefused, NotSent, Uncertain: as for :meth:`extend_lock`.
-                Repeating is safe.
+                It is safe to retry the call.
 
         Source: lua/isolate.lua
         """
@@ -249,7 +252,7 @@ class QueueVerbs:
         Raises:
             Gone: the job was completed or removed.
             Stale: ``token`` is out of date.
-            NotActive: its lease was reaped, or it is scheduled or dead.
+            NotActive: the job's expired lease was reaped, or the job is scheduled or dead.
             MalformedId, MalformedArgument: an argument is invalid; nothing was sent.
             ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
 
@@ -265,17 +268,18 @@ class QueueVerbs:
         """Extend the leases of several jobs to one deadline, and return the ids that were not extended.
 
         Args:
-            held: any number of claims, or (job id, fencing token) pairs. A native call carries up to 1,000, and a
-                script call up to 350.
-            lease_ms: milliseconds from now, at least 1.
+            held: any number of claims, or (job id, fencing token) pairs. Each native call extends up to 1,000 leases,
+                and each script call up to 350.
+            lease_ms: the new deadline, in milliseconds from now; at least 1.
 
         Returns:
-            The ids that are gone, stale or no longer active, in input order and including repeats. A job whose key
+            The ids of jobs that are gone, stale or no longer active, in input order and including duplicates. A job
+                whose key
             has the wrong type counts as gone.
 
         Raises:
             MalformedId, MalformedArgument: an argument is invalid; nothing was sent.
-            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
 
         Source: lua/extend_locks.lua, natively EMQ.EXTENDS of native/emq.c
         """
@@ -289,12 +293,13 @@ class QueueVerbs:
         """Store a job's checkpoint and extend its lease to ``lease_ms`` milliseconds from now, atomically.
 
         Args:
-            data: what the next attempt reads with :meth:`restore`. It replaces the previous checkpoint.
+            data: the checkpoint, which the next attempt reads with :meth:`restore`. It replaces the previous
+                checkpoint.
 
         Raises:
             Gone, Stale, NotActive, MalformedId, MalformedArgument, ServerRefused, NotSent, Uncertain: as for
-                :meth:`extend_lock`; repeating is safe.
-            MalformedPayload: nothing was sent.
+                :meth:`extend_lock`. It is safe to retry the call.
+            MalformedPayload: ``data`` is invalid; nothing was sent.
 
         Source: lua/checkpoint.lua
         """
@@ -314,11 +319,11 @@ class QueueVerbs:
         return kept
 
     async def promote(self, limit: int = 100) -> int:
-        """Move up to ``limit`` due jobs from the schedule to their lanes or to pending, and return how many.
+        """Move up to ``limit`` due jobs from the schedule to their lanes or to pending, and return the number moved.
 
         Raises:
             MalformedArgument: ``limit`` is invalid; nothing was sent.
-            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
 
         Source: lua/promote.lua
         """
@@ -326,9 +331,9 @@ class QueueVerbs:
         return moved
 
     async def promote_and_look(self, limit: int = 100) -> tuple[int, int | None]:
-        """As :meth:`promote`, but also return the milliseconds until the next job or repeat is due, or ``None``.
+        """Like :meth:`promote`, but also return the milliseconds until the next job or repeat is due, or ``None``.
 
-        That time is at most a day. It is 0 if more than ``limit`` jobs are due, or if a repeat is due; see
+        The returned delay is at most one day. It is 0 if more than ``limit`` jobs are due, or if a repeat is due; see
         :meth:`emq.queue.repeats.Repeats.fire`.
 
         Source: lua/promote.lua
@@ -337,13 +342,13 @@ class QueueVerbs:
         return moved, left if left >= 0 else None
 
     async def reap(self, limit: int = 100) -> int:
-        """Requeue up to ``limit`` jobs whose leases have expired, and return how many.
+        """Requeue up to ``limit`` jobs whose leases have expired, and return the number requeued.
 
-        Each expiry is counted in the row's ``lapses``. A job's token stays valid until its next claim.
+        Each expiry is counted in the job's ``lapses`` field. A job's token stays valid until its next claim.
 
         Raises:
             MalformedArgument: ``limit`` is invalid; nothing was sent.
-            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
 
         Source: lua/reap.lua
         """

@@ -10,7 +10,10 @@ from ..ids import is_valid, parse
 
 
 class State(StrEnum):
-    """The state of a job, according to the set that holds it. A job waiting in a lane is ``PENDING``."""
+    """The state of a job, based on which of the queue's sets contains the job.
+
+    A job waiting in a lane is ``PENDING``.
+    """
 
     PENDING = "pending"
     ACTIVE = "active"
@@ -29,14 +32,16 @@ class State(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Ages:
-    """The age of the oldest job in each state, in milliseconds since its id was minted; ``None`` if it is empty.
+    """The age of the oldest job in each state, in milliseconds since its id was minted.
 
-    Only the first 1,000 active jobs by deadline and the first 1,000 scheduled jobs by due time are examined. So are the
-    first 1,000 lanes in the ring and the first 1,000 rate-limited lanes.
+    The age is ``None`` for a state that has no jobs.
+
+    Only the first 1,000 active jobs by deadline and the first 1,000 scheduled jobs by due time are examined. Likewise,
+    only the first 1,000 lanes in the round-robin ring and the first 1,000 rate-limited lanes are examined.
 
     Attributes:
-        overdue: how long ago the earliest scheduled job was due; ``None`` if none is due.
-        lapsed: how long ago the earliest lease expired; ``None`` if none has.
+        overdue: how long ago the earliest scheduled job was due; ``None`` if no job is due.
+        lapsed: how long ago the earliest lease expired; ``None`` if no lease has expired.
     """
 
     pending: int | None
@@ -118,7 +123,7 @@ class JobRow:
         id: the JOB id.
         payload: its payload; empty if the job was deleted while the page was being read.
         group: its lane, if it has one.
-        claims: how often it was claimed.
+        claims: the number of times the job was claimed.
         minted_ms: when its id was minted, in Unix milliseconds.
         due_ms: the due time of a scheduled job, or the lease deadline of an active one.
         reason: the error of its last failure, if any.
@@ -160,11 +165,12 @@ class DeadLetter:
         payload: the bytes it was enqueued with.
         group: the lane it came from, if any.
         reason: the error of its last failure.
-        claims: how often it was claimed.
-        stalled: how many of its leases expired.
+        claims: the number of times the job was claimed.
+        stalled: the number of times the job's lease expired.
         minted_ms: when its id was minted, in Unix milliseconds.
-        died_ms: when it died; ``None`` if another client, such as EchoMQ, dead-lettered it.
-        history: its last ten failures at most, oldest first.
+        died_ms: when the job was dead-lettered, in Unix milliseconds; ``None`` if another client, such as EchoMQ,
+            dead-lettered it.
+        history: the job's most recent failures (up to ten), oldest first.
         traceback: up to 4,000 characters of its last failure's traceback, if there was one.
     """
 

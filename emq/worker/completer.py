@@ -27,7 +27,7 @@ Answer: TypeAlias = Settlement | Refused | Literal["scheduled", "delayed", "dead
 
 
 class Release(Enum):
-    """Why a job goes back to the queue without using an attempt."""
+    """Why a job goes back to the queue without using up an attempt."""
 
     UNSTARTED = "unstarted"
     INTERRUPTED = "interrupted"

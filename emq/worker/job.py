@@ -13,13 +13,13 @@ from .lease import Lease, now
 
 
 class JobRecords:
-    """Stores progress, logs and checkpoints in the rows of one worker's jobs.
+    """Stores progress, logs and checkpoints on the server for one worker's jobs.
 
     The methods that write raise ``LeaseLost`` if the worker no longer holds the job.
 
     Args:
         queue: the worker's queue.
-        lease_ms: the length of the worker's leases.
+        lease_ms: the duration of the worker's leases, in milliseconds.
     """
 
     state: Any = None
@@ -101,11 +101,12 @@ class HeldJob(NamedTuple):
         id: the JOB id.
         payload: the bytes it was enqueued with.
         token: the fencing token of this claim.
-        attempt: the number of this attempt, from 1. Delays, releases and crashes of other jobs do not count.
+        attempt: the number of this attempt, from 1. Delays, releases and worker crashes caused by other jobs do not
+            count as attempts.
         group: its lane, if any.
-        max_attempts: the job is dead if this attempt number fails.
+        max_attempts: the attempt limit. The job is dead-lettered if its last attempt fails.
         lease: whether the worker still holds the job: ``job.lease.held``, ``job.lease.check()``.
-        records: the storage behind the methods below.
+        records: the object that stores the job's progress, log and checkpoints.
     """
 
     id: str
@@ -119,30 +120,33 @@ class HeldJob(NamedTuple):
 
     @property
     def queue(self) -> str:
-        """The name of the queue that it came from."""
+        """The name of the queue that the job came from."""
         return self.records.queue
 
     @property
     def source(self) -> Queue:
-        """The queue that it came from. Use it, or ``job.source.conn.queue(name)``, to enqueue follow-up jobs."""
+        """The queue that the job came from.
+
+        Use this queue, or ``job.source.conn.queue(name)``, to enqueue follow-up jobs.
+        """
         return self.records.source
 
     @property
     def state(self) -> Any:
-        """The value that ``WorkerOptions.lifespan`` yielded, or ``None`` without a lifespan."""
+        """The value that ``WorkerOptions.lifespan`` yielded, or ``None`` if the worker has no lifespan."""
         return self.records.state
 
     async def progress(self, value: object) -> None:
         """Store the job's progress as text, truncated at 1 MiB, and publish it as an event.
 
         Raises:
-            LeaseLost: the worker no longer holds the job. Stop, and write nothing for it.
-            ServerRefused, NotSent, Uncertain: the call failed. Repeating is safe.
+            LeaseLost: the worker no longer holds the job. Stop working on the job, and do not write its results.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
         """
         await self.records.progress(self.lease, str(value))
 
     async def log(self, line: str) -> None:
-        """Append a line to the job's log, truncated at 1 MiB. The last 1,000 are kept until the job is done.
+        """Append a line to the job's log, truncated at 1 MiB. The last 1,000 lines are kept until the job completes.
 
         Raises:
             LeaseLost, ServerRefused, NotSent, Uncertain: as for :meth:`progress`.
@@ -160,7 +164,7 @@ class HeldJob(NamedTuple):
         await self.records.checkpoint(self.lease, data)
 
     async def restore(self) -> bytes | None:
-        """Return the last checkpoint of any attempt, or ``None``.
+        """Return the latest checkpoint saved by any attempt, or ``None`` if there is none.
 
         Raises:
             ServerRefused, NotSent, Uncertain: the call failed.
@@ -168,7 +172,7 @@ class HeldJob(NamedTuple):
         return await self.records.restore(self.lease)
 
     async def children(self) -> Children:
-        """Return the results and failures of the job's children. Both are empty if it is not a parent.
+        """Return the results and failures of the job's children. Both are empty if the job has no children.
 
         Raises:
             ServerRefused, NotSent, Uncertain: the call failed.

@@ -32,13 +32,13 @@ def current_loop() -> asyncio.AbstractEventLoop | None:
 class Lease:
     """The right to work on one claimed job until a deadline, which a lease keeper extends.
 
-    It is lost permanently when the deadline passes or the server refuses an extension. Checking it is thread-safe and
-    sends nothing.
+    The lease is lost permanently when the deadline passes or the server refuses an extension. Checking a lease is
+    thread-safe and does not contact the server.
 
     Attributes:
-        id: the job.
+        id: the job id.
         token: the fencing token of the claim.
-        cancelled: whether it was lost because the job was cancelled.
+        cancelled: whether the lease was lost because the job was cancelled.
     """
 
     __slots__ = (
@@ -81,7 +81,7 @@ class Lease:
 
     @property
     def held(self) -> bool:
-        """Whether the worker certainly still holds the job. Once ``False``, it stays ``False``."""
+        """Whether the worker is certain to still hold the job. Once ``False``, it stays ``False``."""
         if self._lost:
             return False
         if now() < self._until:
@@ -92,14 +92,14 @@ class Lease:
 
     @property
     def until(self) -> float:
-        """The deadline, in seconds of :func:`now`."""
+        """The deadline, in seconds on the :func:`now` clock."""
         return self._until
 
     def check(self) -> None:
         """Check that the worker still holds the job.
 
         Raises:
-            LeaseLost: another worker may have it. Stop, and write nothing for it.
+            LeaseLost: another worker may have claimed the job. Stop working on the job, and do not write its results.
         """
         if not self.held:
             raise LeaseLost(

@@ -120,20 +120,20 @@ Watch: TypeAlias = Callable[[Callable[[], Awaitable[Jobs]]], Coroutine[None, Non
 
 
 class LeaseKeeper:
-    """Extends all tracked leases with one ``extend_locks`` call every third of a lease.
+    """Extends all tracked leases with one ``extend_locks`` call, three times per lease period.
 
-    It has its own thread, event loop and connection. A lease that the server refuses to extend is lost, and its
+    The keeper has its own thread, event loop and connection. A lease that the server refuses to extend is lost, and its
     callback is called once. A failed call is retried until the lease has expired by the local clock.
 
     Args:
         url: the queue server, as for ``emq.connect``.
         queue: the queue's name.
-        lease_ms: the length of a lease, the same as in the claims.
+        lease_ms: the lease duration in milliseconds, which should match the duration used to claim the jobs.
         wire: as for ``emq.connect``.
 
     Attributes:
         failed: the number of failed extension calls.
-        executor: what ran the last call, ``native`` or ``scripts``.
+        executor: how leases were last extended: ``native`` or ``scripts``.
     """
 
     def __init__(self, url: str, queue: str, lease_ms: int = 30_000, *, wire: Wire = "auto") -> None:
@@ -179,7 +179,7 @@ class LeaseKeeper:
         return self._tracked.lost
 
     def start(self, guard: Guard | None = None, watch: Watch | None = None) -> None:
-        """Start the thread, unless it is running. Without a guard, every tracked lease is extended."""
+        """Start the thread, unless it is already running. If ``guard`` is omitted, every tracked lease is extended."""
         if self._beater is None:
             self._beater = _Beater(self, self._tracked, self._lease_ms, guard, watch)
 
@@ -191,12 +191,12 @@ class LeaseKeeper:
             beater.thread.join(STOP_WITHIN_S)
 
     def signal(self) -> None:
-        """Tell the thread to stop, without waiting. Follow with :meth:`stopped` or :meth:`stop`."""
+        """Tell the thread to stop, without waiting. Call :meth:`stopped` or :meth:`stop` afterwards."""
         if self._beater is not None:
             self._beater.signal()
 
     async def stopped(self, within_s: float = STOP_WITHIN_S) -> None:
-        """Wait up to ``within_s`` seconds for the thread to end. This needs no executor thread."""
+        """Wait up to ``within_s`` seconds for the thread to end. Waiting does not use an executor thread."""
         beater, self._beater = self._beater, None
         deadline = time.monotonic() + within_s
         while beater is not None and beater.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110 a thread ends
@@ -206,16 +206,17 @@ class LeaseKeeper:
         """Start extending the lease of a claimed job. Thread-safe and non-blocking.
 
         Args:
-            id: the job.
+            id: the job id.
             token: the fencing token that the claim returned.
-            leased_at: ``time.monotonic()`` from before the claim was sent.
-            on_lost: called once when the lease is lost, on the caller's event loop or else on the keeper's thread.
+            leased_at: the value of ``time.monotonic()`` before the claim was sent.
+            on_lost: called once when the lease is lost, on the caller's event loop if there is one, and otherwise on
+                the keeper's thread.
         """
         (lease,) = self.track_many([(id, token, on_lost)], leased_at)
         return lease
 
     def track_many(self, held: Iterable[tuple[str, int, OnLost | None]], leased_at: float) -> list[Lease]:
-        """As :meth:`track`, for (id, token, callback) of many jobs that were claimed at once."""
+        """Like :meth:`track`, for several jobs that were claimed together, each passed as (id, token, callback)."""
         leased = now() - (time.monotonic() - leased_at)
         until, renew_at = leased + self._lease_ms / 1000, leased + self._lease_ms / 3000
         loop = current_loop()
@@ -239,7 +240,7 @@ class LeaseKeeper:
         return conn, Jobs(conn, self._queue)
 
     def note(self, failure: Exception | None, failures: int) -> None:
-        """Count an extension call. Log the first of consecutive failures, and the recovery."""
+        """Count an extension call. Log the first failure in a series, and log the recovery."""
         if failure is None:
             self._answered[self.executor] += 1
             if failures:

@@ -64,25 +64,31 @@ class WorkerOptions:
     """The options of a :class:`emq.Worker`.
 
     Attributes:
-        lease_ms: the length of a lease. The worker extends it for as long as the handler runs.
-        batch: the most jobs in one call of a batch handler, and in one claim unless the worker is prefetching.
-        concurrency: the number of handler calls at once, each with a thread for ``asyncio.to_thread``. The default is
-            16, or 1 for a batch handler.
-        beat_ms: about how often the worker reaps expired leases and checks for jobs that it was not woken for.
-        max_attempts: a job is dead after this many attempts. A number, or a function of the claim. An expired lease
-            counts only once the job has crashed a worker while running alone.
-        backoff: a function from the number of attempts to the milliseconds until the next.
+        lease_ms: the lease duration in milliseconds. The worker extends a job's lease for as long as the handler runs.
+        batch: the maximum number of jobs per call of a batch handler. It also limits each claim, unless the worker is
+            prefetching.
+        concurrency: the maximum number of concurrent handler calls. Each call has a thread available for
+            ``asyncio.to_thread``. The default is 16, or 1 for a batch handler.
+        beat_ms: the approximate interval, in milliseconds, at which the worker reaps expired leases and polls for jobs
+            in case it missed a wake-up.
+        max_attempts: a job is dead-lettered after this many attempts. Pass a number, or a function that takes the claim
+            and returns one. An expired lease counts as an attempt only once the job has crashed a worker while running
+            alone.
+        backoff: a function that takes the number of attempts so far and returns the retry delay in milliseconds.
         grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled and released.
         events: publish job outcomes on the queue's events channel when it has a subscriber.
-        timeout_ms: a call that takes longer is cancelled and counts as a failed attempt. A number, or a function of the
-            claim; ``None`` means no limit. A batch has the longest timeout of its jobs.
-        middleware: ``async (job, call_next)`` functions around the handler, outermost first. Around a batch handler
-            they receive the list of jobs. Their result is the outcome, and the timeout includes them.
-        lifespan: a function without arguments that returns an async context manager. The worker enters it before the
-            first claim and exits it after the last job. Handlers read the value that it yields as ``job.state``.
-        prefetch: the most jobs that may wait for a free slot, rounded down to whole batches; 0 turns prefetching off.
-            The default is 400, or one batch if that is larger. The worker prefetches only as many as it expects to
-            start in 20 ms, and releases them after 200 ms.
+        timeout_ms: a handler call that takes longer than this is cancelled and counts as a failed attempt. Pass a
+            number, or a function that takes the claim and returns one; ``None`` means no limit. A batch uses the
+            longest timeout among its jobs.
+        middleware: ``async (job, call_next)`` functions that wrap the handler, outermost first. With a batch handler,
+            they receive the list of jobs. Their return value becomes the outcome, and the time they take counts toward
+            the timeout.
+        lifespan: a function without arguments that returns an async context manager. The worker enters the context
+            before the first claim and exits it after the last job. Handlers can read the yielded value as
+            ``job.state``.
+        prefetch: the maximum number of claimed jobs that may wait for a free handler, rounded down to whole batches; 0
+            turns prefetching off. The default is 400 jobs, or one batch if that is larger. The worker prefetches only
+            as many jobs as it expects to start within 20 ms, and releases any that have not started after 200 ms.
 
     Raises:
         MalformedArgument: an option is invalid.
@@ -115,7 +121,7 @@ class WorkerOptions:
             _require_lifespan(self.lifespan)
 
     def delay_of(self, attempt: int) -> int:
-        """Return the milliseconds until the attempt after ``attempt``, or 1 s if the backoff raises."""
+        """Return the retry delay after ``attempt`` in milliseconds, or 1,000 if the backoff function raises."""
         try:
             return min(max(0, round(self.backoff(attempt))), LONGEST_MS)
         except Exception:
@@ -128,11 +134,11 @@ class WorkerOptions:
             return SAFE_MS
 
     def attempts_of(self, claim: Claim) -> int:
-        """Return a job's attempt limit, or 20 if the function fails."""
+        """Return a job's attempt limit, or 20 if the ``max_attempts`` function fails."""
         return self._ask("max_attempts", claim) or MAX_ATTEMPTS
 
     def timeout_of(self, claims: Sequence[Claim]) -> float:
-        """Return the timeout in seconds of a call with these jobs, or ``inf`` if the function fails."""
+        """Return the timeout for a call with these jobs in seconds, or ``inf`` if the ``timeout_ms`` function fails."""
         longest = 0.0
         for claim in claims:
             longest = max(longest, (self._ask("timeout_ms", claim) or math.inf) / 1000)
@@ -163,10 +169,10 @@ class LeaseStats:
     """The counters of a lease keeper.
 
     Attributes:
-        tracked: leases that it is extending now.
+        tracked: leases that the keeper is currently extending.
         native, scripts: successful extension calls, by executor.
         failed: failed extension calls.
-        extended: extensions of single leases.
+        extended: individual lease extensions, summed over all calls.
         lost: leases that were lost while tracked.
     """
 
@@ -184,15 +190,16 @@ class WorkerStats:
 
     Attributes:
         held: jobs that are running or prefetched now.
-        claimed_at: ``time.monotonic()`` of the last reply to a claim, even an empty one; ``None`` before the first.
+        claimed_at: when the server last replied to a claim, even with no jobs, as a ``time.monotonic()`` value. It is
+            ``None`` until the first reply.
         delayed: jobs postponed with :class:`emq.Later`.
-        released: jobs returned to the queue unstarted or interrupted, without losing an attempt.
-        lost: jobs whose lease was lost. Nothing was settled for them.
-        cancelled: jobs that were cancelled while held.
-        gone: jobs that no longer had a row when they were settled.
-        stale: jobs that had another holder when they were settled.
-        refused: jobs that the server refused to settle. Their leases expire.
-        executor: what ran the last lease extension, ``native`` or ``scripts``.
+        released: unstarted or interrupted jobs that were returned to the queue without using up an attempt.
+        lost: jobs whose lease was lost. The worker recorded no outcome for them.
+        cancelled: jobs that were cancelled while the worker held them.
+        gone: jobs that no longer existed when the worker tried to settle them.
+        stale: jobs whose fencing token was out of date when the worker tried to settle them.
+        refused: jobs that the server refused to settle. Their leases are left to expire.
+        executor: how leases were last extended: ``native`` or ``scripts``.
     """
 
     claimed: int = 0

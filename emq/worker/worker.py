@@ -45,24 +45,26 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Worker:
-    """Processes one queue, including its lanes, until it is stopped. It survives any outage of the server.
+    """Processes one queue, including its lanes, until it is stopped. The worker keeps running through server outages.
 
-    Pass exactly one handler. ``handler`` receives one job: returning completes it, and raising retries it with backoff.
-    ``batch`` receives a list and may return a mapping of id to outcome; raising retries all of its jobs. Both can use
-    ``emq.Again``, ``emq.Later`` and ``emq.Dead`` to choose another outcome. Each claim is split evenly between lanes
-    and plain jobs, as far as both have some.
+    Pass exactly one handler. ``handler`` receives one job. If it returns, the job is completed; if it raises an
+    exception, the job is retried with backoff. ``batch`` receives a list of jobs and may return a mapping of id to
+    outcome; if it raises an exception, all of those jobs are retried. Both kinds of handler can use ``emq.Again``,
+    ``emq.Later`` and ``emq.Dead`` to choose another outcome. Each claim is split evenly between jobs in lanes and jobs
+    without a lane, as long as both kinds are waiting.
 
     Delivery is at least once, so make handlers idempotent by job id. When a lease is lost, ``job.lease.held`` becomes
-    false and nothing is settled for that job. A call that has lost all of its jobs is cancelled.
+    false and the worker records no outcome for that job. A handler call is cancelled once the leases of all its jobs
+    are lost.
 
     Args:
-        queue: from ``conn.queue``. The worker opens one more connection to extend leases.
+        queue: the queue to process, from ``conn.queue``. The worker opens one more connection to extend leases.
         handler: ``async (job) -> outcome or None``.
         batch: ``async (jobs) -> mapping of id to outcome, or None``.
         options: see :class:`emq.WorkerOptions`.
 
     Raises:
-        MalformedArgument: there is not exactly one handler, or it is not an async function.
+        MalformedArgument: both handlers or neither were passed, or the handler is not an async function.
     """
 
     @overload
@@ -164,11 +166,13 @@ class Worker:
         )
 
     async def run(self, *, until_empty: bool = False) -> None:
-        """Process jobs until ``stop()``. Cancelling this skips the grace period and releases the running jobs.
+        """Process jobs until ``stop()`` is called.
+
+        Cancelling this coroutine skips the grace period and releases the running jobs.
 
         Args:
-            until_empty: also return once every job is settled and none can be claimed. It waits for jobs that a rate
-                limit holds back, but not for those that are due later, paused or held by another worker.
+            until_empty: also return once every job is settled and none can be claimed. The worker waits for jobs that a
+                rate limit is delaying, but not for jobs that are due later, paused or held by another worker.
 
         Raises:
             Closed: the connector was closed.
@@ -211,7 +215,8 @@ class Worker:
     def stop(self) -> None:
         """Shut down gracefully: stop claiming and release the jobs that have not started.
 
-        Running jobs have ``grace_ms`` to finish. Then they are cancelled and released without losing an attempt.
+        Running jobs have ``grace_ms`` to finish. After that, they are cancelled and released without using up an
+        attempt.
         """
         self._stopping.set()
         self._dispatcher.release_waiting()

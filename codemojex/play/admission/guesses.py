@@ -105,7 +105,10 @@ class Receipt:
 
 @dataclass(frozen=True, slots=True)
 class Guesses:
-    """Admits guesses in one transaction at one time. ``tz`` is DAILY_TZ, which decides a message's day."""
+    """Admits guesses within a single transaction, using ``now`` as the current time.
+
+    ``tz`` is the DAILY_TZ time zone, which determines the day that a message belongs to.
+    """
 
     tx: Connection
     now: datetime
@@ -116,17 +119,18 @@ class Guesses:
     def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
         """Admit ``symbols`` as the player's next guess in ``game``.
 
-        This is idempotent: the same message again returns its first receipt, whatever has happened since.
+        This is idempotent: submitting the same message again returns the original receipt, regardless of what has
+        happened since.
 
         Raises:
             NotSix, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
             GameOver: the game is closed, or its time is up.
-            DayOver: the daily is closed, or the message is from another day.
-            AlreadySolved: the player has cracked the daily, even if that guess is not scored yet.
+            DayOver: the daily puzzle is closed, or the message is from another day.
+            AlreadySolved: the player has solved the daily puzzle, even if that guess has not been scored yet.
             OutOfGuesses: the player has no guesses left.
-            AlreadyTried: the player has made this guess before. It still counts against the rate limit.
-            TooFast: the rate limit is exceeded. Its state was written, so commit the transaction.
-            TryAgain: another transaction admitted this message first. Let it propagate to `Store.transact`.
+            AlreadyTried: the player has made this guess before. The repeated guess still counts against the rate limit.
+            TooFast: the rate limit is exceeded. The rate limiter's state was updated, so commit the transaction.
+            TryAgain: another transaction admitted this message first. Let this exception propagate to `Store.transact`.
         """
         guess = "".join(check_guess(symbols, game.keyboard))
         [result] = self.submit_many([Submission(game.id, player.id, guess, source)])
@@ -135,7 +139,7 @@ class Guesses:
         return result
 
     def submit_many(self, submissions: Sequence[Submission]) -> list[Receipt | GuessRefused]:
-        """Admit the guesses of distinct messages in order, in a constant number of statements.
+        """Admit guesses from distinct messages in order, using a constant number of SQL statements.
 
         Returns:
             For each submission, its receipt or the refusal that `submit` would raise.

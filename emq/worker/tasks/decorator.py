@@ -74,15 +74,16 @@ def task(
         assert await handle.result() == 3
 
     An ``async def`` task runs on the worker's event loop, and a plain ``def`` task in a thread. Arguments and the
-    return value are serialized as JSON according to their annotations. A first parameter annotated with `emq.HeldJob`
-    receives the job, and callers omit it.
+    return value are serialized as JSON according to their annotations. If the first parameter is annotated with
+    `emq.HeldJob`, it receives the job, and callers omit that argument.
 
     Args:
         name: identifies the task in its jobs; by default, the function's name.
-        attempts: how often a job may run, including the first time, before it becomes a dead letter.
+        attempts: how many times a job may run, including the first time, before it becomes a dead letter.
         timeout: the time limit of one attempt, in seconds or as a `timedelta`.
         backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
-        process: run it in a child process, which is killed on timeout or cancellation. Use it for CPU-bound work.
+        process: run the task in a child process, which is killed on timeout or cancellation. Use this option for
+            CPU-bound work.
 
     ``attempts``, ``timeout`` and ``backoff`` default to the worker's options.
 

@@ -32,13 +32,13 @@ R = TypeVar("R")
 
 
 class Task(Sender[Sent, R], Generic[Called, Sent, R]):
-    """A function whose calls can be enqueued. `emq.task` creates it and documents the options.
+    """A function whose calls can be enqueued. Create one with `emq.task`, which documents the options.
 
     Attributes:
         function: the undecorated function.
         name: identifies the task in the payloads of its jobs.
-        attempts, timeout_ms, backoff: the task's own limits; ``None`` means the worker's.
-        process: whether a worker runs it in a child process.
+        attempts, timeout_ms, backoff: the task's own settings; ``None`` means that the worker's setting applies.
+        process: whether a worker runs the task in a child process.
     """
 
     def __init__(
@@ -100,12 +100,12 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         """Set options for an enqueue: ``await send.using(delay=60).enqueue(queue, "Ada")``.
 
         Args:
-            delay: run the job after this long.
-            at: run the job at this time, which needs a time zone.
-            id: the job id, from ``emq.mint("JOB")``. Enqueueing an id again creates no second job.
-            key: a deduplication key, such as ``invoice:42``. Only one unfinished job has it at a time.
-            ttl: keep the key for this long instead, whether or not its job has finished.
-            debounce: the last call with the key wins, and runs once no other has arrived for this long.
+            delay: run the job after this delay.
+            at: run the job at this time, which must include a time zone.
+            id: the job id, from ``emq.mint("JOB")``. Enqueueing the same id again does not create a second job.
+            key: a deduplication key, such as ``invoice:42``. Only one unfinished job can hold the key at a time.
+            ttl: hold the key for this duration, whether or not its job has finished.
+            debounce: run only the last call with this key, once this duration has passed without another call.
             lane: the group whose lane the job waits in, from `emq.group`.
 
         Raises:
@@ -125,15 +125,18 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         return Sender(self.payload, self.decode_result, options)
 
     def job(self, *args: Sent.args, **kwargs: Sent.kwargs) -> tuple[str, str]:
-        """Return a call as a new ``(id, payload)`` pair, for ``enqueue_many`` and flows. Raises as `payload` does."""
+        """Return a call as a new ``(id, payload)`` pair, for ``enqueue_many`` and flows.
+
+        This raises the same exceptions as `payload`.
+        """
         return mint("JOB"), self.arguments.encode(args, kwargs)
 
     def payload(self, /, *args: Sent.args, **kwargs: Sent.kwargs) -> str:
-        """Return the payload of a call, for repeats.
+        """Return the payload of a call, for example to register it as a repeat.
 
         Raises:
-            TypeError: the function does not take these arguments, or one has no JSON form.
-            ValueError: an argument does not match its annotation, or would arrive as a different value.
+            TypeError: the function does not accept these arguments, or an argument is not JSON serializable.
+            ValueError: an argument does not match its annotation, or serialization would change its value.
         """
         return self.arguments.encode(args, kwargs)
 
@@ -144,13 +147,13 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
     def handle(self, queue: sync.Queue, id: str) -> SyncTaskHandle[R]: ...
 
     def handle(self, queue: Queue | sync.Queue, id: str) -> TaskHandle[R] | SyncTaskHandle[R]:
-        """Return a handle for an existing job of this task. It does not contact the server."""
+        """Return a handle for an existing job of this task. This does not contact the server."""
         if isinstance(queue, Queue):
             return TaskHandle(queue, id, self.decode_result)
         return SyncTaskHandle(require_sync(queue), id, self.decode_result)
 
     def decode_result(self, stored: bytes) -> R:
-        """Return the value of a stored result, such as one that a flow's parent reads from ``job.children()``.
+        """Decode a stored result, such as a child's result that a flow's parent reads from ``job.children()``.
 
         Raises:
             ResultError: the worker could not store the value, or it does not match the return annotation.
@@ -159,7 +162,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         return value
 
     async def run(self, job: HeldJob, arguments: Mapping[str, object]) -> object:
-        """Call the function for ``job`` in this process, and return its return value."""
+        """Call the function for ``job`` in this process, and return its result."""
         if self.is_async:
             return await self.arguments.call(job, arguments)
         return await run_in_thread(functools.partial(self.arguments.call, job, arguments))

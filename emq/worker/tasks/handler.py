@@ -23,10 +23,10 @@ _MOST_LOGGED = 100  # distinct problems that one handler logs
 
 
 def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
-    """Return a worker's handler for the jobs of these tasks. A module stands for all tasks in it.
+    """Return a worker handler that runs these tasks. Passing a module includes all the tasks in that module.
 
-    A job that names another task, or whose arguments do not match, is retried, because a newer worker may be able to
-    run it. The problem is logged once, and it is the reason of the dead letter after the last attempt.
+    A job that names an unknown task, or whose arguments do not match, is retried, because a newer worker may be able to
+    run it. The problem is logged once, and is recorded as the error if the job is dead-lettered after its last attempt.
 
     Raises:
         MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not

@@ -40,7 +40,7 @@ class TaskHandle(_Handle[R]):
         self._queue = queue
 
     async def status(self) -> State:
-        """Return the job's state. It is ``ABSENT`` once a finished job is older than ``remember_ms``."""
+        """Return the job's state. The state is ``ABSENT`` if the job finished more than ``remember_ms`` ago."""
         return await self._queue.admin.state(self.id)
 
     async def result(self, timeout: Duration | None = None) -> R:
@@ -50,7 +50,7 @@ class TaskHandle(_Handle[R]):
             timeout: how long to wait; by default there is no limit.
 
         Raises:
-            Died: the job is a dead letter; ``reason`` has its last error.
+            Died: the job is a dead letter; ``reason`` contains its last error.
             Cancelled: the job was cancelled.
             Gone: the job is unknown, or it finished more than ``remember_ms`` ago.
             ResultError: the job completed, but its return value could not be stored or decoded.

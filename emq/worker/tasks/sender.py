@@ -92,11 +92,13 @@ class Sender(Generic[Sent, R]):
     def enqueue(
         self, queue: Queue | sync.Queue, /, *args: Sent.args, **kwargs: Sent.kwargs
     ) -> Coroutine[Any, Any, TaskHandle[R]] | SyncTaskHandle[R]:
-        """Enqueue a call and return its handle. Await it for an `emq.Queue`; with an `emq.sync.Queue` it blocks.
+        """Enqueue a call and return its handle.
+
+        With an `emq.Queue`, await this method; with an `emq.sync.Queue`, it blocks.
 
         Raises:
-            TypeError: the function does not take these arguments, or one has no JSON form.
-            ValueError: an argument does not match its annotation, or would arrive as a different value.
+            TypeError: the function does not accept these arguments, or an argument is not JSON serializable.
+            ValueError: an argument does not match its annotation, or serialization would change its value.
             NotSent, ServerRefused: the job was not enqueued.
             Uncertain: the job may have been enqueued. Retrying with the same ``id`` or ``key`` is safe.
         """
