@@ -14,14 +14,14 @@ _CHECKS_BY_FIX = {
     f"{_INDEX} Close one of the games, then run `codemojex db upgrade`.": ("two_games_in_a_room",),
     "The machines' clocks differ. Run NTP.": ("admitted_after_the_end",),
     f"A clock was wrong; run NTP. {_REPAIR}": ("sending_since_the_future",),
-    "Rows were deleted from `updates`. Nothing is needed if the result was delivered.": ("guess_without_its_update",),
+    "Rows were deleted from `updates`. No action is needed if the result was delivered.": ("guess_without_its_update",),
     "Rows were deleted from `poison`, so the update's content is lost.": ("poison_not_recorded",),
     "Check that a bot is running. Its sweep enqueues the guess.": ("not_queued_in_time",),
-    "Set the guess's score and `scored_at` to null, and it is scored again.": ("half_scored",),
+    "Set the guess's score and `scored_at` to null so that the guess is scored again.": ("half_scored",),
     "Check that a worker is running and that the queue is not paused.": (
         "not_scored_in_time", "unscored_in_a_closed_game", "lease_not_returned", "due_job_not_moved",
     ),
-    "Look for a limited or broken lane with `codemojex queue lanes cm`, and for a long `WORKER_LEASE_MS`.": (
+    "Run `codemojex queue lanes cm` to find a limited or broken lane. Check whether `WORKER_LEASE_MS` is too high.": (
         "passed_over",
     ),
     _REPAIR: (

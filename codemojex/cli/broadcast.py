@@ -41,7 +41,8 @@ def broadcast(
 ) -> None:
     """Send a message to every reachable player who has not turned news off.
 
-    On a terminal, it shows a preview and asks first. A text that looks like a subcommand, such as "stop", needs --yes.
+    In a terminal, the command shows a preview and asks for confirmation. A message that looks like a subcommand, such
+    as "stop", requires --yes.
     """
     if stop:
         _stop(as_json)

@@ -17,7 +17,9 @@ def doctor(
     as_json: Json = False,
     preflight: Annotated[
         bool,
-        typer.Option("--preflight", help="Skip the check for running processes. Use this before a start."),
+        typer.Option(
+            "--preflight", help="Skip the check for running processes. Use this before starting the bot."
+        ),
     ] = False,
 ) -> None:
     """Check the settings, database, queue, Telegram and running processes, and suggest fixes.

@@ -39,11 +39,11 @@ def db_upgrade(as_json: Json = False) -> None:
 @db.command("downgrade")
 def db_downgrade(
     force: Annotated[
-        bool, typer.Option("--force", help="Proceed even if points of deleted games are lost.")
+        bool, typer.Option("--force", help="Proceed even if points from deleted games would be lost.")
     ] = False,
     as_json: Json = False,
 ) -> None:
-    """Return the schema to the previous release, keeping every game. Stop this version's processes first."""
+    """Roll back the schema to the previous release, keeping every game. Stop this version's processes first."""
     settings = load_admin_settings()
     from codemojex.process.connections import open_database
     from codemojex.store import backups, revision
@@ -62,7 +62,7 @@ def db_downgrade(
 
 @db.command("check")
 def db_check(as_json: Json = False) -> None:
-    """Check that the schema matches this version and that a SQLite file is intact. Exit code 1 if not."""
+    """Check that the schema matches this version and that a SQLite file is intact. Exits with 1 if not."""
     settings = load_admin_settings()
     from codemojex.process.connections import open_database
     from codemojex.store import revision

@@ -242,7 +242,8 @@ def bot(
     notifier: Annotated[
         bool,
         typer.Option(
-            "--notifier/--no-notifier", help="Also send messages, or leave that to `codemojex notifier`."
+            "--notifier/--no-notifier",
+            help="Send messages from this process, or leave sending to `codemojex notifier`.",
         ),
     ] = True,
 ) -> None:
@@ -254,7 +255,7 @@ def bot(
 def worker() -> None:
     """Run a worker, which scores guesses.
 
-    Run any number, on any machines that can reach the database and the queue server.
+    You can run any number of these processes, on any machines that can reach the database and the queue server.
     """
     _run(worker=True)
 
@@ -263,7 +264,7 @@ def worker() -> None:
 def notifier() -> None:
     """Run a notifier, which sends messages.
 
-    Run any number, on any machines that can reach the database and the queue server.
+    You can run any number of these processes, on any machines that can reach the database and the queue server.
     """
     _run(notifier=True)
 
@@ -280,7 +281,10 @@ def up() -> None:
 @app.command()
 def play(
     secret: Annotated[
-        str, typer.Option(help="Use this secret code in every game that it fits. Its length sets the level.")
+        str,
+        typer.Option(
+            help="Use this secret code in every game where it is valid. The code's length sets the level."
+        ),
     ] = "",
     keyboard: Annotated[
         str,

@@ -20,7 +20,7 @@ app = typer.Typer(help="List, drop or retry pending messages.", no_args_is_help=
 @app.command("list")
 def list_notices(
     dropped: Annotated[
-        bool, typer.Option("--dropped", help="List dropped messages and the reasons.")
+        bool, typer.Option("--dropped", help="List dropped messages and why they were dropped.")
     ] = False,
     limit: Limit = 50,
     as_json: JsonLines = False,

@@ -76,7 +76,7 @@ def _identify(tx: Connection, name: str) -> int:
 
 @app.command()
 def pause(player: PlayerId, as_json: Json = False) -> None:
-    """Stop scoring a player's guesses. New guesses are accepted and wait; those in flight are still scored.
+    """Stop scoring a player's guesses. New guesses wait, but guesses in flight are still scored.
 
     The pause lasts until `resume`, or until the queue server loses its data.
     """
@@ -114,7 +114,7 @@ def resume(player: PlayerId, as_json: Json = False) -> None:
 
 @app.command()
 def paused(as_json: JsonLines = False) -> None:
-    """List paused players and their numbers of pending guesses."""
+    """List paused players and how many guesses each has pending."""
     from codemojex.scoring.guess_lanes import GuessLanes
 
     async def look(lanes: GuessLanes) -> list[tuple[int, int]]:
@@ -199,7 +199,10 @@ def unban(player: PlayerId, as_json: Json = False) -> None:
 
 @app.command()
 def bans(limit: Limit = 50, as_json: JsonLines = False) -> None:
-    """List bans, newest first. A player who was forgotten or never wrote is listed without an ID."""
+    """List bans, newest first.
+
+    A player whose data was deleted, or who never messaged the bot, is listed without an ID.
+    """
     from codemojex.play.upkeep.player_lookup import list_bans
 
     settings = read_admin_settings()

@@ -43,10 +43,14 @@ _HEAD = """\
 
 def init(
     token: Annotated[
-        str, typer.Option(envvar="TELEGRAM_TOKEN", help="Bot token from @BotFather. Prompted for if omitted.")
+        str,
+        typer.Option(
+            envvar="TELEGRAM_TOKEN", help="Bot token from @BotFather. If omitted, you are prompted for it."
+        ),
     ] = "",
     replace: Annotated[
-        bool, typer.Option("--replace", help="Overwrite settings that have other values in the file.")
+        bool,
+        typer.Option("--replace", help="Overwrite settings that already have different values in the file."),
     ] = False,
     as_json: Json = False,
 ) -> None:

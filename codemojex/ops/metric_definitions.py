@@ -31,23 +31,27 @@ DEPLOYMENT = {
     "codemojex_role_down": _gauge(
         "1 while the `bot`, `worker` or `notifier` role is down or stalled.", "role"
     ),
-    "codemojex_role_processes": _gauge("Live `bot`, `worker` or `notifier` processes.", "role"),
+    "codemojex_role_processes": _gauge("Number of live `bot`, `worker` or `notifier` processes.", "role"),
     "codemojex_heartbeat_age_seconds": _gauge(
-        "Age of the newest `bot`, `worker` or `notifier` heartbeat; absent if none.", "role"
+        "Age of the newest `bot`, `worker` or `notifier` heartbeat; absent if there is no heartbeat.", "role"
     ),
     "codemojex_maintenance": _gauge("1 while maintenance mode is on."),
     "codemojex_indexes_missing": _gauge("Missing database indexes."),
     "codemojex_games_open": _gauge("Games in progress."),
-    "codemojex_guesses_unqueued": _gauge("Guesses not known to be in the queue."),
+    "codemojex_guesses_unqueued": _gauge("Guesses not yet confirmed as enqueued."),
     "codemojex_guesses_unscored": _gauge("Unscored guesses, including those of paused players."),
-    "codemojex_oldest_unscored_guess_seconds": _gauge("Age of the oldest unscored guess, or 0."),
-    "codemojex_notices_untold": _gauge("Pending notices. One message can deliver several."),
-    "codemojex_oldest_untold_notice_seconds": _gauge("Age of the oldest pending notice, or 0."),
+    "codemojex_oldest_unscored_guess_seconds": _gauge(
+        "Age of the oldest unscored guess, or 0 if there is none."
+    ),
+    "codemojex_notices_untold": _gauge("Pending notices. One message can deliver several notices."),
+    "codemojex_oldest_untold_notice_seconds": _gauge(
+        "Age of the oldest pending notice, or 0 if there is none."
+    ),
 }
 
 PROCESS = {
     "codemojex_build_info": _gauge("Always 1; the label is the running version.", "version"),
-    "codemojex_ready": _gauge("1 while `/ready` reports the part as ready.", "part"),
+    "codemojex_ready": _gauge("1 while `/ready` reports the component as ready.", "part"),
     "codemojex_part_restarts": _counter("Restarts of a component after a crash.", "part"),
     "codemojex_database_transactions": _counter("Transactions begun, including reads."),
     "codemojex_database_wait_seconds": _counter(
@@ -56,7 +60,8 @@ PROCESS = {
     "codemojex_database_repeats": _counter("Transactions retried after a conflict."),
     "codemojex_database_outages": _counter("Transactions abandoned because the database was unavailable."),
     "codemojex_sweep_mended": _counter(
-        "Repairs by the sweep: `guess` enqueued again, `game` ended, `notice` written.", "what"
+        "Repairs by the sweep: a `guess` was enqueued again, a `game` was ended, or a `notice` was written.",
+        "what",
     ),
     "codemojex_sweep_age_seconds": _gauge("Time since the last completed sweep."),
     "codemojex_disk_free_bytes": _gauge(
@@ -70,13 +75,13 @@ BOT = {
         "or `waiting` for a lock or the end of maintenance.",
         "outcome",
     ),
-    "codemojex_polls": _gauge("1 if polling, 0 on standby; absent with a webhook."),
+    "codemojex_polls": _gauge("1 if this bot is polling, 0 if it is on standby; absent in webhook mode."),
     "codemojex_intake_age_seconds": _gauge(
         "Time since the last getUpdates reply or committed webhook request."
     ),
     "codemojex_updates_pending": _gauge("Updates pending at Telegram, checked every 20 s."),
     "codemojex_webhook_failure_age_seconds": _gauge(
-        "Time since Telegram last failed to post an update; absent if it never has."
+        "Time since Telegram last failed to post an update; absent if no post has failed."
     ),
     "codemojex_guesses_admitted": _counter("Guesses admitted."),
     "codemojex_bursts": _counter("Bursts sent to the queue."),
@@ -85,13 +90,15 @@ BOT = {
     ),
     "codemojex_guesses_resent": _counter("Guesses resent after a lost reply or a temporary error."),
     "codemojex_burst_held": _gauge("Guesses in the burst buffer."),
-    "codemojex_burst_failing_seconds": _gauge("How long enqueueing has been failing, or 0."),
+    "codemojex_burst_failing_seconds": _gauge("How long enqueueing has been failing, or 0 if it is working."),
     "codemojex_taps": _counter("Answers to button taps: `sent`, `dropped`, `failed`.", "outcome"),
-    "codemojex_reassured": _counter("Chats notified that their delayed guesses are safe."),
-    "codemojex_message_age_seconds": _histogram(
-        "Time from Telegram's timestamp, in whole seconds, to commit."
+    "codemojex_reassured": _counter(
+        "Chats notified during an outage that their guesses are delayed but saved."
     ),
-    "codemojex_admission_seconds": _histogram("Time from a guess's arrival to commit."),
+    "codemojex_message_age_seconds": _histogram(
+        "Time from a message's Telegram timestamp (in whole seconds) to its database commit."
+    ),
+    "codemojex_admission_seconds": _histogram("Time from a guess's arrival to its database commit."),
 }
 
 WORKER = {
@@ -100,7 +107,7 @@ WORKER = {
     ),
     "codemojex_games_settled": _counter("Games ended by this worker."),
     "codemojex_queue_wait_seconds": _histogram("Time from admission to the start of scoring."),
-    "codemojex_scoring_seconds": _histogram("Time from the start of scoring to commit."),
+    "codemojex_scoring_seconds": _histogram("Time from the start of scoring to the database commit."),
 }
 
 NOTIFIER = {
@@ -111,7 +118,7 @@ NOTIFIER = {
     "codemojex_messages_repeated": _counter("Resent messages that may have arrived already."),
     "codemojex_flood_waits": _counter("Sends that Telegram rate limited."),
     "codemojex_notices_told": _counter("Notices delivered, including results."),
-    "codemojex_chats_waiting": _gauge("Chats with pending messages known to this process."),
+    "codemojex_chats_waiting": _gauge("Chats that this process knows to have pending messages."),
     "codemojex_reactions": _counter("Reactions added to guesses."),
     "codemojex_send_seconds": _histogram("Time from a send request to Telegram's response."),
     "codemojex_answer_seconds": _histogram("Time from admission to delivery of the result to Telegram."),

@@ -60,7 +60,7 @@ class RestartableWorker:
     """Runs a queue worker. After a failure, the next run uses a new worker.
 
     Args:
-        make: makes a worker that has not run yet.
+        make: a function that creates a new worker.
     """
 
     def __init__(self, make: Callable[[], emq.Worker]) -> None:
@@ -163,7 +163,7 @@ class ScoreWorker:
         """Score a batch atomically, retrying during an outage.
 
         Raises:
-            StoreLocked: somebody keeps a row that one of them needs.
+            StoreLocked: another transaction holds a lock on a row that the batch needs.
         """
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         began_at, began = time.time(), time.monotonic()

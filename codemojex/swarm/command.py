@@ -87,26 +87,32 @@ def _number(value: int | None) -> str:
 def swarm(
     rate: Annotated[float, typer.Option(help="Total guesses per second.")] = 50.0,
     seconds: Annotated[float, typer.Option(help="Duration of the test, in seconds.")] = 30.0,
-    players: Annotated[int, typer.Option(help="Number of players; 0 derives it from the rate.")] = 0,
+    players: Annotated[
+        int, typer.Option(help="Number of players; with 0, the number is derived from --rate.")
+    ] = 0,
     members: Annotated[int, typer.Option(help="Players in each group.")] = 20,
-    private: Annotated[float, typer.Option(help="Weight of guesses in private chats.")] = 6.0,
-    groups: Annotated[float, typer.Option(help="Weight of guesses in groups.")] = 3.0,
-    daily: Annotated[float, typer.Option(help="Weight of guesses in the daily puzzle.")] = 1.0,
+    private: Annotated[float, typer.Option(help="Relative share of guesses sent in private chats.")] = 6.0,
+    groups: Annotated[float, typer.Option(help="Relative share of guesses sent in groups.")] = 3.0,
+    daily: Annotated[float, typer.Option(help="Relative share of guesses for the daily puzzle.")] = 1.0,
     limits: Annotated[
         bool, typer.Option("--limits", help="Enforce the players' and Telegram's rate limits.")
     ] = False,
-    workers: Annotated[int, typer.Option(help="Scoring workers; with 0, the bot scores.")] = 1,
-    notifiers: Annotated[int, typer.Option(help="Notifiers; with 0, the bot sends its messages.")] = 0,
+    workers: Annotated[
+        int, typer.Option(help="Number of workers; with 0, the bot scores guesses itself.")
+    ] = 1,
+    notifiers: Annotated[
+        int, typer.Option(help="Number of notifiers; with 0, the bot sends messages itself.")
+    ] = 0,
     shards: Annotated[int, typer.Option(help="Number of guess queues (GUESS_SHARDS), for a cluster.")] = 1,
     renew: Annotated[
-        float, typer.Option(help="Replace one process at this interval in seconds, like a rolling restart.")
+        float, typer.Option(help="Replace one process every N seconds, as in a rolling restart.")
     ] = 0.0,
     older: Annotated[
         str | None,
         typer.Option(
             "--from",
             metavar="PYTHON",
-            help="With --renew: start on the version installed for this Python, and upgrade during the test.",
+            help="With --renew: start with the version installed for this interpreter, then upgrade mid-test.",
         ),
     ] = None,
     patience: Annotated[float, typer.Option(help="Seconds to wait for a reply.")] = 30.0,
@@ -127,7 +133,7 @@ def swarm(
 ) -> None:
     """Run a load test with simulated players and report throughput and latency.
 
-    It starts a simulated Telegram, the bot, workers, a queue server and a database, or uses ones that are already
+    It starts a simulated Telegram, the bot, workers, a queue server and a database, or uses servers that are already
     running on this machine. Exits with 1 if a guess gets no reply or the audit finds a violation.
     """
     from rich.console import Console

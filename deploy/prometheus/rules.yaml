@@ -10,7 +10,7 @@ groups:
           severity: page
         annotations:
           summary: A role has no working process
-          description: "Run `codemojex doctor` to see when the {{ $labels.role }} was last seen. Check its log and restart it."
+          description: "Run `codemojex doctor` to see when the {{ $labels.role }} was last seen. Check the process's log and restart it."
       - alert: MaintenanceOn
         expr: max(codemojex_maintenance) == 1
         for: 15m
@@ -26,7 +26,7 @@ groups:
           severity: page
         annotations:
           summary: No bot is receiving updates
-          description: "Start a bot. If one is running, its `/ready` gives the reason. Telegram keeps updates for a day."
+          description: "Start a bot. If one is running, its `/ready` endpoint shows the reason. Telegram keeps updates for a day."
       - alert: NobodyScores
         expr: max(codemojex_ready{part="worker"}) < 1 or absent(codemojex_ready{part="worker"})
         for: 2m
@@ -34,7 +34,7 @@ groups:
           severity: page
         annotations:
           summary: No worker is claiming guesses
-          description: "Start a worker. If one is running, its `/ready` gives the reason."
+          description: "Start a worker. If one is running, its `/ready` endpoint shows the reason."
       - alert: DatabaseAway
         expr: min(codemojex_ready{part="database"}) < 1
         for: 2m
@@ -57,8 +57,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: SQLite or embedded Valkey has less than 500 MB of disk left
-          description: "Delete old logs, backups and `queue/appendonlydir.unreadable-*` folders. Never delete a `-wal` file. A full disk stops all guesses."
+          summary: SQLite or embedded Valkey has less than 500 MB of free disk space
+          description: "Delete old logs, backups and `queue/appendonlydir.unreadable-*` folders. Never delete a `-wal` file. No guesses can be processed while the disk is full."
       - alert: MessagesLate
         expr: histogram_quantile(0.9, sum by (le) (rate(codemojex_message_age_seconds_bucket[5m]))) > 10
         for: 5m
@@ -66,7 +66,7 @@ groups:
           severity: page
         annotations:
           summary: Incoming message delay (p90) is above 10 s
-          description: "Check the database's commit latency, then the bot's CPU usage. After downtime, this clears by itself."
+          description: "Check the database's commit latency, then the bot's CPU usage. After downtime, this alert resolves on its own."
       - alert: AnswersLate
         expr: histogram_quantile(0.9, sum by (le) (rate(codemojex_answer_seconds_bucket[5m]))) > 10
         for: 5m
@@ -98,7 +98,7 @@ groups:
           severity: page
         annotations:
           summary: An outgoing message has been pending for 5 minutes
-          description: "Check `codemojex_messages_total` by outcome. One chat's rate limit clears by itself. If nothing is sent, check the network."
+          description: "Check `codemojex_messages_total` by outcome. If a single chat is rate limited, the alert resolves on its own. If nothing is sent, check the network."
       - alert: ProcessDown
         expr: up{job="codemojex"} == 0
         for: 5m
@@ -162,7 +162,7 @@ groups:
           severity: ticket
         annotations:
           summary: A queue has dead-letter jobs
-          description: "Run `codemojex queue dead {{ $labels.queue }}` for the errors, then `codemojex queue requeue` or `codemojex queue remove`."
+          description: "Run `codemojex queue dead {{ $labels.queue }}` to see the errors, then run `codemojex queue requeue` or `codemojex queue remove`."
       - alert: StrangeJobs
         expr: sum(increase(codemojex_guesses_scored_total{outcome="missing"}[15m])) > 0
         for: 0m
@@ -170,7 +170,7 @@ groups:
           severity: ticket
         annotations:
           summary: Jobs refer to guesses that are not in the database
-          description: "Two deployments may share a queue. Give each its own `GUESS_QUEUE` and `NOTIFY_QUEUE`."
+          description: "Two deployments may be sharing a queue. Give each deployment its own `GUESS_QUEUE` and `NOTIFY_QUEUE`."
       - alert: QueueForgot
         expr: sum(increase(codemojex_sweep_mended_total{what="guess"}[15m])) > 0
         for: 0m
@@ -186,7 +186,7 @@ groups:
           severity: ticket
         annotations:
           summary: No sweep has finished for 2 minutes
-          description: "Timed games are not being closed. Check `/ready` for an unavailable server."
+          description: "Timed games are not being closed. Check whether `/ready` reports an unavailable server."
       - alert: LeasesLost
         expr: sum by (queue) (increase(emq_leases_lost_total[15m])) > 0
         for: 2m

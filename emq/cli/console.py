@@ -33,7 +33,7 @@ _console_log: logging.Logger = logging.getLogger("emq.console")
 def console(
     queues: Annotated[
         list[str] | None,
-        typer.Argument(metavar="[QUEUE]...", help="The only queues to show and manage.", show_default="all"),
+        typer.Argument(metavar="[QUEUE]...", help="Show and manage only these queues.", show_default="all"),
     ] = None,
     url: Url = HERE,
     listen: Listen = "9280",

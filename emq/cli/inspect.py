@@ -197,7 +197,9 @@ def dead(
     url: Url = HERE,
     as_json: Json = False,
     number: Number = 20,
-    after: Annotated[str, typer.Option(help="Continue after this ID, the last on the previous page.")] = "",
+    after: Annotated[
+        str, typer.Option(help="Show the next page: pass the last ID of the previous page.")
+    ] = "",
 ) -> None:
     """List dead letters, oldest first, with the reason for each."""
 
@@ -224,7 +226,7 @@ def lanes(
     number: Number = 50,
     offset: Annotated[int, typer.Option(min=0, help="Skip this many lanes.")] = 0,
 ) -> None:
-    """List the lanes that have jobs, a limit or a pause, deepest first."""
+    """List the lanes that have jobs, have a limit or are paused, largest backlog first."""
     end = offset + number
     found = read_from(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
     if as_json:
@@ -249,7 +251,7 @@ def lanes(
 
 
 def repeats(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
-    """List all repeats, soonest first."""
+    """List all repeats (periodic jobs), soonest first."""
 
     def cells(repeat: Repeat) -> Sequence[object]:
         schedule = text(repeat.cron) or f"every {age(repeat.every_ms)}"
@@ -336,7 +338,7 @@ def watch(
     every: Annotated[float, typer.Option(min=0.05, max=3_600, help="Seconds between updates.")] = 1.0,
     looks: Annotated[int, typer.Option(min=0, help="Exit after this many updates; 0 runs until Ctrl-C.")] = 0,
 ) -> None:
-    """Show a queue's depth, throughput and deepest lanes, live."""
+    """Show a queue's depth, throughput and largest lanes in real time."""
 
     async def follow(conn: Connector) -> None:
         look, taken = QueueSnapshot(conn, queue), 0
@@ -448,7 +450,9 @@ def browse(
     url: Url = HERE,
     as_json: Json = False,
     number: Annotated[int, typer.Option("--number", "-n", min=1, max=1_000, help="Jobs per page.")] = 20,
-    before: Annotated[str, typer.Option(help="Continue before this ID, the last on the previous page.")] = "",
+    before: Annotated[
+        str, typer.Option(help="Show the next page: pass the last ID of the previous page.")
+    ] = "",
 ) -> None:
     """List the jobs in one state, newest first.
 

@@ -194,7 +194,7 @@ HERE = "redis://127.0.0.1:6379"
 
 @app.command()
 def build(as_json: Json = False) -> None:
-    """Build the module in the user's cache and show how to load it."""
+    """Build the native module in your cache directory and show how to load it."""
     path = build_module(anew=True)
     if not as_json:
         echo(ALLOWING.format(path=path))
@@ -203,13 +203,13 @@ def build(as_json: Json = False) -> None:
 
 @app.command()
 def path(as_json: Json = False) -> None:
-    """Print the module's path, building the module if necessary."""
+    """Print the native module's path, building the module if necessary."""
     _tell_path(build_module(), as_json)
 
 
 @app.command()
 def load(url: Url = HERE, as_json: Json = False) -> None:
-    """Load the module into every primary until its next restart."""
+    """Load the native module into every primary. It stays loaded until the server restarts."""
     built = build_module()
     primaries = asyncio.run(_on(url, lambda conn: load_module(conn, built)))
     _tell(primaries, as_json)
@@ -220,7 +220,7 @@ def load(url: Url = HERE, as_json: Json = False) -> None:
 
 @app.command()
 def check(url: Url = HERE, as_json: Json = False) -> None:
-    """Check that every primary has the module; exit with 1 if any does not."""
+    """Check that every primary has the native module; exit with 1 if any does not."""
     primaries = asyncio.run(_on(url, native_status))
     _tell(primaries, as_json)
     whole = all(primary.loaded for primary in primaries)

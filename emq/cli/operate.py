@@ -194,7 +194,7 @@ def rate(
 
 
 def recount(queue: Queue, url: Url = HERE, as_json: Json = False) -> None:
-    """Recount each lane's active jobs and restore unserved lanes."""
+    """Recount each lane's active jobs and put stuck lanes back in rotation."""
     righted = on(url, lambda conn: Lanes(conn, queue).recount())
     sentence = f"Repaired {number_of(righted, 'lane problem')} in {queue}."
     tell(as_json, sentence, _of(queue), "recounted", righted=righted)

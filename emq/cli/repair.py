@@ -23,7 +23,7 @@ def repair(
     ] = False,
     as_json: Json = False,
 ) -> None:
-    """Find and repair orphaned jobs and unserved lanes.
+    """Find and repair orphaned jobs and stuck lanes.
 
     It is safe to run on a live queue.
     """

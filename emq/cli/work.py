@@ -59,7 +59,7 @@ def work(
         bool,
         typer.Option(
             "--until-empty",
-            help="Exit when no job can be claimed. Jobs that are due later or held by another worker remain.",
+            help="Exit when no job can be claimed. Do not wait for jobs that are due later or held by other workers.",
         ),
     ] = False,
     processes: Annotated[
@@ -71,7 +71,9 @@ def work(
     concurrency: Annotated[
         int | None,
         typer.Option(
-            min=1, help="Handler calls at once, per queue and process.", show_default="16, or 1 with --batch"
+            min=1,
+            help="Maximum concurrent handler calls per queue in each process.",
+            show_default="16, or 1 with --batch",
         ),
     ] = None,
     batch: Annotated[
@@ -81,17 +83,21 @@ def work(
     prefetch: Annotated[
         int | None,
         typer.Option(
-            min=0, help="Most jobs claimed but not started; 0 turns prefetching off.", show_default="400"
+            min=0,
+            help="Maximum number of jobs to claim in advance; 0 turns prefetching off.",
+            show_default="400",
         ),
     ] = None,
     lease: Annotated[
         float,
-        typer.Option(min=0.1, callback=_in_range, help="Seconds until a dead worker's jobs are requeued."),
+        typer.Option(min=0.1, callback=_in_range, help="Seconds until a crashed worker's jobs are requeued."),
     ] = 30,
     timeout: Annotated[
         float | None,
         typer.Option(
-            min=0.001, callback=_in_range, help="Seconds after which a call is cancelled and fails."
+            min=0.001,
+            callback=_in_range,
+            help="Seconds after which a handler call is cancelled and counts as failed.",
         ),
     ] = None,
     grace: Annotated[
@@ -106,27 +112,29 @@ def work(
     backoff: Annotated[
         str,
         typer.Option(
-            metavar="FIRST[:MOST]", help="Seconds before a retry. With MOST, the delay doubles up to that."
+            metavar="FIRST[:MOST]",
+            help="Seconds before a retry. With MOST, the delay doubles after each attempt, up to MOST seconds.",
         ),
     ] = "1:60",
     middleware: Annotated[
         list[str] | None,
         typer.Option(
-            metavar="MODULE:NAME", help="An async function around the handler. Repeatable, outermost first."
+            metavar="MODULE:NAME",
+            help="An async function that wraps the handler. Repeat the option to add more, outermost first.",
         ),
     ] = None,
     lifespan: Annotated[
         str | None,
         typer.Option(
             metavar="MODULE:NAME",
-            help="An async context manager function, entered once per process. Its value is job.state.",
+            help="An async context manager function, entered once per process. The yielded value becomes job.state.",
         ),
     ] = None,
     metrics: Annotated[
         str,
         typer.Option(
             metavar="[HOST:]PORT",
-            help="Serve Prometheus metrics. Further processes use the following ports.",
+            help="Serve Prometheus metrics. With several processes, each uses the next port number.",
             show_default=False,
         ),
     ] = "",

@@ -105,7 +105,7 @@ def _of_queue(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[M
         gauge("emq_jobs", "Jobs in each state. Both pending and in_lanes jobs are waiting.", jobs, "state"),
         gauge(
             "emq_oldest_job_seconds",
-            "Age of the oldest job in each non-empty state, from its ID.",
+            "Age of the oldest job in each non-empty state, based on the timestamp in its ID.",
             oldest,
             "state",
         ),

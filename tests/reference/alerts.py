@@ -12,9 +12,9 @@ RULES = "deploy/prometheus/rules.yaml"
 
 INTRO = f"""\
 [rules.yaml](../../{RULES}) defines these Prometheus alerts on the [metrics](metrics.md). An alert fires once its
-condition has held for the time under "For", which allows for a routine restart."""
+condition has held for the duration in the "For" column. This delay keeps a routine restart from triggering an alert."""
 
-SEVERITIES = {"page": "Players are affected.", "ticket": "These can wait for working hours."}
+SEVERITIES = {"page": "Players are affected.", "ticket": "These alerts can wait until working hours."}
 
 
 def render() -> str:

@@ -9,11 +9,11 @@ from codemojex.upkeep.audit import PROMISES
 from tests.reference.markdown import code, page, table
 
 INTRO = """\
-`codemojex audit` checks data consistency and changes no game data. It reports each violated check with a count and
-up to five IDs.
+`codemojex audit` checks data consistency and changes no game data. For each failed check, it reports the number of
+violations and up to five IDs.
 
 The sweep in every bot and worker makes the same repairs as `codemojex repair --apply`, at startup and every ten
-minutes. If a repairable violation persists, no such process is running or the cause is still present."""
+minutes. If a repairable violation persists, either no bot or worker is running, or the cause is still present."""
 
 COLUMNS = ("Check", "Rule", "If it is violated")
 

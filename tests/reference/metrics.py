@@ -19,8 +19,8 @@ With `OPS_LISTEN` set, each game process serves Prometheus metrics at `/metrics`
 the `emq_` metrics. Sum counters across processes unless a section says otherwise; they reset when their process
 restarts.
 
-Latency histograms share buckets from 5 ms to one hour. A player's total wait is the message age plus the answer
-time. For p99 reply latency, use `histogram_quantile(0.99, sum by (le)
+Latency histograms share buckets from 5 ms to one hour. A player's total wait is `codemojex_message_age_seconds` plus
+`codemojex_answer_seconds`. For p99 reply latency, use `histogram_quantile(0.99, sum by (le)
 (rate(codemojex_answer_seconds_bucket[5m])))`."""
 
 STANDARD = """\
@@ -48,10 +48,10 @@ def render() -> str:
         "## Notifier",
         _game_table(definitions.NOTIFIER),
         "## emq queues",
-        "These also have a `queue` label. They are read from the server, so aggregate them with `max`.",
+        "These metrics also have a `queue` label. They are read from the server, so aggregate them with `max`.",
         _emq_table(_of_queue("", counts, ages, paused=False)),
         "## emq workers",
-        "These also have a `queue` label.",
+        "These metrics also have a `queue` label.",
         _emq_table(of_worker("", WorkerStats())),
     )
 

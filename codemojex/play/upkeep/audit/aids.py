@@ -23,7 +23,7 @@ _pin, _hint = pins.alias("pin"), hints.alias("hint")
 def aids() -> Iterator[Check]:
     yield Check(
         "pin_impossible",
-        "A pin has a valid symbol and position, and no symbol is pinned twice.",
+        "A symbol that a player pinned is valid, has a valid position, and is pinned only once.",
         _games_of_pins(
             or_(
                 ~games.c.keyboard.contains(pins.c.symbol),

@@ -30,7 +30,7 @@ _other = members.alias("other")
 def company() -> Iterator[Check]:
     yield Check(
         "room_misshapen",
-        "A link room has only a code, a daily room only a day, and any other room only a chat.",
+        "A room has one identifier: a join code (link rooms), a date (daily puzzles) or a chat (all others).",
         select(rooms.c.id).where(~or_(*_shapes())),
     )
     yield Check(
@@ -49,7 +49,7 @@ def company() -> Iterator[Check]:
     )
     yield Check(
         "member_of_no_link_room",
-        "Only link rooms have members.",
+        "Only link rooms (rooms joined by an invite link) have members.",
         select(members.c.player_id)
         .join(rooms, rooms.c.id == members.c.room_id)
         .where(rooms.c.kind != RoomKind.LINK),

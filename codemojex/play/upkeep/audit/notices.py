@@ -56,7 +56,7 @@ def telling() -> Iterator[Check]:
     )
     yield Check(
         "dropped_without_a_reason",
-        "A guess whose result was dropped has a notice with the reason.",
+        "A guess whose result was dropped has a notice that records the reason.",
         guesses_where(
             guesses.c.dropped_at.is_not(None),
             guesses.c.told_at.is_(None),
@@ -87,7 +87,7 @@ def telling() -> Iterator[Check]:
     )
     yield Check(
         "sending_since_the_future",
-        "No send has a start time in the future, which would keep it from timing out.",
+        "No send attempt has a start time in the future, which would prevent it from timing out.",
         notices_where(WAITS, notices.c.sending_at > _FUTURE),
     )
     yield Check(

@@ -29,8 +29,8 @@ _BATCH = 2_000
 RULES = {
     "secret_does_not_match": "A game's commitment matches its secret and nonce.",
     "malformed_guess": "A guess has the right number of distinct symbols from its game's keyboard.",
-    "scored_wrongly": "Every score matches the rules.",
-    "streak_wrong": "A streak matches the days before it.",
+    "scored_wrongly": "Every score follows the scoring rules.",
+    "streak_wrong": "A streak's length matches the player's preceding days.",
 }
 
 Finding = tuple[str, str, list[str]]

@@ -110,12 +110,12 @@ def settlement() -> Iterator[Check]:
     after_the_winner = exists().where(won.c.id == games.c.winning_guess_id, won.c.ordinal < guesses.c.ordinal)
     yield Check(
         "late_flag_wrong",
-        "Exactly the guesses admitted after the winning one are marked late, and none in a daily puzzle.",
+        "A guess is marked late if and only if it was admitted after the winning guess, except in daily puzzles.",
         guesses_of_games_where(closed, guesses.c.late != and_(~of_a_day(), after_the_winner)),
     )
     yield Check(
         "half_closed",
-        "A closed game has a closing time and reason; an open game has neither, and no winner.",
+        "A closed game has a closing time and reason; an open game has no closing time, reason or winner.",
         games_where(
             or_(
                 closed & or_(games.c.closed_at.is_(None), games.c.closed_reason.is_(None)),

@@ -59,12 +59,12 @@ def gathering() -> Iterator[Check]:
     )
     yield Check(
         "season_missing",
-        "Every rated game counts on the global leaderboard, and a group's game also on the group's.",
+        "Every rated game counts on the global leaderboard; a group game also counts on its group's leaderboard.",
         _without_a_season(),
     )
     yield Check(
         "season_not_its_parts",
-        "A leaderboard's months add up to its all-time values.",
+        "A leaderboard's monthly values add up to its all-time values.",
         _apart(),
     )
 
