@@ -21,7 +21,8 @@ Measured on {machine}. This command wrote the page:
 ## Method
 
 - The libraries take turns on one server without persistence, which is emptied before each run. A result is the median
-  of {rounds} runs after a warm-up. Only the ratios carry over to another machine.
+  of {rounds} runs after a warm-up. Only the ratios carry over to another machine. The range spans the slowest
+  and the fastest run; where it is wide, other load disturbed the measurement and the ratios are approximate.
 - Each library runs in one process of its own, with hiredis and uvloop if it supports them. All Python libraries use
   the same interpreter. ArdiQ and BlitzQ need 3.12; `PEERS_PYTHON` selects one.
 - Payloads are 100 bytes, and the handler only counts its calls. Real handlers narrow the differences.
