@@ -44,7 +44,7 @@ class _Stage:
 
 
 async def flow(url: str) -> str:
-    """The section: guesses come in at ten times the rate at which they are worked off, on a SQLite file.
+    """The section: guesses come in at ten times the rate at which they are scored, on a SQLite file.
 
     Args:
         url: of a queue server that nobody else uses.

@@ -59,20 +59,20 @@ async def enqueue(url: str, shape: str, groups: list[str]) -> Section:
         lines = await beside(
             {
                 "baseline: batched calls packed in advance": limit,
-                "item by item, 500 a call, of ids that exist already": lambda: burst(1, minted=True, chunk=1),
-                "item by item, 500 a call": lambda: burst(1, chunk=1),
-                "item by item, 500 a call, two calls in flight": lambda: burst(2, chunk=1),
-                "`Lanes.enqueue_many`, 500 a call": lambda: burst(1),
-                "`Lanes.enqueue_many`, 500 a call, two calls in flight": lambda: burst(2),
+                "item by item, 500 per call, duplicate ids": lambda: burst(1, minted=True, chunk=1),
+                "item by item, 500 per call": lambda: burst(1, chunk=1),
+                "item by item, 500 per call, two calls in flight": lambda: burst(2, chunk=1),
+                "`Lanes.enqueue_many`, 500 per call": lambda: burst(1),
+                "`Lanes.enqueue_many`, 500 per call, two calls in flight": lambda: burst(2),
             },
             conn,
         )
     return Section(
         f"Enqueue into {shape}",
-        f"How close does a lane-wise burst come to the server's own limit? {JOBS:,} jobs of 100 bytes.",
+        f"Throughput of `Lanes.enqueue_many` for {JOBS:,} jobs of 100 bytes.",
         "jobs/s",
         lines,
-        "`enqueue_many` puts 100 items into one script call; item by item (`chunk=1`) is one for each. There "
+        "`enqueue_many` puts 100 items into one script call; item by item (`chunk=1`) sends one per call. There "
         "is a group for each item; where nothing else is said, ids are minted (`emq.mint_many`) inside the "
         "measured time.",
     )
@@ -115,13 +115,13 @@ async def drain(url: str) -> Section:
                 "`claim_batch`, 100 a call, 1,000 lanes": lambda: claims(GROUPS),
                 "`claim_batch`, 100 a call, one lane": lambda: claims(GROUPS[:1]),
                 "`claim_batch`, 100 a call, a lane for each job": lambda: claims(MANY),
-                "`complete_many`, 500 a call, 1,000 lanes": completes,
+                "`complete_many`, 500 per call, 1,000 lanes": completes,
                 "`Worker`, a batch handler that does nothing, 1,000 lanes": lambda: worked(GROUPS),
                 "`Worker`, a batch handler that does nothing, one lane": lambda: worked(GROUPS[:1]),
             },
             conn,
         )
-    return Section("Claims from lanes", f"How fast are {JOBS:,} jobs in lanes worked off?", "jobs/s", lines)
+    return Section("Claims from lanes", f"Throughput for {JOBS:,} jobs waiting in lanes.", "jobs/s", lines)
 
 
 async def main() -> None:

@@ -83,9 +83,7 @@ async def enqueue(url: str) -> Section:
         lines = await beside(
             {
                 "baseline: batched calls packed in advance": baseline,
-                "item by item, 500 per call, of ids that exist already": lambda: by(
-                    conn, 500, minted=True, chunk=1
-                ),
+                "item by item, 500 per call, duplicate ids": lambda: by(conn, 500, minted=True, chunk=1),
                 "item by item, 500 per call": lambda: by(conn, 500, chunk=1),
                 "item by item, 500 per call, two calls in flight": lambda: by(conn, 500, 2, chunk=1),
                 "`enqueue_many`, 500 per call": lambda: by(conn, 500),
@@ -101,7 +99,7 @@ async def enqueue(url: str) -> Section:
         f"The rate of enqueueing {JOBS:,} jobs of 100 bytes.",
         "jobs/s",
         lines,
-        "`enqueue_many` puts 100 items into one script call; item by item (`chunk=1`) is one for each. Where "
+        "`enqueue_many` puts 100 items into one script call; item by item (`chunk=1`) sends one per call. Where "
         "nothing else is said, ids are minted (`emq.mint_many`) inside the measured time.",
     )
 

@@ -28,7 +28,7 @@ Only the ratios carry over to other machines.
 DEPTH = """## The queue, by number of jobs
 
 {jobs:,} jobs of 100 bytes are enqueued, claimed in batches of 100, and completed. Each column heading is the
-number of other jobs that are waiting or active. Each script call extends 250 leases, and each lane has ten
+number of other jobs that are waiting or active. Each lane has ten
 waiting jobs.
 """
 

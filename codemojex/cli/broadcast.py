@@ -49,7 +49,7 @@ def broadcast(
     elif text is None and not dry_run and not ru:
         _show_progress(as_json)
     elif text is None or not text.strip():
-        raise BadSettings("The message must not be empty: codemojex broadcast TEXT")
+        raise BadSettings("The message must not be empty. Usage: codemojex broadcast TEXT")
     else:
         if not yes and not dry_run:
             _reject_subcommand(text)

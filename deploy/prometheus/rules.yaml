@@ -146,7 +146,7 @@ groups:
           severity: ticket
         annotations:
           summary: Telegram is rate limiting the bot
-          description: "Check that no other program sends with this token, and that all bots use the same queue server."
+          description: "Check that no other program sends messages with this token, and that all bots use the same queue server."
       - alert: UpdatesSetAside
         expr: sum(increase(codemojex_updates_total{outcome="poison"}[15m])) > 0
         for: 0m

@@ -307,7 +307,7 @@ class Lanes(QueueVerbs):
         return await claim_from(self._conn, self._keys, source, size, lease_ms, review)
 
     async def pause(self, group: str) -> bool:
-        """Stop claims from a lane; its active jobs continue. Return false if it was already paused.
+        """Pause a lane, so that workers claim none of its jobs. Active jobs keep running. Return false if it was already paused.
 
         Source: lua/lane_pause.lua
         """
