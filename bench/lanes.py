@@ -1,4 +1,4 @@
-"""Lanes: enqueue against the server's own limit for that script, claims over many lanes, a worker that drains.
+"""Benchmarks of lanes: enqueueing against a baseline, claiming from many lanes, and draining.
 
 python -m bench.lanes     # prints the tables
 """
@@ -72,9 +72,8 @@ async def enqueue(url: str, shape: str, groups: list[str]) -> Section:
         f"Throughput of `Lanes.enqueue_many` for {JOBS:,} jobs of 100 bytes.",
         "jobs/s",
         lines,
-        "`enqueue_many` puts 100 items into one script call; item by item (`chunk=1`) sends one per call. There "
-        "is a group for each item; where nothing else is said, ids are minted (`emq.mint_many`) inside the "
-        "measured time.",
+        "`enqueue_many` puts 100 items into one script call; item by item (`chunk=1`) sends one per call. "
+        "Unless noted, the time includes minting the ids.",
     )
 
 

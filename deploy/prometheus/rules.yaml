@@ -170,7 +170,7 @@ groups:
           severity: ticket
         annotations:
           summary: Jobs refer to guesses that are not in the database
-          description: "Two deployments may be sharing a queue. Give each deployment its own `GUESS_QUEUE` and `NOTIFY_QUEUE`."
+          description: "If two deployments share a queue, give each deployment its own `GUESS_QUEUE` and `NOTIFY_QUEUE`."
       - alert: QueueForgot
         expr: sum(increase(codemojex_sweep_mended_total{what="guess"}[15m])) > 0
         for: 0m

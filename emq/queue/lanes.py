@@ -307,7 +307,9 @@ class Lanes(QueueVerbs):
         return await claim_from(self._conn, self._keys, source, size, lease_ms, review)
 
     async def pause(self, group: str) -> bool:
-        """Pause a lane, so that workers claim none of its jobs. Active jobs keep running. Return false if it was already paused.
+        """Pause a lane, so that workers claim none of its jobs. Return false if it was already paused.
+
+        Active jobs keep running.
 
         Source: lua/lane_pause.lua
         """

@@ -28,7 +28,7 @@ ADVICE = {
     "retention.deleted": "The event has a count per table. Raise the `*_KEPT_DAYS` settings to keep more.",
     "scoring.batch_split": "If it continues, look for the error with `codemojex queue dead cm`.",
     "scoring.database_unavailable": _DATABASE,
-    "scoring.guess_missing": "Two deployments may be sharing a queue. Give each its own `GUESS_QUEUE` and `NOTIFY_QUEUE`.",
+    "scoring.guess_missing": "If two deployments share a queue, give each its own `GUESS_QUEUE` and `NOTIFY_QUEUE`.",
     "send.chat_locked": "End the transaction that holds the lock, often an idle `psql`. Other chats are unaffected.",
     "send.claim_expired": "The process or the database is overloaded. Give it more CPU.",
     "settings.unknown_in_environment": "Check the spelling; `meant` has the closest setting.",

@@ -130,7 +130,8 @@ class Guesses:
             OutOfGuesses: the player has no guesses left.
             AlreadyTried: the player has made this guess before. The repeated guess still counts against the rate limit.
             TooFast: the rate limit is exceeded. The rate limiter's state was updated, so commit the transaction.
-            TryAgain: another transaction already stored a guess for this message. Let this exception propagate to `Store.transact`.
+            TryAgain: another transaction already stored a guess for this message.
+                Let this exception propagate to `Store.transact`.
         """
         guess = "".join(check_guess(symbols, game.keyboard))
         [result] = self.submit_many([Submission(game.id, player.id, guess, source)])
