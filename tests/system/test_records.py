@@ -28,8 +28,10 @@ async def test_an_operator_follows_a_guess_and_puts_single_things_right(sqlite_u
 
     # then
     steps = [line[24:39].strip() for line in (await ask("trace", guess.id)).splitlines()]
-    assert steps == ["admitted", "queued", "scored", "notice written", "told"]
-    assert SECRET not in await ask("trace", guess.id, "--json")
+    assert steps == ["admitted", "queued", "scored", "notice written", "delivered"]
+    as_json = await ask("trace", guess.id, "--json")
+    assert [json.loads(line)["what"] for line in as_json.splitlines()] == [*steps[:-1], "told"]
+    assert SECRET not in as_json
     assert json.loads(await ask("game", "list", "--json"))["guesses"] == 1
     assert str(ADA.id) in await ask("notices", "list")
     assert "ValueError" in await ask("updates", "list")
