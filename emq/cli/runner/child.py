@@ -26,9 +26,8 @@ def main() -> None:
     die_with_parent(int(sys.argv[2]))
     with channel.makefile("rb") as stream:
         fields, sys.argv = json.loads(stream.readline())
-    config = Config(
-        **{name: tuple(value) if type(value) is list else value for name, value in fields.items()}
-    )
+    fields |= {name: tuple(value) for name, value in fields.items() if isinstance(value, list)}
+    config = Config(**fields)
 
     def report(**message: object) -> None:
         channel.sendall(json.dumps(message).encode() + b"\n")
