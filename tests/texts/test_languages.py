@@ -290,7 +290,7 @@ def test_what_a_sentence_needs_it_must_be_given() -> None:
 def test_broken_or_doubled_sentences_are_refused_when_they_are_read() -> None:
     with pytest.raises(ValueError, match="invalid Fluent syntax"):
         Language("en", "key value")
-    with pytest.raises(ValueError, match="called a"):
+    with pytest.raises(ValueError, match="duplicate message a "):
         Language("en", "a = 1", "a = 2")
     with pytest.raises(ValueError, match="cannot format message a "):
         Language("en", "a = { b }").say("a")

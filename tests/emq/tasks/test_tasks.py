@@ -274,7 +274,7 @@ def test_invalid_tasks_are_refused() -> None:
     async def unresolved(price: Decimal) -> None: ...
 
     for function in (generator, "a name"):
-        with pytest.raises(MalformedArgument, match="must be a function"):
+        with pytest.raises(MalformedArgument, match="must be a regular or async function"):
             emq.task(function)
     with pytest.raises(MalformedArgument, match="'price' of task unresolved: name 'Decimal'"):
         emq.tasks(emq.task(unresolved))
