@@ -36,7 +36,9 @@ def log(store):
 @pytest.fixture
 def other(store):
     """A connection that does not belong to the store."""
-    with closing(sqlite3.connect(store.file, 0, isolation_level=None, check_same_thread=False)) as connection:
+    with closing(
+        sqlite3.connect(store.file, timeout=0, isolation_level=None, check_same_thread=False)
+    ) as connection:
         yield connection
 
 
