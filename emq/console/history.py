@@ -60,7 +60,7 @@ class History:
         self.looks: dict[str, deque[Snapshot]] = {name: deque(maxlen=KEPT) for name in queues}
         self.broken: dict[str, str] = {}
         self.trouble = "" if conn else "not connected yet"
-        self.more = 0
+        self.more: int = 0
         self._finds = not queues
         self._find_at = 0.0
 

@@ -92,7 +92,7 @@ class Site:
     """
 
     def __init__(self, conn: Connector | None, queues: Sequence[str] = (), *, name: str = "emq") -> None:
-        self.known = History(conn, queues)
+        self.known: History = History(conn, queues)
         self.name = name
         self._sections = {"queue": Section("queue", "Queues", self._of_queue)}
         self._said: dict[str, str] = {}

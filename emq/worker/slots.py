@@ -26,8 +26,8 @@ class Slot:
     task: asyncio.Task[None]
 
     def __init__(self, pool: SlotPool) -> None:
-        self.pool = pool
-        self.open = True
+        self.pool: SlotPool = pool
+        self.open: bool = True
         self.threads: set[Future[Any]] = set()
 
     def enter(self) -> None:

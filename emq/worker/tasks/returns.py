@@ -28,7 +28,7 @@ class RefusedResult(Result):
     __slots__ = ("reason",)
 
     def __init__(self, reason: str) -> None:
-        self.reason = shortened(reason)
+        self.reason: str = shortened(reason)
         super().__init__(_REFUSED + self.reason.encode())
 
 
