@@ -20,7 +20,7 @@ class NotifierOptions:
         send_limit_s: one send, from connecting to the answer; past it the answer counts as lost.
         abandoned_s: age at which a send without an outcome belongs to nobody any more; well above
             ``send_limit_s``, because the clocks of two machines differ.
-        refill_s: pause between looks into the database for chats nobody woke, as while the queue is away.
+        refill_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
         grace_s: on `stop`, how long messages in flight may take.
         dice: 0 to 1, for pauses after failures.
         tz: DAILY_TZ, by which the seasons of a game count that ends because its group moved.

@@ -47,7 +47,7 @@ class Outage:
         return self._doubted or self._retry.failures > 0
 
     def doubt(self) -> None:
-        """It may not answer any more: whoever is next finds out, alone and at once."""
+        """Mark Telegram as possibly unavailable, so that the next send tests it immediately and alone."""
         self._doubted = True
 
     def failed(self, now: float, reason: str) -> None:

@@ -65,7 +65,7 @@ class SharedBudgets:
         self._away_until = float("-inf")
 
     async def ask(self, chat_id: int) -> Permit:
-        """Count a message to a chat, if it may go soon; it may at once while the queue server is away."""
+        """Request a permit to send a message to a chat. It is granted at once if the queue server is down."""
         if time.monotonic() < self._away_until:
             return Permit()
         return await self._asking.ask(chat_id)

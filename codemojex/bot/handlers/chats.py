@@ -13,7 +13,7 @@ from codemojex.texts import texts_in
 
 
 def membership(turn: Turn) -> None:
-    """Record a change of the bot's membership, and greet a new group in the language of whoever added it."""
+    """Record a change of the bot's membership, and greet a new group in the language of the user who added it."""
     change = turn.update.my_chat_member
     if change is None or change.chat.type not in (Chat.PRIVATE, Chat.GROUP, Chat.SUPERGROUP):
         return

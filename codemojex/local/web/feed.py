@@ -23,7 +23,7 @@ class Feed:
     ``deleted``, ``pinned`` (all that are now), ``reactions``, ``answer`` (to a pressed button), ``person`` or ``chat``.
 
     Attributes:
-        life: names this run; numbers begin anew in each.
+        life: identifies this run. Event numbers restart in each run.
     """
 
     def __init__(self, telegram: LocalTelegram) -> None:

@@ -54,7 +54,7 @@ def known(tx: Connection, ids: Collection[int]) -> dict[int, str]:
 
 @dataclass(frozen=True, slots=True)
 class Addressee:
-    """A chat as whoever writes to it sees it.
+    """The properties of a chat that a sender needs.
 
     Attributes:
         language: one that is spoken here, with `IN_WORDS` behind it for a screen reader.

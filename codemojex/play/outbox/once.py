@@ -18,7 +18,7 @@ NO_TIPS = "no_tips"
 
 
 def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> bool:
-    """True the first time that ``chat_id`` is to be told about ``subject``, and False ever after.
+    """Return True on the first call for this ``chat_id`` and ``subject``, and False afterwards.
 
     Args:
         subject: a word of at most 64 characters; with a person's id in it where each of a group is told once:

@@ -19,6 +19,6 @@ def language_for(code: str | None) -> str:
 
 
 def adopt_language(tx: Connection, chat_id: int, code: str | None) -> None:
-    """Give a group that has no language yet the one of whoever added the bot or opened a game there."""
+    """Set a group's language, if it has none, to that of the user who added the bot or started a game."""
     undecided = chats.c.id == chat_id, chats.c.locale.is_(None)
     tx.execute(update(chats).where(*undecided).values(locale=language_for(code)))

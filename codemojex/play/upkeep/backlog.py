@@ -26,7 +26,7 @@ from codemojex.store.schema import (
 
 @dataclass(frozen=True, slots=True)
 class Backlog:
-    """What waits at one moment.
+    """A snapshot of the pending work.
 
     Attributes:
         games_open: games that are being played.
@@ -46,7 +46,7 @@ class Backlog:
 
 
 def backlog(tx: Connection) -> Backlog:
-    """What waits now."""
+    """Return the current backlog."""
     # The oldest by its time and not by its id: for the least id a planner may walk the whole history instead.
     unscored = select(func.count(), func.min(guesses.c.admitted_at)).where(
         is_waiting(), guesses.c.scored_at.is_(None)

@@ -44,8 +44,8 @@ _finished = (
 def finishing() -> Iterator[Check]:
     """A day is finished with the score that finishes it: nothing here takes time.
 
-    Somebody who was forgotten has no days, and gets none back with their guesses; whoever is being forgotten loses
-    guesses first.
+    A forgotten player has no finished days, even after their guesses are restored. While a player is being
+    forgotten, their guesses are removed first.
     """
     same = (days.c.player_id == _finished.c.player_id) & (days.c.day == _finished.c.day)
     yield Check(
