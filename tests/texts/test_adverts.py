@@ -11,7 +11,8 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.members import Member
 from codemojex.texts import texts_in
 from tests.texts import makers
-from tests.texts.said import ROOM, everything
+from tests.texts.said import everything
+from tests.texts.said.rooms import ROOM
 from tests.texts.test_sentences import seen
 
 ADVERTS = [

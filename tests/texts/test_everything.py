@@ -15,7 +15,8 @@ from codemojex.texts.language import language
 from codemojex.texts.markup import fits, plain
 from tests.texts import makers
 from tests.texts.refused import REFUSED
-from tests.texts.said import PINS, everything
+from tests.texts.said import everything
+from tests.texts.said.games import PINS
 from tests.texts.test_sentences import seen
 
 MARK = "\ue005"

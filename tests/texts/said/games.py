@@ -1,0 +1,71 @@
+"""Sample messages of `games.ftl`."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.play.lifecycle.votes import Vote
+from codemojex.play.rooms.games import EndReason, GameOptions, GameView
+from codemojex.play.rooms.rooms import RoomKind
+from codemojex.play.views.cards import CardView
+from codemojex.texts import Texts
+from codemojex.texts.markup import Html
+from tests.texts import makers
+
+PINS = (None, "🍌", None, None, None, "🍎")
+
+
+def samples(texts: Texts, name: str) -> list[Html]:
+    games = [makers.game(mode, level, minutes=90) for mode in Mode for level in Level]
+    ends = [
+        makers.ended(reason=str(cause), you_won=False, winner=name, room=kind, day="2026-11-29", best=480)
+        for cause in EndReason
+        for kind in RoomKind
+    ]
+    crowd = [makers.row(name, n, rank=n + 1, best=600 - n, hints=2) for n in range(100)]
+    feed = [makers.line(name, n) for n in range(50)]
+    together = {"player_id": None, "players": crowd, "vote": Vote(2, 9), "pages": 3, "page": 2}
+    timed = [makers.game(mode, minutes=90) for mode in Mode] + [makers.game(closed=True, winner_id=5)]
+    return [
+        *(texts.card(each, makers.NOON).text for game in games for each in _cards(game, name)),
+        *(texts.instead(), texts.is_next(Level.HARD)),
+        *(texts.levels(GameOptions(mode=mode)) for mode in Mode),
+        *(texts.pinned(pins) for pins in (PINS, makers.SECRET)),
+        *(texts.unpinned(pins) for pins in (PINS, (None,) * 6)),
+        *(texts.hint("🍎", left) for left in (0, 1)),
+        *(texts.hint("🍎", 1, Mode.PEGS, in_group=each) for each in (False, True)),
+        *(texts.give_up_ask(), *texts.give_up_buttons(), texts.given_up(), texts.plays_on()),
+        texts.perhaps(makers.SECRET)[0],
+        texts.hint_in_private(),
+        *(texts.hint_needs_start(bot) for bot in ("codemojex_bot", None)),
+        *(texts.vote(votes, 30) for votes in (1, 21)),
+        *(texts.notice("result", data) for data in (makers.result(), makers.pegs(), makers.blind())),
+        texts.notice("late", makers.result(late=True)),
+        *(texts.notice("safe", {"guesses": guesses}) for guesses in (1, 2, 21)),
+        *(texts.notice("ended", data) for data in ends),
+        texts.notice("ended", makers.ended()),
+        texts.notice("ended", makers.ended(room="daily", day="2026-11-29")),
+        texts.notice("hint", {"symbol": "🍎", "number": 1, "left": 1}),
+        texts.notice("vote", {"votes": 2, "needed": 3, "name": name, "player_id": 5, "game": 7}),
+        *(texts.card(makers.card(game, *feed, **together), makers.NOON).text for game in timed),
+        texts.card(
+            makers.card(timed[0], player_id=None), makers.NOON + timedelta(hours=2), sees_all=True
+        ).text,
+    ]
+
+
+def _cards(game: GameView, name: str) -> list[CardView]:
+    crowd = [makers.row(name, n, rank=n + 1, exact=1, misplaced=2) for n in range(30)]
+    told = [makers.line(name, n, exact=1, misplaced=2) for n in range(1, 51)]
+    return [
+        makers.card(game, pins=PINS, draft="🍇🍓", code="K7QP3M"),
+        makers.card(game, day="2026-11-29"),
+        *(
+            makers.card(game, *told[:n], players=crowd, day=day)
+            for n in (1, 12)
+            for day in (None, "2026-11-29")
+        ),
+        makers.card(game, *told, code="K7QP3M", players=crowd, used=game.guess_limit, playing=False),
+    ]

@@ -1,0 +1,22 @@
+"""Sample messages of `settings.ftl`."""
+
+from __future__ import annotations
+
+from codemojex.play.privacy.requests import RequestKind
+from codemojex.play.rooms.preferences import PERSONAL, SHARED
+from codemojex.texts import Texts
+from codemojex.texts.markup import Html
+
+
+def samples(texts: Texts, name: str) -> list[Html]:
+    all_settings = [*PERSONAL.values(), *SHARED.values()]
+    return [
+        texts.notice("document", {"name": "export.json"}),
+        *(texts.settings(group=group) for group in (True, False)),
+        texts.settings_read({setting.name: setting.default for setting in SHARED.values()}),
+        *(texts.setting(setting.name, "14:05") for setting in all_settings),
+        *(texts.setting_changed(each.name, word) for each in all_settings for word in each.words),
+        *(texts.privacy(), texts.privacy_ask(), texts.privacy_kept(), texts.forgotten(), texts.exported()),
+        *(texts.exported(1, more=True), texts.exported(2), texts.working_on_it(0), texts.working_on_it(3)),
+        *map(texts.requested, RequestKind),
+    ]
