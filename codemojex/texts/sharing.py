@@ -1,17 +1,16 @@
-"""Shared results, which reveal none of a game's symbols, and messages about duels."""
+"""Shared results, which reveal none of a game's symbols."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import date
 from typing import Any
 from urllib.parse import urlencode
 
 from codemojex.play.daily.daily import SharedDaily
-from codemojex.play.rooms.challenges import Challenge, FinishedGame
+from codemojex.play.rooms.challenges import FinishedGame
 from codemojex.texts.buttons import menu
 from codemojex.texts.daily import DailyTexts, number, peg_row
-from codemojex.texts.language import Language, blocks, rows
+from codemojex.texts.language import blocks, rows
 from codemojex.texts.markup import Html, plain
 
 _MOST_ROWS = 12  # of a long game the last ones
@@ -20,7 +19,7 @@ Button = tuple[str, str]
 
 
 class SharingTexts(DailyTexts):
-    """Results for friends, challenges and duels."""
+    """Results to send to friends."""
 
     def share_buttons(self, game_id: int | None = None) -> list[Button]:
         """A row for `menu`, under the end of a game: it shows friends how its reader did, and passes the code on.
@@ -106,20 +105,6 @@ class SharingTexts(DailyTexts):
             "reply_markup": {"inline_keyboard": [[{"text": plain(self._say(label)), "url": link}]]},
         }
 
-    def challenged(self, challenge: Challenge) -> Html:
-        """The reader begins the code that a friend has passed on."""
-        name = self._language.name(challenge.name, challenge.player_id)
-        result = self._result(challenge.cracked, challenge.guesses, challenge.game.guess_limit)
-        return self._say("challenge-begins", name=name, result=result)
-
-    def challenge_waits(self) -> Html:
-        """Another game of the reader is on."""
-        return self._say("challenge-waits")
-
-    def challenge_again(self, payload: str) -> dict[str, Any]:
-        """The button that takes the challenge up later."""
-        return menu([(self._say("challenge-again"), f"/start {payload}")])
-
     def _result(self, cracked: bool, guesses: int, limit: int) -> Html:
         return (
             self._say("share-cracked", guesses, limit=limit)
@@ -130,27 +115,3 @@ class SharingTexts(DailyTexts):
 
 def _used(found: SharedDaily | FinishedGame, limit: int) -> str:
     return f"{len(found.guesses) if found.cracked else '✗'}/{limit}"
-
-
-def duel(language: Language, data: Mapping[str, Any]) -> Html:
-    """How two did with the same code, to one of them."""
-    mine, theirs = data["mine"], data["theirs"]
-    name = language.name(data["name"], data["id"])
-    ahead = _worth(mine) - _worth(theirs)
-    head = "duel-same" if ahead == 0 else "duel-better" if ahead > 0 else "duel-worse"
-    return rows(
-        language.say(head, name=name),
-        language.say("duel-you", result=_did(language, mine)),
-        language.say("duel-other", name=name, result=_did(language, theirs)),
-    )
-
-
-def _worth(result: Mapping[str, Any]) -> float:
-    """Who cracked it is ahead, then who needed fewer guesses."""
-    return 1 / result["guesses"] if result["cracked"] else 0
-
-
-def _did(language: Language, result: Mapping[str, Any]) -> Html:
-    return (
-        language.say("duel-cracked", result["guesses"]) if result["cracked"] else language.say("duel-missed")
-    )

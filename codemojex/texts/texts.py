@@ -10,9 +10,10 @@ from codemojex.game.keyboards import Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.people.languages import IN_WORDS, language_for
-from codemojex.texts import coach, daily, endings, refusals, results, sharing
+from codemojex.texts import challenges, coach, daily, endings, refusals, results
 from codemojex.texts.boards import BoardTexts
 from codemojex.texts.cards import CardTexts
+from codemojex.texts.challenges import ChallengeTexts
 from codemojex.texts.coach import CoachTexts
 from codemojex.texts.commands import commands_in
 from codemojex.texts.games import GameTexts
@@ -40,6 +41,7 @@ class Texts(
     RoomTexts,
     CoachTexts,
     SharingTexts,
+    ChallengeTexts,
     PeopleTexts,
     SettingTexts,
 ):
@@ -69,7 +71,7 @@ class Texts(
             "left": lambda data: self.member_left(data["name"], data["id"]),
             "put_out": lambda _: self.was_put_out(),
             "in_daily": lambda _: self.in_daily(),
-            "duel": lambda data: sharing.duel(said, data),
+            "duel": lambda data: challenges.duel(said, data),
             "daily_done": lambda data: daily.done(said, data),
             "coach_helps": lambda data: coach.helps(said, data),
             "coach_reviews": lambda data: coach.reviews(said, data),

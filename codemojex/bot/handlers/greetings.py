@@ -8,7 +8,7 @@ from datetime import timedelta
 from codemojex.bot.commands import Menu, command
 from codemojex.bot.deep_links import DAILY, challenge_in, code_in, group_link, has_code
 from codemojex.bot.filters import ANYONE
-from codemojex.bot.handlers import daily, friend_rooms, sharing
+from codemojex.bot.handlers import challenges, daily, friend_rooms
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
 from codemojex.play.actions import chats, games
@@ -42,7 +42,7 @@ def follow_link(turn: Turn, payload: str) -> None:
     if (room := code_in(payload)) is not None:
         friend_rooms.enter(turn, room)
     elif (challenge := challenge_in(payload)) is not None:
-        sharing.accept_challenge(turn, challenge)
+        challenges.accept_challenge(turn, challenge)
     elif payload == DAILY:
         daily.play(turn)
     else:

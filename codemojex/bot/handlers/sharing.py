@@ -1,4 +1,4 @@
-"""``/share``, challenge links, and inline queries."""
+"""``/share`` and inline queries."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from enum import StrEnum
 from typing import Any
 
 from codemojex.bot.commands import command
-from codemojex.bot.deep_links import bot_link, challenge_link, challenge_payload, daily_link
+from codemojex.bot.deep_links import bot_link, challenge_link, daily_link
 from codemojex.bot.filters import Handler, InlineQueryHandler
 from codemojex.bot.turn import Turn
-from codemojex.game.refusals import GameRunning, UnknownArgument
+from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import sharing
 from codemojex.play.actions.sharing import Shared
 from codemojex.play.actions.types import FinishedGame, Offers, SharedDaily
@@ -45,18 +45,6 @@ def share(turn: Turn) -> None:
         turn.reply(turn.texts.share_not_yet())
     else:
         _show(turn, shared, look)
-
-
-def accept_challenge(turn: Turn, code: str) -> None:
-    """Start a friend's challenge, or offer to start it after the player's current game."""
-    try:
-        accepted = sharing.accept_challenge(turn.ctx, code)
-    except GameRunning:
-        turn.reply(turn.texts.challenge_waits(), turn.texts.challenge_again(challenge_payload(code)))
-        return
-    if accepted.left_room is not None:
-        turn.reply(turn.texts.left(accepted.left_room))
-    turn.reply(turn.texts.challenged(accepted.challenge))
 
 
 def inline_query(turn: Turn) -> None:
