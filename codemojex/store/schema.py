@@ -399,7 +399,7 @@ tallies = Table(
     Column("players", Integer, nullable=False),
 )
 
-# Who knows that they can be reminded of the daily, and when they want that; see play/daily/reminders.py.
+# Each player's reminder of the daily and their time zone; see play/daily/reminders.py.
 reminders = Table(
     "reminders",
     metadata,
@@ -409,6 +409,8 @@ reminders = Table(
     Column("due_at", UtcDateTime),  # when to look next; null: never
     Column("reminded", String(10)),  # the last day that they were reminded of
     Column("unanswered", Integer, nullable=False, default=0, server_default=text("0")),
+    # Europe/Berlin or UTC+05:30. If set, the reminder is due when its clocks show `minute` + `ahead`.
+    Column("zone", String(64)),
 )
 
 # What `finishes` come to, kept so that a board is read by its index alone.
