@@ -53,9 +53,7 @@ def row(
     score = _score(language, row, game, short=short)
     rest = [] if not row.hints else [_hints(language, row.hints, game)]
     rest.append(language.say("board-guesses", row.guesses))
-    # Marks end with dots, so nothing may follow them.
-    said = [*rest, *score] if short and row.exact is not None else [*score, *rest]
-    return Html(_DOT.join([Html(f"{_mark(language, row, game)} {shown}"), *said]))
+    return Html(_DOT.join([Html(f"{_mark(language, row, game)} {shown}"), *score, *rest]))
 
 
 def clock(language: Language, left: timedelta) -> Html:
@@ -86,7 +84,7 @@ def _hints(language: Language, hints: int, game: GameView) -> Html:
 def _score(language: Language, row: BoardRow, game: GameView, *, short: bool) -> list[Html]:
     if row.exact is not None:
         if short:
-            return [Html(marks.pegs(row.exact, row.misplaced, game.places))]
+            return [Html(marks.counts(row.exact, row.misplaced))]
         return [marks.in_words(language, "board", row.exact, row.misplaced)]
     return [] if row.best is None else [language.say("board-points", best=row.best, most=crack(game.places))]
 

@@ -22,7 +22,7 @@ from codemojex.play.views.cards import CardView
 from codemojex.texts import boards, daily, symbols
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
-from codemojex.texts.marks import in_words, pegs
+from codemojex.texts.marks import counts, in_words
 from codemojex.texts.markup import Html, fits, folded, looks_blank, plain, short
 from codemojex.texts.results import bar
 from codemojex.texts.tutorial import guide, skip
@@ -147,7 +147,7 @@ def _marks(language: Language, guess: FeedLine, game: GameView) -> str:
     if _cracks(guess):
         return "🎉"
     if guess.exact is not None:
-        return pegs(guess.exact, guess.misplaced, places)
+        return counts(guess.exact, guess.misplaced)
     if guess.total is not None:
         return f"{bar(guess.total, places, _CELLS)} {guess.total}"
     return ""

@@ -1,14 +1,29 @@
-"""Marks, the counts of exact and misplaced symbols, as a picture and in words."""
+"""Marks, the counts of exact and misplaced symbols, as emojis and in words.
+
+The two marks differ in shape as well as in colour, so they can be told apart without colour vision.
+"""
 
 from __future__ import annotations
 
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html
 
+EXACT = "🟢"
+MISPLACED = "🔶"
+ABSENT = "⚫"
+
+
+def counts(exact: int, misplaced: int | None) -> str:
+    """Return a result as in ``🟢2 🔶1``, without ``misplaced`` if the mode hides it.
+
+    Use this beside a guess, where one mark per symbol would seem to refer to the positions.
+    """
+    return f"{EXACT}{exact}" if misplaced is None else f"{EXACT}{exact} {MISPLACED}{misplaced}"
+
 
 def pegs(exact: int, misplaced: int | None, places: int) -> str:
-    """Draw one peg per position: exact, then misplaced, then the rest. The order reveals no positions."""
-    return ("●" * exact + "○" * (misplaced or 0)).ljust(places, "·")
+    """Return a row of a shared grid, as in ``🟢🟢🔶⚫``. The marks are sorted, so they reveal no positions."""
+    return (EXACT * exact + MISPLACED * (misplaced or 0)).ljust(places, ABSENT)
 
 
 def in_words(language: Language, prefix: str, exact: int, misplaced: int | None, **fields: str) -> Html:

@@ -57,7 +57,7 @@ def _marks(language: Language, data: Mapping[str, Any], exact: int, misplaced: i
     places = len(data["symbols"])
     said = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
     below = [language.say("result-crack")] if exact == places else _left(language, data)
-    return _told([said], marks.pegs(exact, misplaced, places), below)
+    return _told([said], marks.counts(exact, misplaced), below)
 
 
 def _blind(language: Language, data: Mapping[str, Any]) -> Html:

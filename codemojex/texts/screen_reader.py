@@ -13,16 +13,17 @@ from typing import Any
 import regex
 
 from codemojex.texts.language import Language
+from codemojex.texts.marks import ABSENT, EXACT, MISPLACED, in_words
 from codemojex.texts.markup import Html, fits, plain
 from codemojex.texts.symbols import KEYS, name
 
 _SYMBOL = f"[{''.join(KEYS)}]\ufe0f?"
-_MARKS = "[●○·]{4,6}"
-_WEEK = "[✅⬜🧊🔲]{7}"
+_MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)? | [{EXACT}{MISPLACED}{ABSENT}]{{4,6}}"
+_WEEK = "[✅❌⬜🧊🔲]{7}"
 _PARTS = regex.compile(
     rf"""
     (?P<copied> <(code|pre)> .*? </\2> )
-    | (?P<picture> \n[▰▱]+(?=\n|$) | [ ]?[▰▱]+ | ●[ ][^\n]+\n? )  # a bar; what the marks mean
+    | (?P<picture> \n[▰▱]+(?=\n|$) | [ ]?[▰▱]+ )  # a bar
     | (?P<calendar> (?:\n{_WEEK}(?=\n|$))+ )  # the length of the streak stands above it
     | (?P<guess> (?:{_SYMBOL})+ ) [ ] (?P<marks> {_MARKS} )
     | (?P<alone> {_MARKS} )
@@ -86,7 +87,9 @@ class ScreenReader:
         return ", ".join(self._names[char] for char in symbols if char in self._names)
 
     def _counted(self, marks: str) -> str:
-        return self._language.say("board-pegs", exact=marks.count("●"), misplaced=marks.count("○"))
+        numbers = [int(char) for char in marks if char.isdigit()]
+        exact, *misplaced = numbers or [marks.count(EXACT), marks.count(MISPLACED)]
+        return in_words(self._language, "board", exact, misplaced[0] if misplaced else None)
 
 
 @lru_cache

@@ -352,7 +352,7 @@ async def test_the_board_shows_what_the_mode_shows(game, mode):
     assert NEAR in board
     assert f"{NEAR} 560" not in board
     assert "560/600" not in board
-    assert ("●●●●○○" in board) == (mode == "pegs")
+    assert ("🟢4 🔶2" in board) == (mode == "pegs")
 
 
 async def test_a_long_board_stays_one_message(game):

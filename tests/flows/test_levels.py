@@ -139,7 +139,7 @@ async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
     await ada.says("/stats")
 
     # then
-    assert not any(word in before for word in ("560", "4 in place", "●●●●"))
+    assert not any(word in before for word in ("560", "4 in place", "🟢4"))
     assert ada.saw("560")
     assert "600 points\n1 game · 1 win\n2 guesses · 1 code cracked" in ada.last
     assert ada.chat.played.mode == "blind"

@@ -174,7 +174,7 @@ async def test_for_a_screen_reader_everything_is_in_words(game, language, apple,
     assert toast.startswith(apple)
     assert ada.saw(told)
     shown = "".join(ada.chat.texts) + "".join(ada.chat.buttons)
-    assert not set(shown) & set(f"▰▱●○⬜{SECRET}")
+    assert not set(shown) & set(f"▰▱🟢🔶⬜{SECRET}")
     assert apple in shown
 
 

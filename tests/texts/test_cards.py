@@ -81,7 +81,7 @@ def test_friends_in_a_room_see_how_the_others_stand() -> None:
         makers.row("Bob", 6, rank=2, exact=0, misplaced=3),
     ]
     said = shown(makers.card(makers.game(Mode.PEGS), code="K7QP3M", players=players, used=1))
-    assert "1. Ada · 💡×1 · 3 guesses · ●●○···\n2. Bob · 3 guesses · ○○○···" in said
+    assert "1. Ada · 🟢2 🔶1 · 💡×1 · 3 guesses\n2. Bob · 🟢0 🔶3 · 3 guesses" in said
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
@@ -109,7 +109,7 @@ def test_a_card_that_is_over_still_shows_the_seal(code: str, player_id: int | No
         (Mode.CLASSIC, {"total": 420}, " ▰▰▰▱▱ 420", "420/600 · 70 %"),
         (Mode.CLASSIC, {"total": 600}, " 🎉", "That's the code!"),
         (Mode.CLASSIC, {"total": 420, "late": True}, " too late", "already cracked"),
-        (Mode.PEGS, {"total": None, "exact": 4, "misplaced": 1}, " ●●●●○·", "4 in place · 1 elsewhere"),
+        (Mode.PEGS, {"total": None, "exact": 4, "misplaced": 1}, " 🟢4 🔶1", "4 in place · 1 elsewhere"),
         (Mode.PEGS, {"total": None, "exact": 6, "misplaced": 0}, " 🎉", "That's the code!"),
         (Mode.BLIND, {"total": None}, "", "noted"),
     ],
@@ -135,7 +135,7 @@ def test_a_crack_is_celebrated_below_the_card_unless_it_came_too_late() -> None:
 def test_marks_are_as_many_as_the_code_has_places() -> None:
     game = makers.game(Mode.PEGS)
     four = makers.line("Ada", total=None, exact=1, misplaced=2, symbols="🍎🍌🍇🍓")
-    assert "\n🍎🍌🍇🍓 ●○○·\n" in shown(makers.card(game, four))
+    assert "\n🍎🍌🍇🍓 🟢1 🔶2\n" in shown(makers.card(game, four))
 
 
 def test_a_group_turns_to_earlier_guesses_and_back() -> None:

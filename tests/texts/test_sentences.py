@@ -91,10 +91,10 @@ def test_the_bar_is_full_for_a_crack_only() -> None:
 def test_pegs_say_how_many_are_in_place_and_never_which() -> None:
     assert (
         seen(TEXTS.notice("result", makers.pegs()))
-        == "🍌🍎🍇🍓🍒🍍  4 in place · 1 elsewhere\n●●●●○·\n11 guesses left"
+        == "🍌🍎🍇🍓🍒🍍  4 in place · 1 elsewhere\n🟢4 🔶1\n11 guesses left"
     )
-    assert pegs(0, 0, 6) == "······"
-    assert pegs(3, 1, 4) == "●●●○"
+    assert pegs(0, 0, 6) == "⚫⚫⚫⚫⚫⚫"
+    assert pegs(3, 1, 4) == "🟢🟢🟢🔶"
 
 
 def test_a_blind_result_tells_nothing_even_of_data_that_holds_points() -> None:
