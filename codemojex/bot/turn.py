@@ -12,6 +12,7 @@ from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions import chats
 from codemojex.play.context import Context
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer
+from codemojex.play.outbox.menus import is_menu
 from codemojex.play.outbox.outbox import Draft
 from codemojex.texts import Texts
 from codemojex.texts.markup import plain
@@ -88,8 +89,10 @@ class Turn:
 
     @property
     def pressed_message(self) -> int | None:
-        """The id of the message whose button was pressed."""
-        return None if self.pressed is None else self.pressed.message_id
+        """The id of the message whose button was pressed, or None unless it is a menu that may be overwritten."""
+        if self.pressed is None or not is_menu(self.ctx.tx, self.ctx.actor.chat.id, self.pressed.message_id):
+            return None
+        return self.pressed.message_id
 
     @property
     def reply_to(self) -> int | None:
@@ -102,11 +105,12 @@ class Turn:
         self.send("text", {"text": text} if markup is None else {"text": text, "markup": markup})
 
     def show(self, text: str, markup: Mapping[str, Any] | None = None) -> None:
-        """Replace the message whose button was pressed, or `reply` to a typed command."""
-        if self.pressed is None:
+        """Replace the menu whose button was pressed. After a typed command or a button on a result, `reply`."""
+        menu = self.pressed_message
+        if menu is None:
             self.reply(text, markup)
         else:
-            self.send("text", {"text": text, "markup": markup, "edits": self.pressed.message_id})
+            self.send("text", {"text": text, "markup": markup, "edits": menu})
 
     def send(self, kind: str, data: Mapping[str, Any]) -> None:
         """Reply with a notice of any kind; see `Texts.notice`."""

@@ -32,7 +32,7 @@ async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
     # then
     assert seen[0] == seen[1] == first < seen[2] == seen[3]
     [card] = cards(ada.chat)
-    assert f"{NEAR} ●●●●○○\n{FAR} ○○○○○○\n{MISS} ······\n{WRONG[5]} " in card
+    assert f"{NEAR} 🟢4 🔶2\n{FAR} 🟢0 🔶6\n{MISS} 🟢0 🔶0\n{WRONG[5]} " in card
     assert "8 guesses left" in card
     assert len(ada.chat.messages) == 1
 
@@ -122,7 +122,7 @@ async def test_friends_in_a_room_see_each_others_progress_at_once(game):
     await bo.guesses(NEAR)
 
     # then
-    assert "1. Bo · 1 guess · ●●●●○○" in ada.last
+    assert "1. Bo · 🟢4 🔶2 · 1 guess" in ada.last
     assert NEAR not in ada.last
     assert NEAR in bo.last
 
@@ -166,3 +166,18 @@ async def test_fifty_who_play_at_once_see_each_guess_soon_and_within_telegrams_b
         shown = next(each for each in told if f"{guess} ▱" in each.text)
         assert shown.at.timestamp() - int(said.raw["date"]) <= 6
     assert [each.status for each in game.telegram.requests if each.status == 429] == []
+
+
+@pytest.mark.parametrize("command", ["/stats", "/top", "/settings", "/rules"])
+async def test_a_button_replaces_a_menu_but_not_a_board_or_a_result(game, command):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    await ada.forges(command)
+    await ada.guesses(ada.chat.secret)
+    before = ada.chat.texts
+
+    await ada.forges(command)
+    await ada.forges("/help")
+
+    assert ada.chat.texts[:-1] == before
+    assert any(ada.chat.secret in text for text in before)
