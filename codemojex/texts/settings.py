@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from codemojex.game.modes import Mode
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.texts import options
-from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.language import Language, Topic, blocks, languages, native_name, rows
 from codemojex.texts.markup import Html, as_html, plain
 
 
@@ -94,6 +94,8 @@ def _word(language: Language, name: str, word: str) -> Html:
     """What a word of a setting is called; a number in the sentence for all of them, and others speak for themselves."""
     if name in ("level", "theme"):
         return as_html(options.name(language, word))
+    if name == "language" and word in languages():
+        return as_html(native_name(word))
     for key in (f"setting-{name}-{word}", f"{name}-{word}"):
         if language.knows(key):
             return language.say(key)

@@ -13,14 +13,14 @@ from types import MappingProxyType
 from codemojex.game.keyboards import THEMES, Keyboard, Theme
 from codemojex.game.words import Vocabulary, plainly
 from codemojex.texts.language import Language, language, languages, rows
-from codemojex.texts.markup import Html, as_html
+from codemojex.texts.markup import Html, as_html, plain
 
 
 @cache
 def vocabulary() -> Vocabulary:
     """The names of all emojis, and the words that may stand beside a guess."""
     spoken = [language(code) for code in languages()]
-    fillers = " ".join(each.listed("fillers") for each in spoken)
+    fillers = " ".join(plain(each.say("fillers")) for each in spoken)
     others = dict(_other_names())
     # What an emoji is called here goes before what others call it.
     return Vocabulary(others | dict(_names()), frozenset(plainly(fillers).split()), others)
@@ -28,14 +28,14 @@ def vocabulary() -> Vocabulary:
 
 def _other_names() -> Iterator[tuple[str, str]]:
     for code in languages():
-        for other in language(code).listed("other-names").split(","):
+        for other in plain(language(code).say("other-names")).split(","):
             char, _, name = other.strip().partition(" ")
             yield plainly(name), char
 
 
 def _names() -> Iterator[tuple[str, str]]:
     for code in languages():
-        yield from ((plainly(language(code).listed(key)), char) for char, key in KEYS.items())
+        yield from ((plainly(plain(language(code).say(key))), char) for char, key in KEYS.items())
 
 
 _A_ROW = 3

@@ -14,6 +14,7 @@ from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.markup import fits, plain
 from tests.texts import makers
+from tests.texts.catalogs import variables
 from tests.texts.refused import REFUSED
 from tests.texts.said import everything
 from tests.texts.said.games import PINS
@@ -60,7 +61,7 @@ def test_no_name_breaks_a_message(name: str) -> None:
 def test_a_value_stands_in_every_sentence_literally(value: str, n: int) -> None:
     for code in LANGUAGES:
         spoken = language(code)
-        for key, names in spoken.fields.items():
+        for key, names in variables(code).items():
             # given
             others = names - {"n"}
             places = spoken.say(key, n, **dict.fromkeys(others, MARK)).count(MARK)

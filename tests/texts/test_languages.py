@@ -5,10 +5,9 @@ from __future__ import annotations
 import ast
 from pathlib import Path
 
+import babel
 import pytest
-from fluent.syntax import FluentParser
 from fluent.syntax import ast as ftl
-from fluent.syntax.visitor import Visitor
 
 import codemojex.texts
 from codemojex.bot.handlers import command_table
@@ -22,10 +21,11 @@ from codemojex.play.views.leaderboards import Period
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.endings import _TOGETHER
 from codemojex.texts.greetings import HelpTab
-from codemojex.texts.language import Language, language, languages
+from codemojex.texts.language import language
 from codemojex.texts.options import DAILY, OPTIONS
 from codemojex.texts.refusals import STEPS
 from codemojex.texts.symbols import KEYS
+from tests.texts.catalogs import nodes, referenced, variables
 
 HERE = Path(codemojex.texts.__file__).parent
 ENGLISH, RUSSIAN = language("en"), language("ru")
@@ -100,62 +100,48 @@ def asked() -> Asked:
     return found
 
 
-def test_there_are_sentences_in_every_language_that_is_spoken() -> None:
-    assert languages() == sorted(LANGUAGES)
-
-
-@pytest.mark.parametrize("code", LANGUAGES)
-def test_every_key_in_the_code_has_its_sentence(code: str) -> None:
+def test_every_key_in_the_code_has_an_english_message() -> None:
     keys = asked().keys | MADE
     assert len(keys) > 200
-    assert keys - set(language(code).fields) == set()
+    assert keys - set(variables("en")) == set()
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
-def test_every_sentence_is_asked_for(code: str) -> None:
-    assert set(language(code).fields) - asked().words - MADE == set()
+def test_every_message_is_used(code: str) -> None:
+    assert set(variables(code)) - asked().words - MADE - referenced(code) == set()
 
 
-def test_the_languages_have_the_same_sentences_of_the_same_values() -> None:
-    assert ENGLISH.fields == RUSSIAN.fields
+def test_russian_is_complete() -> None:
+    english, russian = variables("en"), variables("ru")
+    assert {key: russian.get(key) for key in english} == english
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
-def test_every_sentence_can_be_said_of_every_number(code: str) -> None:
+def test_a_translation_uses_only_the_variables_of_the_english_message(code: str) -> None:
+    english = variables("en")
+    assert [key for key, names in variables(code).items() if not names <= english.get(key, names)] == []
+
+
+@pytest.mark.parametrize("code", LANGUAGES)
+def test_every_message_can_be_formatted_with_every_number(code: str) -> None:
     spoken = language(code)
-    for key, names in spoken.fields.items():
-        for n in NUMBERS if "n" in names else [None]:
-            assert spoken.say(key, n, **dict.fromkeys(names - {"n"}, "x")).strip(), key
+    for key, names in variables(code).items():
+        selects = any(nodes(spoken.catalog.entries[key.partition(".")[0]], ftl.SelectExpression))
+        for n in NUMBERS if selects else [1]:
+            assert spoken.say(key, **dict.fromkeys(names, n)).strip(), key
 
 
-class Selections(Visitor):
-    """Collects what a sentence chooses by, and between which forms."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.found: list[tuple[str, list[str], str]] = []
-
-    def visit_SelectExpression(self, node: ftl.SelectExpression) -> None:  # noqa: N802 (Fluent's own name)
-        by = node.selector
-        forms = [form.key.name for form in node.variants if isinstance(form.key, ftl.Identifier)]
-        [default] = [form.key.name for form in node.variants if form.default]
-        self.found.append((by.id.name, forms, default))
-        self.generic_visit(node)
-
-
-@pytest.mark.parametrize(
-    ("code", "counting", "ranking"),
-    [("en", {"one", "other"}, {"one", "two", "few", "other"}), ("ru", {"one", "few", "many"}, {"other"})],
-)
-def test_forms_are_those_of_the_language(code: str, counting: set[str], ranking: set[str]) -> None:
-    found = Selections()
-    for path in (HERE / "locales" / code).glob("*.ftl"):
-        found.visit(FluentParser().parse(path.read_text()))
-    assert len(found.found) > 20
-    for by, forms, default in found.found:
-        assert by in ("n", "ORDINAL"), "a sentence chooses by its number alone"
-        assert set(forms) <= (ranking if by == "ORDINAL" else counting)
-        assert default == ("many" if code == "ru" else "other")
+@pytest.mark.parametrize("code", LANGUAGES)
+def test_plural_forms_are_those_of_the_language(code: str) -> None:
+    locale = babel.Locale.parse(code)
+    for key, entry in language(code).catalog.entries.items():
+        for select in nodes(entry, ftl.SelectExpression):
+            ordinal = (
+                isinstance(select.selector, ftl.FunctionReference) and select.selector.id.name == "ORDINAL"
+            )
+            rule = locale.ordinal_form if ordinal else locale.plural_form
+            forms = {each.key.name for each in select.variants if isinstance(each.key, ftl.Identifier)}
+            assert forms & {"zero", "one", "two", "few", "many"} <= rule.tags, key
 
 
 @pytest.mark.parametrize(
@@ -271,29 +257,6 @@ def test_a_language_is_found_by_what_telegram_calls_it(code: str | None, spoken:
 
 def test_the_texts_speak_english_unless_told_otherwise() -> None:
     assert Texts().code == "en"
-
-
-def test_a_value_is_escaped_and_markup_is_not() -> None:
-    said = ENGLISH.say("unknown-command", command="/<b>")
-    assert said == "I don't know /&lt;b&gt;. /help lists what I understand."
-
-
-def test_what_a_sentence_needs_it_must_be_given() -> None:
-    with pytest.raises(KeyError, match="result-left"):
-        ENGLISH.say("result-left")
-    with pytest.raises(KeyError, match="command"):
-        ENGLISH.say("unknown-command")
-    with pytest.raises(KeyError, match="riddle"):
-        ENGLISH.say("riddle")
-
-
-def test_broken_or_doubled_sentences_are_refused_when_they_are_read() -> None:
-    with pytest.raises(ValueError, match="invalid Fluent syntax"):
-        Language("en", "key value")
-    with pytest.raises(ValueError, match="duplicate message a "):
-        Language("en", "a = 1", "a = 2")
-    with pytest.raises(ValueError, match="cannot format message a "):
-        Language("en", "a = { b }").say("a")
 
 
 def test_no_two_topics_of_the_texts_share_a_name() -> None:

@@ -14,8 +14,6 @@ setting-changed = ✅ { $what }
 
 setting-language = Language
 setting-language-about = The language I speak here.
-language-en = English
-language-ru = Русский
 language-auto = as in Telegram
 setting-mode = Mode
 setting-mode-about =

@@ -14,8 +14,6 @@ setting-changed = ✅ { $what }
 
 setting-language = Язык
 setting-language-about = На каком языке я здесь говорю.
-language-en = English
-language-ru = Русский
 language-auto = как в Telegram
 setting-mode = Режим
 setting-mode-about =
