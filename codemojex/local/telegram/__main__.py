@@ -35,17 +35,34 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--port", type=int, default=0, help="0 takes a free one (default)")
     parser.add_argument("--state", type=Path, help="file that keeps ids from repeating across restarts")
     parser.add_argument("--token", help="bot token; a fresh one when absent")
-    parser.add_argument("--budgets", action="store_true", help="answer 429 beyond Telegram's budgets")
+    parser.add_argument("--budgets", action="store_true", help="enforce Telegram's per-chat rate limits")
+    parser.add_argument(
+        "--global-limit", type=int, default=0, metavar="N", help="allow N messages a second across all chats"
+    )
+    parser.add_argument(
+        "--hold-floods",
+        action="store_true",
+        help="wait out flood waits of up to 8 s instead of returning 429",
+    )
+    parser.add_argument(
+        "--latency-ms", type=float, default=0, metavar="N", help="round trip of every Bot API request"
+    )
     arguments = parser.parse_args()
+    if not (arguments.global_limit >= 0 and arguments.latency_ms >= 0):
+        parser.error("--global-limit and --latency-ms must be at least 0")
     if not arguments.public and not is_loopback(arguments.host):
         parser.error(f"--host: other machines may reach {arguments.host}. If that is meant, add --public.")
     return arguments
 
 
 async def _serve(arguments: argparse.Namespace) -> int:
-    telegram = LocalTelegram(
-        arguments.token, arguments.state, options=Options(budgets=arguments.budgets), control=True
+    options = Options(
+        budgets=arguments.budgets,
+        global_limit=arguments.global_limit,
+        hold_floods=arguments.hold_floods,
+        latency_s=arguments.latency_ms / 1000,
     )
+    telegram = LocalTelegram(arguments.token, arguments.state, options=options, control=True)
     try:
         await telegram.start(arguments.host, arguments.port)
     except OSError as wrong:

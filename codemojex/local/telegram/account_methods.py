@@ -21,7 +21,7 @@ from codemojex.local.telegram.parameters import (
     only,
     string,
 )
-from codemojex.local.telegram.refusals import WEBHOOK_SET, bad_request, not_modelled
+from codemojex.local.telegram.refusals import WEBHOOK_SET, bad_request
 from codemojex.local.telegram.updates import Webhook
 from codemojex.local.telegram.world import World
 
@@ -294,11 +294,14 @@ def set_menu_button(world: World, values: Values) -> bool:
     """Change the button of one private chat, or of all that have none of their own."""
     button = values.get("menu_button", {"type": "default"})
     kind = button.get("type")
-    if kind == "web_app":
-        raise not_modelled('menu buttons of type "web_app"')
-    if kind not in ("commands", "default"):
+    if kind not in ("commands", "default", "web_app"):
         raise bad_request("can't parse menu button: invalid type specified")
-    world.menu_buttons[_private(world, values)] = only("MenuButton", button, frozenset({"type"}))
+    fields = {"type", "text", "web_app"} if kind == "web_app" else {"type"}
+    if kind == "web_app":
+        url = mapping("web_app", button.get("web_app")).get("url")
+        if not button.get("text") or not str(url).startswith("https://"):
+            raise bad_request("a Web App menu button needs a text and an HTTPS URL")
+    world.menu_buttons[_private(world, values)] = only("MenuButton", button, frozenset(fields))
     return True
 
 

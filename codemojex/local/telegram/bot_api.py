@@ -31,8 +31,9 @@ from codemojex.local.telegram import (
 from codemojex.local.telegram.faults import Fault, FaultKind, Faults
 from codemojex.local.telegram.files import Upload, attach, uploaded
 from codemojex.local.telegram.parameters import Reader, Values, array, integer
+from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S, Budgets
 from codemojex.local.telegram.refusals import CannotDo, Refusal, bad_request
-from codemojex.local.telegram.world import Budgets, World
+from codemojex.local.telegram.world import World
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,7 +113,7 @@ METHODS: dict[str, Method] = {
         Method("setMessageReaction", message_methods.REACTION_FIELDS, message_methods.set_reaction),
         Method("deleteMessage", chat_methods.DELETE_FIELDS, chat_methods.delete_message),
         Method("deleteMessages", chat_methods.DELETE_MANY_FIELDS, chat_methods.delete_messages),
-        Method("pinChatMessage", chat_methods.PIN_FIELDS, chat_methods.pin_message),
+        Method("pinChatMessage", chat_methods.PIN_FIELDS, chat_methods.pin_message, sends=True),
         Method("unpinChatMessage", chat_methods.UNPIN_FIELDS, chat_methods.unpin_message),
         Method("sendChatAction", message_methods.ACTION_FIELDS, message_methods.chat_action),
         Method("answerCallbackQuery", account_methods.ANSWER_FIELDS, account_methods.answer_callback),
@@ -154,8 +155,10 @@ class BotApi:
         self.seen = 0
         """How many requests came in all, also those the log no longer holds."""
         self.closing = asyncio.Event()
-        self._budgets = Budgets(world.options.clock) if world.options.budgets else None
+        options = world.options
+        self.budgets = Budgets(options.clock, per_chat=options.budgets, global_limit=options.global_limit)
         self._released = asyncio.Event()
+        self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
 
     def release(self) -> None:
         """Let every hanging request go: its connection is closed without an answer."""
@@ -163,7 +166,7 @@ class BotApi:
         self._released = asyncio.Event()
 
     async def answer(self, request: BaseRequest) -> web.StreamResponse:
-        """One Bot API request, from its path to its answer."""
+        """Answer one Bot API request."""
         token, _, name = request.path.removeprefix("/bot").partition("/")
         method = METHODS.get(name.lower())
         if not secrets.compare_digest(token.encode("utf-8", "replace"), self.token.encode()):
@@ -176,22 +179,66 @@ class BotApi:
         if method is None:
             return self._answered(name, params, _failed(Refusal(404, "Not Found: method not found")))
         fault = self.faults.next(method.name, params.get("chat_id"))
-        if fault is not None:
-            return await self._troubled(request, method, params, fault)
-        return self._answered(method.name, params, await self._done(method, params))
+        serving = self._serve(request, method, params, fault)
+        options = self.world.options
+        slow = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
+        if method.run is None or not slow:
+            return await serving
+        # A request that is on its way, or held, takes effect even if the client disconnects.
+        task = asyncio.create_task(serving)
+        self._in_flight.add(task)
+        task.add_done_callback(self._in_flight.discard)
+        return await asyncio.shield(task)
+
+    async def abandon(self) -> None:
+        """Cancel the requests that outlived their clients."""
+        for task in self._in_flight:
+            task.cancel()
+        await asyncio.gather(*self._in_flight, return_exceptions=True)
+
+    async def _serve(
+        self, request: BaseRequest, method: Method, params: Raw, fault: Fault | None
+    ) -> web.StreamResponse:
+        await self._travel()
+        response: web.StreamResponse
+        if fault is None:
+            response = self._answered(method.name, params, await self._done(method, params))
+        else:
+            response = await self._troubled(request, method, params, fault)
+        await self._travel()
+        return response
+
+    async def _travel(self) -> None:
+        """Wait for one direction of the round trip."""
+        options = self.world.options
+        if options.latency_s:
+            await options.sleep(options.latency_s / 2)
 
     async def _done(self, method: Method, params: Raw) -> tuple[int, Raw]:
         try:
             values = parameters.read(method.name, method.fields, params)
             if method.run is None:
                 return 200, {"ok": True, "result": await self._poll(values)}
-            if method.sends and self._budgets is not None and "chat_id" in values:
-                self._budgets.spend(values["chat_id"])
+            if method.sends and "chat_id" in values:
+                await self._spend(values["chat_id"])
             return 200, {"ok": True, "result": method.run(self.world, values)}
         except Refusal as refusal:
             return _failed(refusal)
         except CannotDo as wrong:
             return _failed(Refusal(500, f"Internal Server Error: {wrong}"))
+
+    async def _spend(self, chat_id: int) -> None:
+        """Count a request against the rate limits, waiting out short flood waits if the options say so."""
+        options, held_s = self.world.options, 0
+        while True:
+            try:
+                return self.budgets.spend(chat_id)
+            except Refusal as refusal:
+                wait_s = (refusal.parameters or {})["retry_after"]
+                held_s += wait_s
+                if not options.hold_floods or held_s > LONGEST_HOLD_S or self.closing.is_set():
+                    raise
+            await self._pause(options.sleep(wait_s))
 
     async def _poll(self, values: parameters.Values) -> list[Raw]:
         updates = self.world.updates
@@ -207,8 +254,11 @@ class BotApi:
         match fault.kind:
             case FaultKind.REFUSE:
                 return self._answered(method.name, params, _failed(fault.refusal()), fault)
-            case FaultKind.DELAY:
-                await self._pause(asyncio.sleep(fault.seconds))
+            case FaultKind.FAIL_AFTER:
+                await self._done(method, params)
+                return self._answered(method.name, params, _failed(fault.refusal()), fault)
+            case FaultKind.DELAY | FaultKind.HOLD:
+                await self._pause(self.world.options.sleep(fault.seconds))
                 return self._answered(method.name, params, await self._done(method, params), fault)
             case FaultKind.INTERCEPT:
                 self._log(method.name, params, fault.status, None, fault)

@@ -61,6 +61,8 @@ class Chat:
     migrated_to: int | None = None
     linked: int | None = None
     """Of a channel: its discussion group; of a group: the channel it belongs to."""
+    media_forbidden: bool = False
+    """Only admins may send photos and files."""
 
     @property
     def id(self) -> int:

@@ -23,6 +23,10 @@ class FaultKind(StrEnum):
     """Do nothing; somebody else answers, in words of their own, as a proxy does."""
     DELAY = "delay"
     """Wait, then go on as usual."""
+    HOLD = "hold"
+    """Wait, then carry out the request even if the client has disconnected."""
+    FAIL_AFTER = "fail_after"
+    """Carry out the request, then answer with an error."""
 
 
 @dataclass(slots=True)
@@ -120,6 +124,18 @@ class FaultInjector:
     def lose_answer(self, method: str | None = None, chat_id: int | None = None, times: int = 1) -> Fault:
         """Accept and do the next matching requests, but close the connection unanswered."""
         return self.faults.add(Fault(FaultKind.LOSE, method, chat_id, times))
+
+    def fail_after_delivery(
+        self, method: str | None = None, chat_id: int | None = None, status: int = 504, *, times: int = 1
+    ) -> Fault:
+        """Carry out the next matching requests, then answer with ``status``, as a gateway that timed out does."""
+        return self.faults.add(Fault(FaultKind.FAIL_AFTER, method, chat_id, times, status))
+
+    def hold(
+        self, seconds: float, method: str | None = None, chat_id: int | None = None, times: int = 1
+    ) -> Fault:
+        """Hold the next matching requests like a flood wait, then carry them out even if the client timed out."""
+        return self.faults.add(Fault(FaultKind.HOLD, method, chat_id, times, seconds=seconds))
 
     def drop_next(self, method: str | None = None, chat_id: int | None = None, times: int = 1) -> Fault:
         """Close the connection of the next matching requests without doing anything."""

@@ -105,6 +105,10 @@ class Group(SharedChat):
             raise CannotDo(f"{self.name} has no topics: make it with forum=True")
         return open_topic(self._world, self, name, (by or self.owner).user)
 
+    def forbid_media(self, forbidden: bool = True) -> None:
+        """Stop the bot from sending photos and files unless it is an admin."""
+        self.chat.media_forbidden = forbidden
+
     def join(self, person: Person, by: Person | None = None) -> None:
         """Somebody comes, by themselves or added by another."""
         if self.status(person).present:
@@ -203,6 +207,24 @@ class Channel(SharedChat):
             raise CannotDo("only a supergroup can be linked to a channel")
         self.discussion = group
         self.chat.linked, group.chat.linked = group.id, self.id
+
+    def thread(self, post: Message) -> Message:
+        """Return the copy of a post in the discussion group. A comment is a reply to that copy.
+
+        Raises:
+            CannotDo: the post was not forwarded to a discussion group.
+        """
+        for message in self.discussion.messages if self.discussion else ():
+            raw = message.raw
+            if raw.get("is_automatic_forward") and raw["forward_origin"].get("message_id") == post.message_id:
+                return message
+        raise CannotDo(f"post {post.message_id} has no comments: link() a group before posting")
+
+    def comments(self, post: Message) -> list[Message]:
+        """Return the messages that readers see under a post, oldest first."""
+        root = self.thread(post)
+        messages = self._world.chats[root.chat_id].messages.values()
+        return [each for each in messages if each.raw.get("message_thread_id") == root.message_id]
 
     def forward(self, post: Message, by: int) -> None:
         """Forward a fresh post to the linked group, as Telegram does."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from codemojex.local.telegram import entities as marks
+from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.files import Upload, file
 from codemojex.local.telegram.message_methods import (
     EDITED_FIELDS,
@@ -68,8 +69,14 @@ def _send(world: World, values: Values, kind: str) -> Raw:
         raise bad_request(f"there is no {kind} in the request")
     content = message_caption(world, values)
     chat = reachable_chat(world, values)
+    _check_allowed(chat, kind)
     around = envelope(chat, values)
     return sent(world, chat, {**_media(world, kind, values), **content, **around}, values)
+
+
+def _check_allowed(chat: Chat, kind: str) -> None:
+    if chat.media_forbidden and not chat.bot.admin:
+        raise bad_request(f"not enough rights to send {kind}s to the chat")
 
 
 def edit_caption(world: World, values: Values) -> Raw | bool:
@@ -93,6 +100,7 @@ def edit_media(world: World, values: Values) -> Raw | bool:
     given[kind] = file("media", media.get("media"))
     content = message_caption(world, given)
     chat, message = own(world, values)
+    _check_allowed(chat, kind)
     return changed(world, chat, message, {**_media(world, kind, given), **content}, values)
 
 

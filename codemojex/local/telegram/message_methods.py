@@ -22,7 +22,7 @@ from codemojex.local.telegram.parameters import (
     string,
 )
 from codemojex.local.telegram.parameters import structure as any_json
-from codemojex.local.telegram.refusals import bad_request, not_modelled
+from codemojex.local.telegram.refusals import bad_request, forbidden, not_modelled
 from codemojex.local.telegram.world import World
 
 _PLAIN = (
@@ -169,7 +169,10 @@ def reply_markup(values: Values) -> Raw | None:
 
 def reachable_chat(world: World, values: Values) -> Chat:
     """The chat to write to, if the bot may write there."""
-    chat = world.chat(needed(values, "chat_id"))
+    identity = needed(values, "chat_id")
+    if identity not in world.chats and world.shares_group(identity):
+        raise forbidden("bot can't initiate conversation with a user")
+    chat = world.chat(identity)
     chat.check_writable()
     if values.get("message_thread_id"):
         check_thread(chat, values["message_thread_id"])

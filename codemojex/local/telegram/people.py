@@ -129,7 +129,7 @@ class Person(ChatView):
         Args:
             text: 1 to 4,096 code points; trimmed as Telegram trims it.
             topic: of a forum; without one the message is in General, or in the topic of ``reply_to``.
-            reply_to: a message of the same chat.
+            reply_to: a message of the same chat. A reply to a deleted message is sent as a plain message.
             send_as: the group itself (an anonymous admin) or one of their channels.
             at: the message's date; now when absent.
 
@@ -137,7 +137,7 @@ class Person(ChatView):
             CannotDo: no client would send this: empty, too long, to a blocked bot, by somebody who is not
                 there or may not.
         """
-        replied = None if reply_to is None else self._message(reply_to, where)
+        replied = None if reply_to is None else self._reply_target(reply_to, where)
         return self._post(where, {**typed_content(text), **self._placed(where, topic, replied)}, send_as, at)
 
     def topic(self, name: str) -> Topic:
@@ -339,6 +339,16 @@ class Person(ChatView):
         if found is None:
             raise CannotDo(f"there is no message {number} in this chat")
         return found
+
+    def _reply_target(self, message: Message | int, where: SharedChatView | None) -> Message | None:
+        """Return the message that a reply attaches to. For a deleted one, that is its topic or comment thread."""
+        chat = self._chat_of(message, where)
+        number = message if isinstance(message, int) else message.message_id
+        if number in chat.messages or number not in chat.versions:
+            return self._message(message, where)
+        root = chat.messages.get(chat.versions[number][-1].raw.get("message_thread_id", 0))
+        stays = root is not None and (root.thread_id is not None or "is_automatic_forward" in root.raw)
+        return root if stays else None
 
     def _present(self, where: SharedChatView | None) -> Chat:
         return self._checked(self._chat() if where is None else where.chat)

@@ -79,6 +79,7 @@ class LocalTelegram(Simulator):
             await self.world.courier.close()
             runner, self._runner = self._runner, None
             await runner.cleanup()
+            await self._api.abandon()
 
     async def __aenter__(self) -> LocalTelegram:
         await self.start()

@@ -59,6 +59,11 @@ class Simulator(Fixtures, FaultInjector):
         """How many requests came in all, also those the log has forgotten."""
         return self._api.seen
 
+    @property
+    def chat_violations(self) -> int:
+        """How many times a request exceeded its chat's rate limit, whether it was refused or held."""
+        return self._api.budgets.chat_violations
+
     # -- chats and files ---------------------------------------------------------------------
 
     def chat(self, chat_id: int) -> Chat:
@@ -90,6 +95,14 @@ class Simulator(Fixtures, FaultInjector):
         """Give the bot another name, as BotFather does."""
         self.world.options = replace(self.world.options, username=username)
         self.world.bot_raw = {**self.world.bot_raw, "username": username}
+
+    def set_description(self, text: str, *, short: bool = False, language: str = "") -> None:
+        """Set the description, or the short "about" text, as BotFather does."""
+        self.world.profile["short_description" if short else "description", language] = text
+
+    def set_menu_button(self, text: str, url: str) -> None:
+        """Make the default menu button open a Web App, as BotFather does."""
+        self.world.menu_buttons[None] = {"type": "web_app", "text": text, "web_app": {"url": url}}
 
     # -- updates ---------------------------------------------------------------------------------
 

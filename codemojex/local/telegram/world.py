@@ -1,18 +1,17 @@
-"""The state of the local Telegram: chats, messages, visibility, rate limits and counters.
+"""The state of the local Telegram: chats, messages, visibility and counters.
 
-Rate limits are off by default. With a state file, counters never repeat a number, even after a restart: the file holds
-a ceiling for each, written before any number below it is used.
+With a state file, counters never repeat a number, even after a restart: the file holds a ceiling for each,
+written before any number below it is used.
 """
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import json
-import math
 import os
 import time
-from collections import deque
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -21,79 +20,8 @@ from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.files import Files
 from codemojex.local.telegram.inline import InlineQueries
 from codemojex.local.telegram.model import Event, EventKind, Message, Raw, User
-from codemojex.local.telegram.refusals import CannotDo, bad_request, too_many
+from codemojex.local.telegram.refusals import CannotDo, bad_request
 from codemojex.local.telegram.updates import UpdateQueue, WebhookPusher, WebhookRetries
-
-_PRIVATE_BURST = 3
-_EVERYTHING_A_SECOND = 30
-_GROUP_MOST, _GROUP_WINDOW_S = 20, 60.0
-# Requests are counted as they arrive, which is a little later or earlier than they were sent.
-_SLACK = 0.5
-
-
-class _Bucket:
-    """``burst`` at once, then ``rate`` a second."""
-
-    def __init__(self, rate: float, burst: int, now: float) -> None:
-        self._rate, self._burst = rate, burst
-        self._level, self._at = float(burst), now
-
-    def wait_s(self, now: float) -> float:
-        """How long until one more fits; 0 when it fits now."""
-        self._level = min(self._burst, self._level + (now - self._at) * self._rate)
-        self._at = now
-        return 0.0 if self._level >= 1 - _SLACK else (1 - self._level) / self._rate
-
-    def take(self, now: float) -> None:
-        self._level -= 1
-
-
-class _Window:
-    """At most ``most`` in any ``seconds``."""
-
-    def __init__(self, most: int, seconds: float) -> None:
-        self._seconds = seconds
-        self._times: deque[float] = deque(maxlen=most)
-
-    def wait_s(self, now: float) -> float:
-        """How long until one more fits; 0 when it fits now."""
-        full = len(self._times) == self._times.maxlen
-        return max(0.0, self._times[0] + self._seconds - _SLACK - now) if full else 0.0
-
-    def take(self, now: float) -> None:
-        self._times.append(now)
-
-
-class Budgets:
-    """Counts what was sent; a request beyond a budget is refused and costs nothing."""
-
-    def __init__(self, clock: Callable[[], float]) -> None:
-        self._clock = clock
-        self._everything = _Bucket(_EVERYTHING_A_SECOND, _EVERYTHING_A_SECOND, clock())
-        self._chats: dict[int, _Bucket | _Window] = {}
-
-    def spend(self, chat_id: int) -> None:
-        """Take one message, or one edit, to this chat (groups have negative ids) from the budgets.
-
-        Raises:
-            Refusal: 429 with ``retry_after`` in whole seconds.
-        """
-        now = self._clock()
-        budgets = (self._of(chat_id, now), self._everything)
-        wait_s = max(budget.wait_s(now) for budget in budgets)
-        if wait_s > 0:
-            raise too_many(max(1, math.ceil(wait_s)))
-        for budget in budgets:
-            budget.take(now)
-
-    def _of(self, chat_id: int, now: float) -> _Bucket | _Window:
-        found = self._chats.get(chat_id)
-        if found is None:
-            grouped = chat_id < 0
-            found = _Window(_GROUP_MOST, _GROUP_WINDOW_S) if grouped else _Bucket(1.0, _PRIVATE_BURST, now)
-            self._chats[chat_id] = found
-        return found
-
 
 _BLOCK = 1_000
 # A state file that was lost must not bring back the numbers it had guarded: a fresh one starts
@@ -162,6 +90,7 @@ def _ceilings(path: Path) -> dict[str, int]:
         return {}
 
 
+_FIRST_HIDDEN = 1_000_000_000
 _CONTENT = ("text", "dice", "photo", "document")
 
 
@@ -212,7 +141,7 @@ class Options:
     feedback: bool = False
     """Whether the bot is told which inline results people send, as BotFather's /setinlinefeedback says."""
     budgets: bool = False
-    """Answer 429 beyond Telegram's budgets: 1/s a private chat, 20/min a group, 30/s in all."""
+    """Enforce the per-chat limits on messages, edits and pins: 1/s in a private chat, 20/min in a group."""
     keep_requests: int = 20_000
     """How many requests the log holds before the oldest goes."""
     keep_messages: int = 5_000
@@ -221,6 +150,19 @@ class Options:
     """How a webhook that does not take an update is treated."""
     clock: Callable[[], float] = time.time
     """Unix seconds; dates of messages come from it."""
+    global_limit: int = 0
+    """Messages, edits and pins a second across all chats; 0 means no limit. Callback answers never count."""
+    hold_floods: bool = False
+    """Wait out up to 8 s of flood waits and then send, as the Bot API server does, instead of returning 429."""
+    latency_s: float = 0.0
+    """The round trip of every request: half passes before it takes effect and half afterwards."""
+    sleep: Callable[[float], Awaitable[object]] = asyncio.sleep
+    """Waits for latency, delays and held flood waits. Replace it together with ``clock``."""
+
+    def __post_init__(self) -> None:
+        for name in ("global_limit", "latency_s"):
+            if not getattr(self, name) >= 0:
+                raise ValueError(f"{name} must be at least 0, not {getattr(self, name)}")
 
 
 @dataclass(slots=True)
@@ -272,6 +214,10 @@ class World:
             raise bad_request("chat not found")
         return found
 
+    def shares_group(self, user_id: int) -> bool:
+        """Return whether the user is or was in a group that the bot knows."""
+        return any(chat.known and user_id in chat.members for chat in self.chats.values())
+
     def open_chat(self, raw: Raw) -> Chat:
         """The chat described by ``raw``, known to the bot from now on."""
         found = self.chats.get(int(raw["id"]))
@@ -280,16 +226,31 @@ class World:
         return found
 
     def post(self, chat: Chat, sender: Raw | None, content: Raw, at: int | None = None) -> Message:
-        """Append a message; its id is above every earlier one of the chat."""
+        """Append a message and give it the next id.
+
+        A supergroup numbers its own messages, so those hidden by privacy mode leave gaps. In a basic group,
+        ids count only what the bot receives in any chat, so hidden messages are numbered separately.
+        """
         raw: Raw = {
-            "message_id": self.counters.next(chat.box),
+            "message_id": 0,
             "chat": chat.raw,
             "date": self.now() if at is None else at,
             **content,
         }
         if sender is not None:
             raw["from"] = sender
-        return self.keep(chat, Message(raw))
+        message = Message(raw)
+        if chat.kind == "group" and self._hidden(chat, message):
+            raw["message_id"] = _FIRST_HIDDEN + self.counters.next("hidden")
+        else:
+            raw["message_id"] = self.counters.next(chat.box)
+        return self.keep(chat, message)
+
+    def _hidden(self, chat: Chat, message: Message) -> bool:
+        """Return whether privacy mode hides a person's message from the bot."""
+        if not chat.bot.present or message.sender_id == self.bot.id:
+            return False
+        return not sees(chat, message, self.bot.id, self.options.username)
 
     def keep(self, chat: Chat, message: Message) -> Message:
         """Hold a message, or a new state of one."""

@@ -1,4 +1,4 @@
-"""Telegram's budgets, kept on demand: 1 a second in a private chat, 20 a minute in a group, 30 a second in all."""
+"""Rate limits per chat and per bot, held flood waits and latency."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 from telegram.error import RetryAfter
 
 from codemojex.local.telegram import LocalTelegram, Options
+from codemojex.local.telegram.rate_limits import Budgets
 from codemojex.local.telegram.refusals import Refusal
-from codemojex.local.telegram.world import Budgets
 from tests.local.telegram.conftest import client
 
 
@@ -24,6 +24,9 @@ class Clock:
 
     def __call__(self) -> float:
         return self.at
+
+    async def sleep(self, seconds: float) -> None:
+        self.at += seconds
 
 
 @pytest.fixture
@@ -93,9 +96,63 @@ async def test_answers_to_buttons_and_reactions_cost_nothing(tg: LocalTelegram, 
     assert [request.status for request in tg.requests[1:]] == [200] * 10
 
 
-def test_thirty_a_second_in_all_are_taken(clock: Clock) -> None:
-    # given
+async def test_pins_count_in_the_group_budget(tg: LocalTelegram, bot: telegram.Bot) -> None:
+    fruit = tg.group("Fruit", known=True)
+    fruit.promote_bot()
+    for number in range(10):
+        await (await bot.send_message(fruit.id, f"{number}")).pin()
+
+    with pytest.raises(RetryAfter):
+        await bot.send_message(fruit.id, "21st")
+    assert tg.chat_violations == 1
+
+
+async def test_short_flood_waits_are_held_and_long_ones_refused(clock: Clock, tg: LocalTelegram) -> None:
+    options = Options(budgets=True, hold_floods=True, clock=clock, sleep=clock.sleep)
+    async with LocalTelegram(options=options) as holding, client(holding) as bot:
+        fruit, started = holding.group("Fruit", known=True), clock.at
+        for number in range(20):
+            await bot.send_message(fruit.id, f"{number}")
+
+        clock.at = started + 51
+        with pytest.raises(RetryAfter):
+            await bot.send_message(fruit.id, "9 s early")
+        clock.at = started + 52
+        await bot.send_message(fruit.id, "8 s early")
+
+    assert fruit.inbox[-1].text == "8 s early"
+    assert fruit.inbox[-1].at.timestamp() == started + 60
+
+
+async def test_a_request_takes_effect_halfway_through_its_round_trip(clock: Clock) -> None:
+    options = Options(latency_s=0.5, clock=clock, sleep=clock.sleep)
+    async with LocalTelegram(options=options) as distant, client(distant) as bot:
+        ada, started = distant.person("Ada", known=True), clock.at
+        await bot.send_message(ada.id, "hello")
+
+    assert (ada.inbox[0].at.timestamp(), clock.at) == (started + 0.25, started + 0.5)
+
+
+async def test_the_global_limit_spares_callback_answers(clock: Clock, tg: LocalTelegram) -> None:
+    keyboard = telegram.InlineKeyboardMarkup([[telegram.InlineKeyboardButton("Go", callback_data="go")]])
+    async with LocalTelegram(options=Options(global_limit=1, clock=clock)) as capped, client(capped) as bot:
+        ada, bo = capped.person("Ada", known=True), capped.person("Bo", known=True)
+        board = await bot.send_message(ada.id, "board", reply_markup=keyboard)
+
+        with pytest.raises(RetryAfter):
+            await bot.send_message(bo.id, "over the limit")
+        assert await bot.answer_callback_query(await ada.press(board.message_id, "go"))
+    assert capped.chat_violations == 0
+
+
+def test_there_is_no_global_limit_by_default(clock: Clock) -> None:
     budgets = Budgets(clock)
+    assert all(_taken(budgets, chat_id) for chat_id in range(1, 500))
+
+
+def test_the_global_limit_counts_all_chats(clock: Clock) -> None:
+    # given
+    budgets = Budgets(clock, global_limit=30)
 
     # when
     taken = [_taken(budgets, chat_id) for chat_id in range(1, 61)]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
@@ -96,6 +97,30 @@ async def test_a_lost_answer_leaves_the_message_sent(
     lost = tg.requests[-1]
     assert (lost.status, lost.fault) == (0, "lose")
     assert lost.reply is not None
+
+
+async def test_a_5xx_after_delivery_leaves_the_message_sent(
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot
+) -> None:
+    tg.fail_after_delivery("sendMessage")
+    with pytest.raises(NetworkError):
+        await bot.send_message(ada.id, "delivered")
+    assert [event.text for event in ada.inbox] == ["delivered"]
+    assert (tg.requests[-1].status, tg.requests[-1].fault) == (504, "fail_after")
+
+
+async def test_a_held_request_is_sent_after_the_client_timed_out(
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot
+) -> None:
+    over = asyncio.Event()
+    tg.world.options = replace(tg.world.options, sleep=lambda seconds: over.wait())
+    tg.hold(8, "sendMessage")
+    with pytest.raises(TimedOut):
+        await bot.send_message(ada.id, "held", read_timeout=0.05)
+    await bot.get_me()
+    assert ada.inbox == []
+    over.set()
+    await ada.heard("held")
 
 
 async def test_a_dropped_request_leaves_nothing(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:

@@ -47,8 +47,18 @@ async def test_one_chat_may_have_a_menu_button_of_its_own(
     assert await bot.get_chat_menu_button() == MenuButtonDefault()
     with pytest.raises(BadRequest, match="Chat not found"):
         await bot.set_chat_menu_button(fruit.id)
-    with pytest.raises(BadRequest, match='does not model menu buttons of type "web_app"'):
-        await bot.set_chat_menu_button(menu_button=MenuButtonWebApp("x", WebAppInfo("https://x.org")))
+
+
+async def test_the_bot_reads_what_was_set_in_botfather(tg: LocalTelegram, bot: telegram.Bot) -> None:
+    tg.set_description("Long")
+    tg.set_description("Short", short=True)
+    tg.set_menu_button("Shop", "https://example.org")
+
+    assert (await bot.get_my_description()).description == "Long"
+    assert (await bot.get_my_short_description()).short_description == "Short"
+    assert await bot.get_chat_menu_button() == MenuButtonWebApp("Shop", WebAppInfo("https://example.org"))
+    with pytest.raises(BadRequest, match=r"(?i)https"):
+        await bot.set_chat_menu_button(menu_button=MenuButtonWebApp("x", WebAppInfo("http://example.org")))
 
 
 async def test_the_commands_of_one_chat_need_its_id(ada: Person, bot: telegram.Bot, call: Call) -> None:

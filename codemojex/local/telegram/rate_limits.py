@@ -1,0 +1,99 @@
+"""Telegram's rate limits: one per chat and, optionally, one for the whole bot."""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from collections.abc import Callable
+
+from codemojex.local.telegram.refusals import Refusal, too_many
+
+LONGEST_HOLD_S = 8
+"""The Bot API server waits out this many seconds of flood waits per request before it returns 429."""
+
+_PRIVATE_BURST = 3
+_GROUP_MOST, _GROUP_WINDOW_S = 20, 60.0
+# Allows for jitter: requests are counted on arrival, not when they were sent.
+_SLACK = 0.5
+
+
+class _Bucket:
+    """A token bucket: ``burst`` at once, then ``rate`` a second."""
+
+    def __init__(self, rate: float, burst: int, now: float) -> None:
+        self._rate, self._burst = rate, burst
+        self._level, self._at = float(burst), now
+
+    def wait_s(self, now: float) -> float:
+        """Return the time until one more request fits, or 0."""
+        self._level = min(self._burst, self._level + (now - self._at) * self._rate)
+        self._at = now
+        return 0.0 if self._level >= 1 - _SLACK else (1 - self._level) / self._rate
+
+    def take(self, now: float) -> None:
+        self._level -= 1
+
+
+class _Window:
+    """A sliding window: at most ``most`` requests in any ``seconds``."""
+
+    def __init__(self, most: int, seconds: float) -> None:
+        self._seconds = seconds
+        self._times: deque[float] = deque(maxlen=most)
+
+    def wait_s(self, now: float) -> float:
+        """Return the time until one more request fits, or 0."""
+        full = len(self._times) == self._times.maxlen
+        return max(0.0, self._times[0] + self._seconds - _SLACK - now) if full else 0.0
+
+    def take(self, now: float) -> None:
+        self._times.append(now)
+
+
+class Budgets:
+    """Counts messages, edits and pins. A refused request uses no budget.
+
+    Args:
+        per_chat: allow 1 a second in a private chat, in bursts of 3, and 20 a minute in a group.
+        global_limit: requests a second across all chats; 0 means no limit.
+
+    Attributes:
+        chat_violations: how many requests exceeded their chat's limit.
+    """
+
+    def __init__(self, clock: Callable[[], float], *, per_chat: bool = True, global_limit: int = 0) -> None:
+        self._clock = clock
+        self._per_chat = per_chat
+        self._global = _Bucket(global_limit, global_limit, clock()) if global_limit else None
+        self._chats: dict[int, _Bucket | _Window] = {}
+        self.chat_violations = 0
+
+    def spend(self, chat_id: int) -> None:
+        """Count one request to this chat. Groups have negative ids.
+
+        Raises:
+            Refusal: 429 with ``retry_after`` in whole seconds.
+        """
+        now = self._clock()
+        chat = self._of(chat_id, now) if self._per_chat else None
+        if chat is not None and (wait_s := chat.wait_s(now)):
+            self.chat_violations += 1
+            raise _flood_wait(wait_s)
+        if self._global is not None:
+            if wait_s := self._global.wait_s(now):
+                raise _flood_wait(wait_s)
+            self._global.take(now)
+        if chat is not None:
+            chat.take(now)
+
+    def _of(self, chat_id: int, now: float) -> _Bucket | _Window:
+        found = self._chats.get(chat_id)
+        if found is None:
+            grouped = chat_id < 0
+            found = _Window(_GROUP_MOST, _GROUP_WINDOW_S) if grouped else _Bucket(1.0, _PRIVATE_BURST, now)
+            self._chats[chat_id] = found
+        return found
+
+
+def _flood_wait(wait_s: float) -> Refusal:
+    return too_many(max(1, math.ceil(wait_s)))
