@@ -165,6 +165,7 @@ members = Table(
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("joined_at", UtcDateTime, nullable=False),
     Column("left_at", UtcDateTime),
+    Column("active_at", UtcDateTime),  # when they last opened the room or started a game in it
     Index(
         "uq_members_present",
         "player_id",
@@ -201,6 +202,8 @@ games = Table(
     Column("challenge_id", RowId),
     # Of a group: the game that follows it, in the words of `/new`; null: nobody has asked for one.
     Column("next", String(64)),
+    # The challenge game that this one answers; see play/rooms/rivalries.py. Retention keeps that game.
+    Column("rematch_of", RowId),
     # One open game per room, whoever opens it and from however many processes.
     Index(
         "uq_games_open_room",
@@ -629,6 +632,7 @@ _partial("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.text)
 _partial("ix_players_banned", players.c.id, "banned_at IS NOT NULL")
 _partial("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
 _partial("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")
+_partial("ix_games_rematch_of", games.c.rematch_of, "rematch_of IS NOT NULL")
 _partial("ix_games_clock", games.c.closes_at, "state = 'open' AND closes_at IS NOT NULL")
 # Neither the queue's mark nor the score is in any index: PostgreSQL would write the row into all of them anew.
 _partial("ix_guesses_waiting", guesses.c.id, "told_at IS NULL AND dropped_at IS NULL")

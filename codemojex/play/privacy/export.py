@@ -157,7 +157,7 @@ _GUESSES = (
     .join(games, games.c.id == guesses.c.game_id)
 )
 _GAMES = select(games.c.id, games.c.mode, games.c.level, games.c.theme, games.c.opened_at).add_columns(
-    games.c.closed_at, games.c.closed_reason
+    games.c.closed_at, games.c.closed_reason, games.c.challenge_id, games.c.rematch_of
 )
 
 
@@ -218,7 +218,7 @@ _SUBJECTS = (
         "rooms",
         [members.c.room_id],
         _simply(
-            select(rooms.c.code, members.c.joined_at, members.c.left_at).join(
+            select(rooms.c.code, members.c.joined_at, members.c.left_at, members.c.active_at).join(
                 rooms, rooms.c.id == members.c.room_id
             ),
             members.c.player_id,
