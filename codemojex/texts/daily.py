@@ -172,6 +172,11 @@ def streak(language: Language, days: int, best: int) -> Html:
     return Html(f"{now} {language.say('daily-best-streak', best)}") if best > days else now
 
 
+def pending(language: Language, moved: int | None) -> list[Html]:
+    """Return the line of `/stats` about the rating change of an unsettled daily, if there is one."""
+    return [language.say("daily-pending", change=f"{moved:+}".replace("-", "−"))] if moved else []
+
+
 def shapes(guesses: Sequence[Sequence[int]], places: int) -> list[Html]:
     """A row for each guess."""
     return [Html(peg_row(exact, elsewhere, places)) for exact, elsewhere in guesses]

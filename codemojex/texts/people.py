@@ -40,7 +40,11 @@ class PeopleTexts(Topic):
         going = [daily.streak(self._language, streak.days, streak.best)] if streak.best else []
         if not (view.games or view.together or view.totals.games):
             return rows(head, self._say("stats-none"), *going)
-        said = [*self._rating(view), *self._cracked(view)]
+        said = [
+            *self._rating(view),
+            *daily.pending(self._language, view.pending_rating),
+            *self._cracked(view),
+        ]
         if view.together:
             said.append(self._say("stats-together", view.together, first=view.first))
         shown = _chosen(view, level)

@@ -46,14 +46,14 @@ def statistics(ctx: Context) -> StatsView:
 def history(ctx: Context, page: int = 1) -> History:
     """Return a page of the player's finished games. ``page`` is clamped to the range 1 to 1,000."""
     page = max(1, min(page, _LAST_PAGE))
-    games, more = stats.history(ctx.tx, ctx.player().id, page)
+    games, more = stats.history(ctx.tx, ctx.player().id, page, private=ctx.actor.private)
     return History(games, page, more)
 
 
 @action()
 def replay(ctx: Context, game_id: int) -> tuple[GameView, list[FeedLine]] | None:
     """Return a game that the player has finished, with their guesses; None for any other game."""
-    return stats.replay(ctx.tx, ctx.player().id, game_id)
+    return stats.replay(ctx.tx, ctx.player().id, game_id, private=ctx.actor.private)
 
 
 @action()

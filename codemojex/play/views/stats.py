@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
+from functools import reduce
 
 from sqlalchemy import Connection, bindparam, func, or_, select, union_all
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import PROVISIONAL
-from codemojex.play.daily import streaks
+from codemojex.game.rating import PROVISIONAL, START
+from codemojex.play.daily import daily, streaks, unsettled
 from codemojex.play.daily.streaks import Streak
+from codemojex.play.daily.unsettled import UnsettledDaily
 from codemojex.play.results import trend
 from codemojex.play.results.periods import EVER, EVERYBODY
 from codemojex.play.rooms import games as games_
@@ -61,10 +64,11 @@ class LevelStats:
 
 @dataclass(frozen=True, slots=True)
 class StatsView:
-    """A person's games that are over.
+    """The games that a player has finished, including a daily that is still open for others.
 
     Attributes:
         rating: None before the first game that counts.
+        pending_rating: the change that such a daily is expected to make when its day ends; None without one.
         trend: by how much the last ten of them moved it.
         levels: those that were played, the easiest first.
         together, first: games in groups, and how many of these they were the first to crack.
@@ -77,6 +81,7 @@ class StatsView:
     first: int = 0
     streak: Streak = field(default_factory=lambda: Streak(0, 0))
     totals: Totals = field(default_factory=Totals)
+    pending_rating: int | None = None
 
     @property
     def games(self) -> int:
@@ -116,7 +121,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
             cracked[row.guesses] = cracked.get(row.guesses, 0) + row.games
         else:
             missed.append(row.games)
-    return StatsView(
+    view = StatsView(
         rating=next((row.rating for row in played if row.scope == EVERYBODY), None),
         trend=trend.of(tx, player_id),
         levels=tuple(
@@ -127,6 +132,29 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         streak=streaks.of(tx, player_id, today),
         totals=Totals(*tx.execute(_TOTALS, who).one_or_none() or ()),
     )
+    if dailies := unsettled.of(tx, player_id):
+        view = replace(
+            view, pending_rating=unsettled.rating_change(dailies, view.rating or START, view.games)
+        )
+    return reduce(_with_daily, dailies, view)
+
+
+def _with_daily(view: StatsView, each: UnsettledDaily) -> StatsView:
+    """Add a daily to the statistics, as its settlement will."""
+    place, old = each.place, view.totals
+    levels = {stats.level: stats for stats in view.levels}
+    before = levels.get(each.level, LevelStats(each.level, {}, 0))
+    cracked = Counter(before.cracked) + Counter({place.guesses: int(place.cracked)})
+    levels[each.level] = LevelStats(each.level, dict(cracked), before.missed + (not place.cracked))
+    totals = replace(
+        old,
+        games=old.games + 1,
+        cracks=old.cracks + place.cracked,
+        guesses=old.guesses + place.guesses,
+        points=old.points + place.net,
+        best=max(old.best, place.net),
+    )
+    return replace(view, levels=tuple(levels[level] for level in Level if level in levels), totals=totals)
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,24 +183,56 @@ class PlayedGame:
 PAGE = 6
 
 
-def history(tx: Connection, player_id: int, page: int) -> tuple[list[PlayedGame], bool]:
+def history(
+    tx: Connection, player_id: int, page: int, *, private: bool = False
+) -> tuple[list[PlayedGame], bool]:
     """The games of a person, the last first, and whether there are earlier ones.
 
     Args:
         page: from 1, of `PAGE` games each.
+        private: only the player sees the list, so its first page also has their unsettled dailies.
     """
     about = {"player": player_id, "most": PAGE + 1, "before": PAGE * (page - 1)}
     rows = tx.execute(_HISTORY, about).all()
-    return [_played(row) for row in rows[:PAGE]], len(rows) > PAGE
+    found = [_played(row) for row in rows[:PAGE]]
+    if private and page == 1:
+        found += map(_played_daily, unsettled.of(tx, player_id))
+        found.sort(key=lambda game: game.closed_at, reverse=True)
+    return found, len(rows) > PAGE
+
+
+def _played_daily(each: UnsettledDaily) -> PlayedGame:
+    return PlayedGame(
+        game_id=each.game_id,
+        level=each.level,
+        mode=each.mode,
+        guesses=each.place.guesses,
+        of=each.limit,
+        cracked=each.place.cracked,
+        won=False,
+        moved=None,
+        closed_at=each.finished_at,
+        day=each.day,
+    )
 
 
 def _played(row: AnyRow) -> PlayedGame:
     return PlayedGame(**{**row._mapping, "level": Level(row.level), "mode": Mode(row.mode)})
 
 
-def replay(tx: Connection, player_id: int, game_id: int) -> tuple[GameView, list[FeedLine]] | None:
-    """A game that a person has ended, with its code and their guesses; None where they have not."""
+def replay(
+    tx: Connection, player_id: int, game_id: int, *, private: bool = False
+) -> tuple[GameView, list[FeedLine]] | None:
+    """Return a game that the player has finished, with its code and their guesses; None for any other game.
+
+    Args:
+        private: only the player sees it, so it may be a daily that is still open for others.
+    """
     game = games_.game(tx, game_id)
+    if game is not None and game.open and private:
+        day = next((each.day for each in unsettled.of(tx, player_id) if each.game_id == game_id), None)
+        if day is not None and (solved := daily.solved(tx, player_id, day)) is not None:
+            return replace(game, secret=tuple(solved.code)), told_guesses(tx, game, player_id)
     theirs = finishes.c.game_id == game_id, finishes.c.player_id == player_id
     if game is None or tx.execute(select(finishes.c.game_id).where(*theirs)).first() is None:
         return None

@@ -5,6 +5,7 @@ from __future__ import annotations
 from codemojex.game.keyboards import Level
 from codemojex.play.daily.reminders import Reminder
 from codemojex.play.views.posts import DayResult, Entrant, PostView
+from codemojex.play.views.stats import StatsView, Totals
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.texts import makers
@@ -21,6 +22,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.notice("daily_done", makers.finished(next_at=None, better_than=None, kept=False)),
         texts.notice("daily_done", makers.finished(now=makers.finished()["next_at"] - 61)),
         *(texts.notice("daily_done", {"number": n, "streak": 1, "best_streak": 1}) for n in (None, 1)),
+        texts.stats(StatsView(totals=Totals(games=1), pending_rating=-12)),
         texts.notice("remind_ask", {"at": 1_800_000_000}),
         *(
             texts.notice("reminder", {"streak": n, "now": 0, "ends_at": 60 * 90, "last": bool(n)})

@@ -25,6 +25,7 @@ daily-best-streak =
         [1] Your best: one day.
        *[other] Your best: { $n } days.
     }
+daily-pending = 📅 Daily puzzle: about { $change } to your rating when the day ends
 daily-already = You've had today's puzzle. How it went comes in a moment.
 daily-left = 📅 You left today's puzzle: your next guesses are for your other games. /daily goes on with it.
 in-daily = 📅 You are in today's puzzle, and your guesses go there until you have finished it. /leave brings them to your room's game.

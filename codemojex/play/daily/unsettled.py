@@ -1,0 +1,72 @@
+"""Dailies that a player has finished but that are still open for others.
+
+Results and ratings are written when the day ends. A player's own statistics include these games at once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import datetime
+
+from sqlalchemy import Connection, bindparam, select
+
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.game.rating import Attempt, Puzzle, change
+from codemojex.play.results.standings import Place, among
+from codemojex.store.predicates import IS_OPEN
+from codemojex.store.schema import days, games, rooms
+
+_MOST = 7  # more than two dailies are open only while the sweeper is down
+
+
+@dataclass(frozen=True, slots=True)
+class UnsettledDaily:
+    """One player's finished daily."""
+
+    game_id: int
+    day: str
+    level: Level
+    mode: Mode
+    limit: int
+    finished_at: datetime
+    place: Place
+
+
+def of(tx: Connection, player_id: int) -> list[UnsettledDaily]:
+    """Return a player's unsettled dailies, oldest first."""
+    rows = tx.execute(_UNSETTLED, {"player": player_id}).all()
+    tables = among(tx, [row.id for row in rows], [player_id], ()) if rows else {}
+    return [
+        UnsettledDaily(row.id, row.day, Level(row.level), Mode(row.mode), row.guess_limit, row.at, place)
+        for row in rows
+        if row.id in tables and (place := tables[row.id].of(player_id)) is not None
+    ]
+
+
+def rating_change(dailies: Iterable[UnsettledDaily], rating: int, rated_games: int) -> int:
+    """Return how these dailies will move a rating, unless another game moves it first."""
+    moved = 0
+    for count, each in enumerate(dailies, rated_games):
+        puzzle = Puzzle(each.level.places, each.level.size, each.limit, each.mode)
+        attempt = Attempt(each.place.guesses + each.place.hints, each.place.cracked)
+        moved += change(rating + moved, count, puzzle, attempt) or 0
+    return moved
+
+
+_latest = (
+    select(days.c.day, days.c.finished_at)
+    .where(days.c.player_id == bindparam("player"))
+    .order_by(days.c.day.desc())
+    .limit(_MOST)
+    .subquery()
+)
+_UNSETTLED = (
+    select(games.c.id, games.c.level, games.c.mode, games.c.guess_limit)
+    .add_columns(_latest.c.day, _latest.c.finished_at.label("at"))
+    .join_from(_latest, rooms, rooms.c.day == _latest.c.day)
+    .join(games, games.c.room_id == rooms.c.id)
+    .where(games.c.state == IS_OPEN)
+    .order_by(_latest.c.day)
+)

@@ -1,0 +1,57 @@
+"""A finished daily is in the player's statistics at once, and is counted only once when its day ends."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+import pytest
+
+from codemojex.play.views import stats
+from tests.flows.test_daily import begins, misses
+
+pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
+
+
+async def _stats(game, seat):
+    return await game.app.store.read(lambda tx: stats.stats(tx, seat.id, "2026-12-01"))
+
+
+@pytest.mark.parametrize("cracks", [True, False])
+async def test_stats_count_a_finished_daily_before_and_after_settlement(game, cracks):
+    # given
+    first, ada = await begins(game, "Bo"), await begins(game, "Ada")
+    played = game.games[0]
+    await first.guesses(played.secret)
+    await ada.says("/hint")
+    await ada.guesses(*misses(played, 9))
+    unfinished = await _stats(game, ada)
+
+    # when
+    await ada.guesses(played.secret if cracks else misses(played, 10)[-1])
+    before = await _stats(game, ada)
+    await game.pass_time(hours=13)
+    after = await _stats(game, ada)
+
+    # then
+    assert (unfinished.games, unfinished.pending_rating) == (0, None)
+    assert (before.games, before.cracked) == (1, cracks)
+    assert (before.levels, before.totals) == (after.levels, after.totals)
+    assert (after.rating, after.pending_rating) == (1500 + before.pending_rating, None)
+
+
+async def test_history_shows_an_open_daily_only_in_private(game):
+    # given
+    group = await game.group("Fruit", "Ada")
+    ada = group.ada.alone
+    await ada.says("/daily")
+    played = game.games[0]
+    await ada.guesses(played.secret)
+
+    # when
+    await ada.says("/stats games")
+    await ada.presses("▶ 1")
+    await group.ada.says("/stats games", f"/stats game {played.id}")
+
+    # then
+    assert played.secret in ada.last
+    assert not any(played.secret in text for text in group.texts)
