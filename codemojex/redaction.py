@@ -68,6 +68,8 @@ def secrets_of(settings: Settings) -> list[str]:
         settings.console_token,
     )
     found = [secret.get_secret_value().strip() for secret in given if secret is not None]
-    for url in (settings.database_url, settings.redis_url, settings.telegram_api_url, settings.webhook_url):
+    urls = [settings.database_url, settings.redis_url, settings.telegram_api_url, settings.webhook_url]
+    urls += [url if "://" in url else f"http://{url}" for url in settings.proxy_urls]
+    for url in urls:
         found += [password for form in _PASSWORDS for password in form.findall(url or "")]
     return found

@@ -20,6 +20,7 @@ from pydantic import (
     AfterValidator,
     BeforeValidator,
     Field,
+    PrivateAttr,
     SecretStr,
     ValidationError,
     ValidationInfo,
@@ -30,6 +31,7 @@ from pydantic_core import ErrorDetails, PydanticUseDefault
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
 from codemojex.env_file import EnvFile, EnvFileError
+from codemojex.proxy import STANDARD_NAMES, Proxy, standard_variables, variable_for
 from codemojex.setting_sources import current_file, find_sources
 from codemojex.setting_sources import settings_file as settings_file
 
@@ -97,6 +99,12 @@ def _is_web_root(value: str) -> str:
         raise ValueError(
             "@ / ? # [ and ] in a user name or password must be percent-encoded, as in %40 for @"
         )
+    return value
+
+
+def _is_proxy(value: str | None) -> str | None:
+    if value is not None:
+        Proxy.parse(value)
     return value
 
 
@@ -174,6 +182,7 @@ class Settings(BaseSettings):
                 current_file() if _env_file is ... else EnvFile.read(Path(_env_file)) if _env_file else None
             )
             sources = find_sources([name for name in NAMES if name.lower() not in overrides], file)
+            proxy_variables = standard_variables(file)
         except EnvFileError as error:
             raise BadSettings(str(error)) from None
         values = {name.lower(): source.value for name, source in sources.items() if source.value}
@@ -182,6 +191,7 @@ class Settings(BaseSettings):
         except ValidationError as error:
             lines = {name: file.locate(name) for name, source in sources.items() if file and source.line}
             raise BadSettings("\n".join(_describe(each, lines) for each in error.errors())) from None
+        self._proxy_variables = proxy_variables
 
     @classmethod
     def settings_customise_sources(
@@ -195,10 +205,13 @@ class Settings(BaseSettings):
         """Use only the values that `__init__` collected."""
         return (init_settings,)
 
+    _proxy_variables: dict[str, str] = PrivateAttr(default_factory=dict)
+
     telegram_token: SecretStr | None = None
     telegram_api_url: Annotated[str, BeforeValidator(_no_slash), AfterValidator(_is_web_root)] = (
         "https://api.telegram.org"
     )
+    telegram_proxy: Annotated[str | None, AfterValidator(_is_proxy)] = None
     database_url: Annotated[str | None, AfterValidator(_has_usable_path)] = None
     redis_url: str | None = None
     codemojex_home: Annotated[Path, AfterValidator(_is_folder_name)] = Path("~/.local/share/codemojex")
@@ -310,6 +323,26 @@ class Settings(BaseSettings):
         """DATABASE_URL, or the SQLite file in the home folder."""
         return self.database_url or f"sqlite:///{self.home / 'codemojex.sqlite3'}"
 
+    @property
+    def proxy_urls(self) -> list[str]:
+        """Every configured proxy URL, used or not. They may contain passwords."""
+        standard = [url for name, url in self._proxy_variables.items() if name != "NO_PROXY"]
+        return [self.telegram_proxy, *standard] if self.telegram_proxy else standard
+
+    def proxy(self) -> Proxy | None:
+        """Return the proxy for the Bot API: TELEGRAM_PROXY, else the standard variable that applies.
+
+        Raises:
+            BadSettings: that variable is invalid.
+        """
+        if self.telegram_proxy is not None:
+            return Proxy.parse(self.telegram_proxy)
+        name = variable_for(self.telegram_api_url, self._proxy_variables)
+        try:
+            return None if name is None else Proxy.parse(self._proxy_variables[name])
+        except ValueError as error:
+            raise BadSettings(f"{name}: {error}. Correct it, or override it with TELEGRAM_PROXY.") from None
+
     def token(self) -> str:
         """Return the bot token.
 
@@ -362,8 +395,9 @@ def unread_names() -> list[UnknownName]:
     """Return the unknown names that have a value in the settings file. A bare word could be a pasted secret."""
     file = current_file()
     entries = file.entries.items() if file else ()
+    known = {*NAMES, *STANDARD_NAMES}
     return [
-        UnknownName(entry.name, _meant(name)) for name, entry in entries if name not in NAMES and entry.value
+        UnknownName(entry.name, _meant(name)) for name, entry in entries if name not in known and entry.value
     ]
 
 

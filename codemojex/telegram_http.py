@@ -11,10 +11,8 @@ import os
 import socket
 import ssl
 from datetime import timedelta
-from functools import cache
 from typing import Any
-from urllib.parse import urlsplit
-from urllib.request import getproxies, proxy_bypass
+from urllib.parse import quote, urlsplit
 
 import aiohttp
 import orjson
@@ -23,12 +21,13 @@ from telegram.error import InvalidToken, NetworkError, RetryAfter, TelegramError
 from telegram.request import BaseRequest, RequestData
 
 from codemojex.background.retry import Retry
+from codemojex.proxy import Proxy
 
-# What proves that nothing of a request has left this machine.
+# These errors prove that the request was not sent.
 NO_CONNECTION = (
     aiohttp.ClientConnectorError,
     aiohttp.ConnectionTimeoutError,
-    aiohttp.ClientProxyConnectionError,
+    aiohttp.ClientHttpProxyError,
 )
 
 RESPONSE_BYTES = 64 << 20
@@ -67,9 +66,11 @@ class Calls(BaseRequest):
 
     Args:
         connect_s, read_s: seconds to a connection and to each part of an answer, where a call names none.
+        proxy: None to connect directly.
     """
 
-    def __init__(self, *, connect_s: float = 5.0, read_s: float = 5.0) -> None:
+    def __init__(self, *, connect_s: float = 5.0, read_s: float = 5.0, proxy: Proxy | None = None) -> None:
+        self._proxy = proxy
         self._connect_s = connect_s
         self._read_s = read_s
         self._session: aiohttp.ClientSession | None = None
@@ -82,9 +83,9 @@ class Calls(BaseRequest):
     async def initialize(self) -> None:
         """Be ready; nothing is connected yet."""
         if self._session is None:
-            connector = aiohttp.TCPConnector(limit=0, keepalive_timeout=_KEPT_S)
             self._session = aiohttp.ClientSession(
-                connector=connector,
+                connector=_connector(self._proxy, limit=0, keepalive_timeout=_KEPT_S),
+                proxy=_http_proxy_url(self._proxy),
                 headers={"User-Agent": self.USER_AGENT},
                 cookie_jar=aiohttp.DummyCookieJar(),
             )
@@ -131,21 +132,24 @@ class Calls(BaseRequest):
                 headers=headers,
                 timeout=timeout,
                 allow_redirects=False,
-                proxy=_proxy(*url.split("/", 3)[:3]),
             ) as answer:
                 status, payload = answer.status, await _bounded_body(answer, url)
         except TimeoutError as error:
-            raise TimedOut(_why(error, url)) from error
+            raise TimedOut(f"{_cause(error)} at {self._route(url)}") from error
         except (aiohttp.ClientError, OSError) as error:
-            raise NetworkError(_why(error, url)) from error
+            raise NetworkError(f"{_cause(error)} at {self._route(url)}") from error
         found = _Answer(payload)
         try:
             found.said = _read(payload)
         except (ValueError, RecursionError):
             found.said = {}
         if not _is_of_telegram(status, found.said):
-            raise NotTelegram(f"HTTP {status} from {_host(url)} is not a Bot API response")
+            raise NotTelegram(f"HTTP {status} from {self._route(url)} is not a Bot API response")
         return status, found
+
+    def _route(self, url: str) -> str:
+        """Name the host and the proxy for an error message, without the token or any password."""
+        return _host(url) if self._proxy is None else f"{_host(url)} through the proxy {self._proxy}"
 
     @staticmethod
     def parse_json_payload(payload: bytes) -> dict[str, Any]:
@@ -179,16 +183,14 @@ def trouble(error: Exception) -> str:
     return said[:_LONGEST] if said.startswith(kind) else f"{kind}: {said[:_LONGEST]}" if said else kind
 
 
-def _why(error: Exception, url: str) -> str:
-    """The cause and the host. Not the error's own text: some quote the address, which has the token in it."""
-    return f"{_cause(error)} at {_host(url)}"
-
-
 def _host(url: str) -> str:
     return urlsplit(url).netloc.rpartition("@")[2]
 
 
 def _cause(error: Exception) -> str:
+    """Describe a failure without the error's own text, which may quote the URL and so the token."""
+    if isinstance(error, aiohttp.ClientHttpProxyError):
+        return f"the proxy answered HTTP {error.status}"
     system = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
     if isinstance(system, ssl.SSLError):
         return f"TLS: {system.reason or type(system).__name__}"
@@ -196,14 +198,26 @@ def _cause(error: Exception) -> str:
         return str(system.strerror)
     if isinstance(system, OSError) and system.errno:
         return os.strerror(system.errno)
+    if isinstance(error, aiohttp.ClientProxyConnectionError) and error.strerror:
+        return error.strerror
     return type(error).__name__
 
 
-@cache
-def _proxy(scheme: str, _: str, host: str) -> str | None:
-    """The proxy that the environment names for a host; looked up once, where aiohttp would do so each time."""
-    found = getproxies().get(scheme.rstrip(":"))
-    return None if found is None or proxy_bypass(host) else found
+def _connector(proxy: Proxy | None, **options: Any) -> aiohttp.TCPConnector:
+    if proxy is None or not proxy.is_socks:
+        return aiohttp.TCPConnector(**options)
+    from codemojex.socks_connector import SocksConnector
+
+    return SocksConnector(proxy, **options)
+
+
+def _http_proxy_url(proxy: Proxy | None) -> str | None:
+    if proxy is None or proxy.is_socks:
+        return None
+    if not proxy.username and not proxy.password:
+        return str(proxy)
+    credentials = f"{quote(proxy.username, safe='')}:{quote(proxy.password, safe='')}"
+    return str(proxy).replace("://", f"://{credentials}@")
 
 
 def _seconds(given: Any, default: float) -> float | None:

@@ -25,6 +25,7 @@ from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
+from codemojex.proxy import Proxy
 from codemojex.store.engine import StoreDown
 from codemojex.telegram_http import Calls, pause_s, trouble
 
@@ -37,10 +38,10 @@ ALLOWED_UPDATES = ("message", "edited_message", "callback_query", "inline_query"
 class UpdateSource:
     """The `getUpdates` client of one bot."""
 
-    def __init__(self, api_url: str, token: str, *, poll_s: int = 25) -> None:
+    def __init__(self, api_url: str, token: str, *, poll_s: int = 25, proxy: Proxy | None = None) -> None:
         self._url = f"{api_url}/bot{token}"
         self._poll_s = poll_s
-        self._request = Calls()
+        self._request = Calls(proxy=proxy)
 
     async def open(self) -> None:
         """Initialize the HTTP client, without sending anything."""

@@ -50,5 +50,5 @@ def ask_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) ->
         raise BadSettings(f"{trouble(error)}. Try again after that.") from None
     except TelegramError as error:
         raise BadSettings(
-            f"Cannot reach Telegram: {trouble(error)}. Check the network, or TELEGRAM_API_URL."
+            f"Cannot reach Telegram: {trouble(error)}. Check the network, TELEGRAM_PROXY and TELEGRAM_API_URL."
         ) from None

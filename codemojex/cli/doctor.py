@@ -189,14 +189,17 @@ async def _telegram(settings: Settings) -> list[Finding]:
         settings.token()
     except BadSettings as error:
         return [Finding("telegram", Level.NOTE, "no token: only `codemojex play` works", str(error))]
-    bot = connections.make_bot(settings)
+    try:
+        bot = connections.make_bot(settings)
+    except BadSettings as error:
+        return [Finding("telegram", Level.FAILED, "the proxy setting is invalid", str(error))]
     try:
         return await _of_bot(bot, settings)
     except InvalidToken:
         cure = "ask @BotFather for the current token"
         return [Finding("telegram", Level.FAILED, "Telegram rejects the token", cure)]
     except TelegramError as error:
-        cure = "check the network and TELEGRAM_API_URL, and try again"
+        cure = "check the network, TELEGRAM_PROXY and TELEGRAM_API_URL, and try again"
         return [Finding("telegram", Level.FAILED, f"no response: {trouble(error)}", cure)]
     finally:
         await bot.shutdown()
@@ -204,8 +207,9 @@ async def _telegram(settings: Settings) -> list[Finding]:
 
 async def _of_bot(bot: Bot, settings: Settings) -> list[Finding]:
     await bot.initialize()
+    route = f" through the proxy {proxy}" if (proxy := settings.proxy()) else ""
     return [
-        Finding("telegram", Level.OK, f"@{bot.username}"),
+        Finding("telegram", Level.OK, f"@{bot.username}{route}"),
         privacy_finding(bot.bot.can_read_all_group_messages),
         inline_finding(bot.bot.supports_inline_queries),
         webhook_finding(settings, await bot.get_webhook_info()),

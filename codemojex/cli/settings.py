@@ -12,6 +12,7 @@ from codemojex.cli import echo
 from codemojex.cli.common import load_settings
 from codemojex.cli.output import show_json, show_table
 from codemojex.cli.redaction import HIDDEN, redact_url
+from codemojex.proxy import Proxy
 from codemojex.setting_sources import current_file, find_sources
 from codemojex.settings import NAMES, Settings, read_settings, settings_file
 
@@ -53,6 +54,8 @@ def _show_effective(loaded: Settings, as_json: bool) -> None:
 def _redact(name: str, value: object) -> object:
     if isinstance(value, SecretStr):
         return HIDDEN
+    if name == "TELEGRAM_PROXY" and isinstance(value, str):
+        return str(Proxy.parse(value))
     if isinstance(value, str) and (name.endswith("_URL") or "://" in value):
         # A webhook's path is meant to be unguessable, and a Bot API path may contain the token.
         return redact_url(value, secret_path=name not in ("DATABASE_URL", "REDIS_URL"))

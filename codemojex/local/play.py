@@ -151,6 +151,7 @@ async def play_here(options: PlayOptions) -> int:
                 codemojex_home=home,
                 telegram_token=SecretStr(telegram.token),
                 telegram_api_url=telegram.url,
+                telegram_proxy=None,
                 webhook_url=None,
                 guesses_per_second=0,  # one person at one keyboard floods nobody
                 acts_per_second=0,

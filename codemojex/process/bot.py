@@ -91,7 +91,7 @@ async def _source(stack: contextlib.AsyncExitStack, settings: Settings) -> Updat
     """Where to poll for updates; None where Telegram posts them."""
     if settings.webhook_url is not None:
         return None
-    source = UpdateSource(settings.telegram_api_url, settings.token())
+    source = UpdateSource(settings.telegram_api_url, settings.token(), proxy=settings.proxy())
     await source.open()
     stack.push_async_callback(source.close)
     return source

@@ -176,11 +176,12 @@ def make_bot(settings: Settings) -> Bot:
 
     from codemojex.telegram_http import Calls
 
+    proxy = settings.proxy()
     return Bot(
         settings.token(),
         base_url=f"{settings.telegram_api_url}/bot",
-        request=Calls(read_s=20.0),
-        get_updates_request=Calls(),
+        request=Calls(read_s=20.0, proxy=proxy),
+        get_updates_request=Calls(proxy=proxy),
     )
 
 

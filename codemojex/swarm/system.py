@@ -213,6 +213,7 @@ def _settings(options: SwarmOptions, home: Path, telegram: LocalTelegram) -> Set
         codemojex_home=home,
         telegram_token=SecretStr(telegram.token),
         telegram_api_url=telegram.url,
+        telegram_proxy=None,
         database_url=options.database or f"sqlite:///{home / 'codemojex.sqlite3'}",
         redis_url=options.redis,
         webhook_url=None,

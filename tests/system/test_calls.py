@@ -151,18 +151,6 @@ async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely
     assert lines[-1]["event_key"] == "startup.telegram_reached"
 
 
-def test_the_proxy_of_the_environment_is_used_but_not_for_this_machine(monkeypatch):
-    # given
-    monkeypatch.setenv("https_proxy", "http://proxy.example:3128")
-    monkeypatch.setenv("no_proxy", "127.0.0.1")
-    telegram_http._proxy.cache_clear()
-
-    # then
-    assert telegram_http._proxy("https:", "", "api.telegram.org") == "http://proxy.example:3128"
-    assert telegram_http._proxy("https:", "", "127.0.0.1") is None
-    telegram_http._proxy.cache_clear()
-
-
 @pytest.mark.parametrize(
     ("status", "body"),
     [

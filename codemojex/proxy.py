@@ -1,0 +1,92 @@
+"""Choose the proxy for Bot API requests, from TELEGRAM_PROXY or the standard variables."""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import os
+import urllib.request
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from urllib.parse import unquote, urlsplit
+
+from codemojex.env_file import EnvFile
+
+STANDARD_NAMES = ("HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY", "NO_PROXY")
+
+_DEFAULT_PORTS = {"http": 80, "https": 443, "socks": 1080, "socks5": 1080, "socks5h": 1080}
+
+
+@dataclass(frozen=True, slots=True)
+class Proxy:
+    """An HTTP or SOCKS5 proxy. Its text form is its address, without the credentials."""
+
+    scheme: str
+    host: str
+    port: int
+    username: str = field(default="", repr=False)
+    password: str = field(default="", repr=False)
+
+    @classmethod
+    def parse(cls, url: str) -> Proxy:
+        """Parse a proxy URL. Without a scheme, it is an HTTP proxy.
+
+        Raises:
+            ValueError: the message never quotes the URL.
+        """
+        with contextlib.suppress(ValueError):  # its message may quote a password
+            parts = urlsplit(url if "://" in url else f"http://{url}")
+            bare = parts.path in ("", "/") and not parts.query and not parts.fragment
+            if bare and parts.hostname and parts.scheme in _DEFAULT_PORTS:
+                port = parts.port or _DEFAULT_PORTS[parts.scheme]
+                credentials = unquote(parts.username or ""), unquote(parts.password or "")
+                return cls(parts.scheme, parts.hostname, port, *credentials)
+        raise ValueError(
+            "must be a URL like http://host:3128 or socks5://user:password@host:1080, with special characters "
+            "in the password percent-encoded; MTProto proxies cannot carry Bot API requests"
+        )
+
+    @property
+    def is_socks(self) -> bool:
+        """Whether it speaks SOCKS5 rather than HTTP."""
+        return self.scheme.startswith("socks")
+
+    def __str__(self) -> str:
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return f"{self.scheme}://{host}:{self.port}"
+
+
+def standard_variables(file: EnvFile | None) -> dict[str, str]:
+    """Return the values of the standard proxy variables by upper-case name. The environment overrides the file.
+
+    Raises:
+        EnvFileError: a line that would take effect is ambiguous.
+    """
+    found = {}
+    if file:
+        names = file.entries.keys() & (set(STANDARD_NAMES) - {name.upper() for name in os.environ})
+        file.check(names)
+        found = {name: file.entries[name].value for name in names}
+    found |= {f"{scheme.upper()}_PROXY": url for scheme, url in urllib.request.getproxies().items()}
+    return {name: value for name in STANDARD_NAMES if (value := found.get(name, "").strip())}
+
+
+def variable_for(url: str, variables: Mapping[str, str]) -> str | None:
+    """Return the name of the standard variable that applies to ``url``, or None to connect directly."""
+    parts = urlsplit(url)
+    name = next((name for name in (f"{parts.scheme.upper()}_PROXY", "ALL_PROXY") if name in variables), None)
+    if name is None or _is_loopback(parts.hostname or ""):
+        return None
+    address = parts.netloc.rpartition("@")[2]
+    if "NO_PROXY" in variables:
+        exempt = urllib.request.proxy_bypass_environment(address, {"no": variables["NO_PROXY"]})  # type: ignore[attr-defined]
+    else:
+        exempt = urllib.request.proxy_bypass(address)  # the system settings of macOS and Windows
+    return None if exempt else name
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
