@@ -20,6 +20,7 @@ from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind, Waiting
 from codemojex.play.outbox.outbox import ANSWER_LOST, Notice
+from codemojex.play.outbox.priority import Priority
 from codemojex.play.views.cards import CardView
 from codemojex.store.engine import TryAgain
 from codemojex.texts import Texts
@@ -47,13 +48,21 @@ class MessageGroup(NamedTuple):
         """True when there may be more of it."""
         return len(self.notices) == HEAD
 
+    @property
+    def priority(self) -> Priority:
+        """The priority of its most urgent notice."""
+        return Priority(min(notice.priority for notice in self.notices))
+
 
 def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[MessageGroup]]:
-    """The groups of each chat, the one with the oldest notice first; none of them is empty."""
+    """Return each chat's non-empty groups, ordered by priority and then by age."""
     whole = cards.waiting_each(tx, chat_ids, _AT_ONCE)
     found = {id: _parted(whole[id]) if id in whole else _heads(tx, id) for id in chat_ids}
     return {
-        id: sorted((group for group in each if group.notices), key=lambda group: group.notices[0].id)
+        id: sorted(
+            (group for group in each if group.notices),
+            key=lambda group: (group.priority, group.notices[0].id),
+        )
         for id, each in found.items()
     }
 

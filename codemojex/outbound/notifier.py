@@ -251,7 +251,7 @@ class Notifier:
             # before it meanwhile. Both are read when there is room again.
             full = len(found) == self._options.held
             self._schedule.overflowed |= full or self._seen_to is not None
-            self._seen_to = found[-1] if full else None
+            self._seen_to = max(found) if full else None
 
     def _start_turns(self) -> None:
         now = self._clock.monotonic()

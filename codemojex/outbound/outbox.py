@@ -32,6 +32,7 @@ from codemojex.outbound.next_message import ChatSelection, Timeouts, draw, mark,
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, cards, outbox
+from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, concerns_all
 from codemojex.texts import Texts
@@ -56,12 +57,14 @@ class ClaimedMessage:
         wait_s: None, or seconds after which to look again, because another sender may be at it or a card has just
             been shown.
         send_by: monotonic seconds after which the message must not be handed to Telegram any more.
+        deferred: the priority of the most urgent message that was left for a turn of lower priority.
     """
 
     message: Outgoing | None
     more: bool = False
     wait_s: float | None = None
     send_by: float = float("-inf")
+    deferred: Priority | None = None
 
 
 class Outbox:
@@ -78,18 +81,20 @@ class Outbox:
             timedelta(seconds=options.abandoned_s), timedelta(seconds=options.budgets.board_rest_s)
         )
         self._send_within_s = options.abandoned_s - options.send_limit_s
-        self._claiming: Batcher[int, ClaimedMessage] = Batcher(self._claim_all, _BATCH, concerns_all)
+        self._claiming: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
+            self._claim_all, _BATCH, concerns_all
+        )
         self._settling: Batcher[tuple[Outgoing, Outcome], None] = Batcher(
             self._settle_all, _BATCH, concerns_all
         )
 
-    async def claim(self, chat_id: int) -> ClaimedMessage:
-        """Mark the next message of a chat as being sent and return it.
+    async def claim(self, chat_id: int, priority: Priority = Priority.BULK) -> ClaimedMessage:
+        """Mark a chat's next message as being sent and return it. Messages less urgent than ``priority`` wait.
 
         Raises:
             StoreDown: nothing is marked.
         """
-        return await self._claiming.ask(chat_id)
+        return await self._claiming.ask((chat_id, priority))
 
     async def settle(self, message: Outgoing, outcome: Outcome) -> None:
         """Write down what became of a message; safe to repeat until it is written.
@@ -99,8 +104,8 @@ class Outbox:
         """
         await self._settling.ask((message, outcome))
 
-    async def chats(self, limit: int, after: int | None, for_s: float | None = None) -> list[int]:
-        """Chats with something to be told, by id from above ``after`` on, at most ``limit``.
+    async def chats(self, limit: int, after: int | None, for_s: float | None = None) -> dict[int, Priority]:
+        """Return up to ``limit`` chats with pending messages and ids above ``after``, each with its priority.
 
         Args:
             for_s: only those that have waited for so many seconds.
@@ -124,7 +129,9 @@ class Outbox:
         await self._claiming.close()
         await self._settling.close()
 
-    async def _claim_all(self, chat_ids: Sequence[int]) -> list[ClaimedMessage]:
+    async def _claim_all(self, turns: Sequence[tuple[int, Priority]]) -> list[ClaimedMessage]:
+        chat_ids, lowest = [chat_id for chat_id, _ in turns], dict(turns)
+
         def claim(tx: Connection) -> list[ClaimedMessage]:
             send_by, now = self._send_by(), self._clock.now()
             about = addressees.of(tx, chat_ids)
@@ -134,11 +141,14 @@ class Outbox:
             # In one order everywhere, so that two notifiers never wait for each other's rows in a ring.
             there = sorted(set(about) - set(gone))
             selections: dict[int, ChatSelection] = {}
+            deferred: dict[int, Priority | None] = {}
             for chat_id, found in message_groups(tx, there).items():
                 chat = about[chat_id]
                 texts = self._texts_for(chat.language)
                 selections[chat_id] = selection = ChatSelection(tx, texts, now, self._patience, chat)
-                selection.choose(found)
+                due = [group for group in found if group.priority <= lowest[chat_id]]
+                deferred[chat_id] = found[len(due)].priority if len(due) < len(found) else None
+                selection.choose(due)
             draw(tx, list(selections.values()), now)
             # Marked when all is read, which on a slow database takes a good part of the time there is to send them.
             late = self._send_by()
@@ -148,7 +158,9 @@ class Outbox:
             for chat_id, selection in selections.items():
                 by = late if selection.message is not None and selection.message.card_id is None else send_by
                 message = selection.message and _as_read(selection.message, selection.texts)
-                taken[chat_id] = ClaimedMessage(message, selection.more, selection.wait_s, by)
+                taken[chat_id] = ClaimedMessage(
+                    message, selection.more, selection.wait_s, by, deferred[chat_id]
+                )
             return [taken[chat_id] for chat_id in chat_ids]
 
         return await self._store.transact(claim)

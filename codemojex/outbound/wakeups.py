@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 
 import structlog
@@ -16,6 +17,7 @@ import structlog
 import emq
 from codemojex.background.retry import Retry
 from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.outbox.priority import Priority
 from codemojex.scoring.guess_lanes import lane_or_none
 from codemojex.scoring.worker import RestartableWorker
 
@@ -28,9 +30,10 @@ _FIRST_WAIT_S = 0.1
 _LONGEST_WAIT_S = 5.0
 
 
-def notice_payload(chat_id: int) -> bytes:
-    """The payload of a notice job: the chat to look after, nothing of what it is told."""
-    return json.dumps({"v": 1, "chat": chat_id}, separators=(",", ":")).encode()
+def notice_payload(chat_id: int, priority: Priority = Priority.REPLY) -> bytes:
+    """Return the payload of a wake-up job. It names the chat and the priority, but not the message."""
+    job = {"v": 1, "chat": chat_id} | ({"priority": priority.value} if priority else {})
+    return json.dumps(job, separators=(",", ":")).encode()
 
 
 async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
@@ -45,7 +48,10 @@ async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
         return True
     try:
         verdicts = await lanes.enqueue_many(
-            [(lane_or_none(_CHAT, ref.chat_id), ref.id, notice_payload(ref.chat_id)) for ref in refs]
+            [
+                (lane_or_none(_CHAT, ref.chat_id), ref.id, notice_payload(ref.chat_id, ref.priority))
+                for ref in refs
+            ]
         )
     except (emq.NotSent, emq.Uncertain):
         return False
@@ -73,7 +79,10 @@ class Waker:
     def announce(self, refs: Iterable[NoticeRef]) -> None:
         """Say that these notices are committed. Never waits and never fails."""
         for ref in refs:
-            if ref.chat_id in self._waiting or len(self._waiting) < _BOUND:
+            earlier = self._waiting.get(ref.chat_id)
+            if earlier is not None:
+                self._waiting[ref.chat_id] = replace(ref, priority=min(ref.priority, earlier.priority))
+            elif len(self._waiting) < _BOUND:
                 self._waiting[ref.chat_id] = ref
         self._stir.set()
 
@@ -102,7 +111,8 @@ class Waker:
         landed = await announce(self._lanes, burst)
         if not landed:
             for ref in burst:
-                self._waiting.setdefault(ref.chat_id, ref)
+                later = self._waiting.get(ref.chat_id, ref)
+                self._waiting[ref.chat_id] = replace(later, priority=min(ref.priority, later.priority))
         return landed
 
 

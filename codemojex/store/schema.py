@@ -517,6 +517,7 @@ broadcasts = Table(
     Column("after", TelegramId, nullable=False, default=0, server_default=text("0")),  # the last who was told
     Column("told", Integer, nullable=False, default=0, server_default=text("0")),
     Column("ended_at", UtcDateTime),  # null: it goes on
+    Column("failed", Integer),  # messages dropped; null if release 2272a5b started the broadcast
 )
 
 updates = Table(
@@ -598,6 +599,8 @@ notices = Table(
     Column("failure", Text),  # why it was dropped; with sent_at: what went wrong all the same
     Column("failed_at", UtcDateTime),
     Column("card_id", RowId, ForeignKey("cards.id")),
+    Column("priority", Integer, nullable=False, default=0, server_default=text("0")),  # see `Priority`
+    Column("broadcast_id", BigInteger),
     Index(None, "game_id"),
     Index(None, "player_id"),
     # One refresh of a card waits at a time; it shows whatever holds when it is sent.

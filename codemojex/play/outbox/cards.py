@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import ColumnElement, Connection, bindparam, delete, false, func, or_, select, text, update
 
 from codemojex.play.outbox.outbox import DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
+from codemojex.play.outbox.priority import Priority
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, notices
 from codemojex.store.statements import listed, upsert
 
@@ -89,16 +90,24 @@ def deal(
 
 
 def redraw(
-    tx: Connection, mint: Mint, now: datetime, game_id: int, player_id: int, topic: int = 0
+    tx: Connection,
+    mint: Mint,
+    now: datetime,
+    game_id: int,
+    player_id: int,
+    topic: int = 0,
+    priority: Priority = Priority.REPLY,
 ) -> NoticeRef | None:
     """Have a player's composer of a game brought up to date, where it is; in this topic, if it is gone."""
-    refs = _notify(tx, mint, now, [_composer(tx, game_id, player_id, topic)])
+    refs = _notify(tx, mint, now, [_composer(tx, game_id, player_id, topic)], priority=priority)
     return refs[0] if refs else None
 
 
-def refresh(tx: Connection, mint: Mint, now: datetime, card_id: int) -> NoticeRef | None:
+def refresh(
+    tx: Connection, mint: Mint, now: datetime, card_id: int, priority: Priority = Priority.REPLY
+) -> NoticeRef | None:
     """Have a card brought up to date; None when that waits to be done already, or there is no such card."""
-    refs = _notify(tx, mint, now, _the(tx, card_id))
+    refs = _notify(tx, mint, now, _the(tx, card_id), priority=priority)
     return refs[0] if refs else None
 
 
@@ -177,17 +186,22 @@ def as_card(row: AnyRow) -> Card:
 
 
 def _notify(
-    tx: Connection, mint: Mint, now: datetime, these: Sequence[Card], data: dict[str, Any] | None = None
+    tx: Connection,
+    mint: Mint,
+    now: datetime,
+    these: Sequence[Card],
+    data: dict[str, Any] | None = None,
+    priority: Priority = Priority.REPLY,
 ) -> list[NoticeRef]:
     """Write a notice for each card that has none waiting; those written.
 
     One that waits is locked until this transaction ends: whoever sends it reads what this one has changed.
     """
-    rows = [_notice(card, mint("JOB"), now, data or {}) for card in these]
+    rows = [_notice(card, mint("JOB"), now, data or {}) | {"priority": priority.value} for card in these]
     if not rows:
         return []
     waiting = set(tx.execute(put(tx.dialect.name, anew=data is not None), rows).scalars())
-    return [NoticeRef(row["id"], row["chat_id"]) for row in rows if row["id"] in waiting]
+    return [NoticeRef(row["id"], row["chat_id"], priority) for row in rows if row["id"] in waiting]
 
 
 def _repost(

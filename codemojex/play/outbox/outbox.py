@@ -8,6 +8,7 @@ state that was read, so several senders can run at once.
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -15,10 +16,11 @@ from functools import cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, bindparam, case, literal_column, select, true, update
+from sqlalchemy import ColumnElement, Connection, bindparam, case, func, literal_column, select, true, update
 
+from codemojex.play.outbox.priority import Priority
 from codemojex.store.locks import lock_guess_ids
-from codemojex.store.schema import AnyRow, JobId, TelegramId, guesses, notices
+from codemojex.store.schema import AnyRow, JobId, TelegramId, broadcasts, guesses, notices
 from codemojex.store.statements import chunks, given, listed, upsert
 
 # Takes a namespace ("JOB"), gives an id that sorts after every earlier one of this process.
@@ -29,6 +31,8 @@ MOST_SENDS = 2
 ONCE = ("reminder",)
 """Kinds that are handed over once: they are rather lost than repeated."""
 ANSWER_LOST = "answer lost"
+MAX_PENDING_BULK = 100
+"""Reminders and broadcasts are written only as fast as they are sent, so that they stay current."""
 
 WAITS = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
@@ -41,6 +45,7 @@ class NoticeRef:
 
     id: str
     chat_id: int
+    priority: Priority = Priority.REPLY
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +67,8 @@ class Draft:
     game_id: int | None = None
     guess_id: str | None = None
     reply_to: int | None = None
+    priority: Priority = Priority.REPLY
+    broadcast_id: int | None = None
 
 
 class Notice(NamedTuple):
@@ -90,6 +97,7 @@ class Notice(NamedTuple):
     failure: str | None = None
     failed_at: datetime | None = None
     card_id: int | None = None
+    priority: int = Priority.REPLY
 
     @property
     def spent(self) -> bool:
@@ -125,7 +133,11 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
     if not rows:
         return []
     written = set(tx.execute(_write(tx.dialect.name), {"notices": rows}).scalars())
-    return [NoticeRef(row["id"], row["chat_id"]) for row in rows if row["id"] in written]
+    return [
+        NoticeRef(row["id"], row["chat_id"], Priority(row["priority"]))
+        for row in rows
+        if row["id"] in written
+    ]
 
 
 def dumped(data: Mapping[str, Any]) -> str:
@@ -141,18 +153,26 @@ def waiting(tx: Connection, chat_id: int, limit: int, *which: ColumnElement[bool
 
 def chats_waiting(
     tx: Connection, limit: int, after: int | None = None, since: datetime | None = None
-) -> list[int]:
-    """Chats with something to be told, in chat id order, at most ``limit``, those above ``after`` only.
+) -> dict[int, Priority]:
+    """Return up to ``limit`` chats with pending notices, ordered by id, each with its most urgent priority.
 
     Args:
-        since: leaves out those for whom nothing was written by then.
+        after: skip chats up to this id.
+        since: ignore notices written after this time.
     """
-    query = select(notices.c.chat_id).where(WAITS).distinct().order_by(notices.c.chat_id).limit(limit)
+    chat = notices.c.chat_id
+    query = select(chat, func.min(notices.c.priority)).where(WAITS).group_by(chat).order_by(chat).limit(limit)
     if after is not None:
         query = query.where(notices.c.chat_id > after)
     if since is not None:
         query = query.where(notices.c.created_at <= since)
-    return list(tx.execute(query).scalars())
+    return {chat_id: Priority(priority) for chat_id, priority in tx.execute(query)}
+
+
+def bulk_room(tx: Connection) -> int:
+    """Return how many more bulk notices may be written now."""
+    pending = select(notices.c.id).where(WAITS, notices.c.priority == Priority.BULK).limit(MAX_PENDING_BULK)
+    return MAX_PENDING_BULK - tx.execute(select(func.count()).select_from(pending.subquery())).scalar_one()
 
 
 def in_doubt(tx: Connection) -> bool:
@@ -180,6 +200,8 @@ _WRITTEN = (
     "reply_to",
     "data",
     "created_at",
+    "priority",
+    "broadcast_id",
 )
 
 
@@ -195,6 +217,8 @@ def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
         "reply_to": draft.reply_to,
         "data": dumped(draft.data),
         "created_at": now,
+        "priority": draft.priority.value,
+        "broadcast_id": draft.broadcast_id,
     }
 
 
@@ -331,12 +355,15 @@ def _drop(
     values: dict[str, Any] = {"failure": failure, "failed_at": now, "sending_at": None, "data": _KEPT}
     if refused:
         values["sends"] = notices.c.sends - 1
-    dropped = update(notices).where(which, WAITS).values(values).returning(notices.c.guess_id)
-    guess_ids = list(tx.execute(dropped).scalars())
-    for part in chunks(sorted(id for id in guess_ids if id is not None)):
+    dropped = update(notices).where(which, WAITS).values(values)
+    rows = tx.execute(dropped.returning(notices.c.guess_id, notices.c.broadcast_id)).all()
+    for part in chunks(sorted(row.guess_id for row in rows if row.guess_id is not None)):
         lock_guess_ids(tx, part)
         tx.execute(_DROPPED, {"ids": part, "now": now})
-    return len(guess_ids)
+    # Counted here, because retention deletes the notices.
+    for id, count in Counter(row.broadcast_id for row in rows if row.broadcast_id is not None).items():
+        tx.execute(update(broadcasts).where(broadcasts.c.id == id).values(failed=broadcasts.c.failed + count))
+    return len(rows)
 
 
 def _in_turn(

@@ -54,8 +54,8 @@ async def test_a_chat_is_told_in_the_order_of_writing_and_by_itself(store):
     refs = await _write(store, ONE, TWO, ONE, ONE)
     assert [notice.id for notice in await _waiting(store)] == [refs[0].id, refs[2].id, refs[3].id]
     assert len(await store.read(lambda tx: outbox.waiting(tx, ONE, 2))) == 2
-    assert await store.read(lambda tx: outbox.chats_waiting(tx, 10)) == [TWO, ONE]
-    assert await store.read(lambda tx: outbox.chats_waiting(tx, 10, after=TWO)) == [ONE]
+    assert list(await store.read(lambda tx: outbox.chats_waiting(tx, 10))) == [TWO, ONE]
+    assert list(await store.read(lambda tx: outbox.chats_waiting(tx, 10, after=TWO))) == [ONE]
     assert (await store.read(backlog.backlog)).untold == 4
 
 

@@ -233,7 +233,7 @@ async def test_a_told_guess_needs_no_notice(table):
 
 async def test_chats_with_something_to_be_told_are_found(table):
     await table.score(*await table.admit((NEAR, ADA)))
-    assert await _read(table, outbox.chats_waiting, 10) == [ADA.id]
+    assert list(await _read(table, outbox.chats_waiting, 10)) == [ADA.id]
 
 
 async def test_marks_of_updates_are_forgotten_after_a_while(store):
