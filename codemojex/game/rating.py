@@ -49,21 +49,23 @@ class Attempt:
         used: guesses, and one more for each hint.
         cracked: by the last of them.
         stopped: by others, or by a clock that was not theirs alone: they might have gone on.
+        coached: the coach helped during the game, which forfeits a gain but never a loss.
     """
 
     used: int
     cracked: bool
     stopped: bool = False
+    coached: bool = False
 
 
 def change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | None:
-    """By how much a game moves a rating.
+    """Return the rating change that a game earns.
 
     Args:
-        games: how many have counted before.
+        games: the number of rated games before this one.
 
     Returns:
-        None where it does not count: nobody can play such a puzzle well, or the game was stopped with nothing lost.
+        None if the game is unrated: the puzzle is unmeasured, or the game was stopped before a loss was certain.
     """
     found = _strength(puzzle)
     if found is None:
@@ -72,14 +74,15 @@ def change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | N
     # A game from before the levels may have more guesses than were measured.
     result = found.results[min(attempt.used, len(found.results)) - 1] if attempt.cracked else 0.0
     if attempt.stopped and not attempt.cracked:
-        # The next guess might have been the one. What was lost by then is lost, or nobody would send a doubtful one.
+        # Rate it as if the next guess had cracked the code, so that stalling cannot avoid a certain loss.
         result = found.results[attempt.used] if attempt.used < len(found.results) else 0.0
         if result >= expected:
             return None
     if rating > found.highest:
         return 0
     stake = max(_LEAST_STAKE, _STAKES / (games + _BEFORE))
-    return min(round(stake * (result - expected)), found.highest - rating)
+    most = 0 if attempt.coached else found.highest - rating
+    return min(round(stake * (result - expected)), most)
 
 
 class _Strength(NamedTuple):

@@ -290,7 +290,7 @@ coachings = Table(
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("job_id", JobId, nullable=False, unique=True),  # what they asked last
-    Column("helped", Boolean, nullable=False),  # ever while they played: it counts for no rating
+    Column("helped", Boolean, nullable=False),  # during the game, which then cannot raise their rating
     Column("thread_id", TelegramId, nullable=False),  # the topic of their own chat to answer in
     Column("edits", TelegramId),  # the message there that the answer takes the place of
     Column("asked_at", UtcDateTime, nullable=False),

@@ -26,7 +26,7 @@ class Asked:
 
 @dataclass(frozen=True, slots=True)
 class NeedsConsent:
-    """Help would leave this game unrated, and the player has not agreed to that yet."""
+    """Help would forfeit this game's rating gain, and the player has not agreed to that yet."""
 
     game: GameView
 
@@ -36,7 +36,7 @@ def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> A
     """Ask for help in the current game, or for a review of the last one if none is open.
 
     Args:
-        agreed: the player accepts that a solo game becomes unrated.
+        agreed: the player accepts that a solo game can no longer raise their rating.
         replaces: a message in the player's private chat for the help to replace.
 
     Raises:

@@ -116,17 +116,16 @@ def _ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rated]:
 
 
 def _move(rated: _Rated, each: Ended, place: Place) -> int | None:
-    """Rate a player by how they ended a game; by how much their rating moved, None where the game does not count."""
+    """Apply a game to a player's rating and return the change, or None if the game is unrated."""
     game = each.game
-    if game.id in rated.coached or game.challenge_id is not None:  # somebody else knew the code
+    if game.challenge_id is not None:  # the challenger knows the code
         return None
     puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
-    # Alone nobody else can end a game. The puzzle of a day ends with the day, whatever somebody is at.
+    # A game can be cut short by another player, and a daily by midnight.
     others = len(each.table.places) > 1 or game.kind == RoomKind.DAILY
     stopped = others and place.guesses < game.guess_limit
-    moved = change(
-        rated.rating, rated.games, puzzle, Attempt(place.guesses + place.hints, place.cracked, stopped)
-    )
+    attempt = Attempt(place.guesses + place.hints, place.cracked, stopped, coached=game.id in rated.coached)
+    moved = change(rated.rating, rated.games, puzzle, attempt)
     if moved is not None:
         rated.rating, rated.games = rated.rating + moved, rated.games + 1
     return moved

@@ -105,7 +105,7 @@ async def test_a_hint_counts_as_a_guess(store):
     assert (await moved(store, helped))[BO.id] == (await moved(store, plain))[ADA.id]
 
 
-async def test_a_game_in_which_the_coach_has_helped_does_not_count(store):
+async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
     # given
     table = await seat(store)
     asked = {"game_id": table.game.id, "player_id": ADA.id, "job_id": mint("JOB"), "helped": True}
@@ -115,11 +115,11 @@ async def test_a_game_in_which_the_coach_has_helped_does_not_count(store):
     # when
     await play(table, (SECRET, ADA), cause=None)
 
-    # then: and the next one does
-    assert await moved(store, table) == {ADA.id: None}
-    assert await season(store, ADA) is None
+    # then
+    assert await moved(store, table) == {ADA.id: 0}
+    assert await season(store, ADA) == (1, 1, START)
     await play(await seat(store), (SECRET, ADA), cause=None)
-    assert (await season(store, ADA))[0] == 1
+    assert (await season(store, ADA))[2] > START
 
 
 async def test_in_a_group_it_counts_who_was_first_and_no_rating_moves(store):

@@ -146,6 +146,15 @@ PLANTED = {
         )
     ],
     "pin_impossible": lambda game, puzzle: [update(schema.pins).values(symbol="🐶")],
+    "coached_gain": lambda game, puzzle: [
+        insert(schema.coachings).values(
+            game_id=game.id, player_id=BO.id, job_id=mint("JOB"), helped=True, thread_id=0, asked_at=T0
+        ),
+        update(finishes).where(finishes.c.player_id == BO.id).values(moved=5),
+    ],
+    "rematch_without_challenge": lambda game, puzzle: [
+        update(schema.games).where(schema.games.c.id == puzzle.id).values(rematch_of=game.id)
+    ],
     "too_many_hints": lambda game, puzzle: [
         update(schema.hints).where(schema.hints.c.number == 2).values(number=3)
     ],
@@ -191,6 +200,7 @@ PLANTED = {
 
 # Without the game's end no sum is right either; who guesses on has not finished.
 _FOLLOW = {
+    "coached_gain": {"season_missing"},
     "finish_missing": {"season_not_the_sum", "totals_wrong", "points_wrong"},
     "finish_wrong": {"totals_wrong"},
     "guessed_on_after_solving": {"day_not_finished", "tally_wrong"},

@@ -1,4 +1,4 @@
-"""Check pins and hints. The database compares hints with the secret, so no secret is read."""
+"""Check pins, hints and coaching. The database compares hints with the secret, so no secret is read."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ from codemojex.play.upkeep.audit.check import (
 )
 from codemojex.store.schema import (
     AnySelect,
+    coachings,
+    finishes,
     games,
     hints,
     pins,
@@ -58,6 +60,17 @@ def aids() -> Iterator[Check]:
                 ),
             )
         ),
+    )
+    # Earlier releases left coached games unrated: their `moved` is null, which passes.
+    helped = exists().where(
+        coachings.c.game_id == finishes.c.game_id,
+        coachings.c.player_id == finishes.c.player_id,
+        coachings.c.helped,
+    )
+    yield Check(
+        "coached_gain",
+        "A game in which the coach helped does not raise the player's rating.",
+        select(finishes.c.game_id).where(finishes.c.moved > 0, helped).distinct(),
     )
 
 

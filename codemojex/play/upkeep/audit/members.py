@@ -59,6 +59,15 @@ def company() -> Iterator[Check]:
         "A group that became a supergroup has no room under its old ID.",
         select(rooms.c.id).join(chats, chats.c.id == rooms.c.chat_id).where(chats.c.moved_to.is_not(None)),
     )
+    duel = games.alias("duel")
+    answered = exists().where(
+        duel.c.id == games.c.rematch_of, duel.c.state != IS_OPEN, duel.c.challenge_id.is_not(None)
+    )
+    yield Check(
+        "rematch_without_challenge",
+        "A rematch follows a challenge that has ended.",
+        games_where(games.c.rematch_of.is_not(None), ~answered),
+    )
     marked = exists().where(
         pseudonyms.c.game_id == guesses.c.game_id, pseudonyms.c.player_id == guesses.c.player_id
     )
