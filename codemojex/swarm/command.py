@@ -95,7 +95,38 @@ def swarm(
     groups: Annotated[float, typer.Option(help="Relative share of guesses sent in groups.")] = 3.0,
     daily: Annotated[float, typer.Option(help="Relative share of guesses for the daily puzzle.")] = 1.0,
     limits: Annotated[
-        bool, typer.Option("--limits", help="Enforce the players' and Telegram's rate limits.")
+        bool,
+        typer.Option("--limits", help="Use production rate limits, and enforce Telegram's per-chat limits."),
+    ] = False,
+    latency_ms: Annotated[float, typer.Option(help="Round trip of each Bot API request.")] = 0.0,
+    global_limit: Annotated[
+        int, typer.Option(help="Messages per second that Telegram accepts in total; 0 means no limit.")
+    ] = 0,
+    hold_floods: Annotated[
+        bool,
+        typer.Option("--hold-floods", help="Telegram holds flood waits of up to 8 s instead of refusing."),
+    ] = False,
+    settle: Annotated[
+        float, typer.Option(help="Seconds of warm-up to leave out of the settled request counts.")
+    ] = 10.0,
+    taps: Annotated[
+        bool,
+        typer.Option("--taps", help="Players use the buttons, one tap a second each, instead of --rate."),
+    ] = False,
+    broadcast: Annotated[
+        int,
+        typer.Option(metavar="N", help="Run a broadcast to the players and N idle people during the test."),
+    ] = 0,
+    chatter: Annotated[float, typer.Option(help="Unrelated messages per second in each group.")] = 0.0,
+    privacy: Annotated[
+        bool,
+        typer.Option("--privacy", help="Turn on privacy mode; members use /guess or reply to the board."),
+    ] = False,
+    admin: Annotated[
+        bool, typer.Option("--admin", help="Make the bot a group admin, so that it pins and sees everything.")
+    ] = False,
+    supergroups: Annotated[
+        bool, typer.Option("--supergroups", help="Use supergroups instead of basic groups.")
     ] = False,
     workers: Annotated[
         int, typer.Option(help="Number of workers; with 0, the bot scores guesses itself.")
@@ -114,6 +145,10 @@ def swarm(
             metavar="PYTHON",
             help="With --renew: start with the version installed for this interpreter, then upgrade mid-test.",
         ),
+    ] = None,
+    python: Annotated[
+        str | None,
+        typer.Option("--python", metavar="PYTHON", help="Test the version installed for this interpreter."),
     ] = None,
     patience: Annotated[float, typer.Option(help="Seconds to wait for a reply.")] = 30.0,
     telegram: Annotated[
@@ -159,8 +194,20 @@ def swarm(
         database=database,
         redis=redis,
         seed=seed,
+        latency_ms=latency_ms,
+        global_limit=global_limit,
+        hold_floods=hold_floods,
+        settle_s=settle,
+        taps=taps,
+        broadcast=broadcast,
+        chatter=chatter,
+        privacy=privacy,
+        admin=admin,
+        supergroups=supergroups,
+        python=python,
     )
-    with LiveTable(Console(stderr=True), f"{options.count} players, {rate:g} guesses per second") as watch:
+    load = "one tap a second each" if taps else f"{rate:g} guesses per second"
+    with LiveTable(Console(stderr=True), f"{options.count} players, {load}") as watch:
         report = runtime.run(lambda: play_swarm(options, watch))
     if as_json:
         say_json(report.as_dict())

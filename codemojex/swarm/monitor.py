@@ -19,13 +19,13 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import Settings
 from codemojex.store.engine import Store
 from codemojex.store.schema import AnyRow, AnySelect, guesses, updates
-from codemojex.swarm.players import Guess
+from codemojex.swarm.players import Guess, GuessKey
 
 _PAGE = 5_000
 _TICKS = os.sysconf("SC_CLK_TCK") if hasattr(os, "sysconf") else 100
 _BACKENDS = text("SELECT pid FROM pg_stat_activity WHERE datname = current_database()")
 
-Sent = Mapping[tuple[int, int], Guess]
+Sent = Mapping[GuessKey, Guess]
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +109,15 @@ class Monitor:
         found: list[GuessTimes] = []
         while True:
             query = (
-                select(rows.id, rows.chat_id, rows.message_id, *stages)
+                select(
+                    rows.id,
+                    rows.chat_id,
+                    rows.message_id,
+                    rows.player_id,
+                    rows.game_id,
+                    rows.symbols,
+                    *stages,
+                )
                 .where(rows.id > after)
                 .order_by(rows.id)
                 .limit(_PAGE)
@@ -117,7 +125,7 @@ class Monitor:
             page = await self._store.read(partial(_rows, query=query))
             if not page:
                 return found
-            found += [_entry(row, sent) for row in page if (row.chat_id, row.message_id) in sent]
+            found += [_entry(row, guess) for row in page if (guess := sent.get(_key(row))) is not None]
             after = page[-1].id
 
     async def refused(self, sent: Sent) -> int:
@@ -131,10 +139,14 @@ class Monitor:
         return await examine(self._store, self._settings, datetime.now(UTC), everything=True)
 
 
-def _entry(row: AnyRow, sent: Sent) -> GuessTimes:
-    queued, scored, told = (None if at is None else at.timestamp() for at in row[4:])
-    sent_at = sent[row.chat_id, row.message_id].sent_at
-    return GuessTimes(sent_at, row.admitted_at.timestamp(), queued, scored, told)
+def _key(row: AnyRow) -> GuessKey:
+    composed = row.message_id < 0
+    return (row.player_id, row.game_id, row.symbols) if composed else (row.chat_id, row.message_id)
+
+
+def _entry(row: AnyRow, guess: Guess) -> GuessTimes:
+    queued, scored, told = (None if at is None else at.timestamp() for at in row[-3:])
+    return GuessTimes(guess.sent_at, row.admitted_at.timestamp(), queued, scored, told)
 
 
 def _rows(tx: Connection, query: AnySelect) -> Sequence[AnyRow]:
@@ -156,3 +168,12 @@ def used_s(pid: int) -> float | None:
     except OSError:
         return None
     return (int(fields[11]) + int(fields[12])) / _TICKS
+
+
+def resident_mib(pid: int) -> float | None:
+    """Return a process's resident memory, or None if it has exited or the system does not report it."""
+    try:
+        pages = int(Path(f"/proc/{pid}/statm").read_text("ascii").split()[1])
+    except OSError:
+        return None
+    return pages * os.sysconf("SC_PAGE_SIZE") / 2**20

@@ -18,6 +18,19 @@ MAX_PLAYERS = 1_000_000
 MAX_PROCESSES = 1_000
 
 _ROOM = 1.5  # players per guess per second, because each waits for a reply before guessing again
+_OWN_SYSTEM_ONLY = {
+    "renew_s": "--renew",
+    "latency_ms": "--latency-ms",
+    "global_limit": "--global-limit",
+    "hold_floods": "--hold-floods",
+    "taps": "--taps",
+    "broadcast": "--broadcast",
+    "chatter": "--chatter",
+    "privacy": "--privacy",
+    "admin": "--admin",
+    "supergroups": "--supergroups",
+    "python": "--python",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +72,17 @@ class SwarmOptions:
         database: DATABASE_URL. None means a temporary SQLite file or, with ``telegram``, no database checks.
         redis: REDIS_URL. None means an embedded server.
         seed: the players' random seed.
+        latency_ms: the round trip of each Bot API request.
+        global_limit: the messages per second that Telegram accepts across all chats; 0 means no limit.
+        hold_floods: Telegram waits out flood waits of up to 8 s instead of returning 429.
+        settle_s: the warm-up that the "settled" request counts leave out.
+        taps: players compose guesses with buttons, one tap a second each; ``rate`` is ignored.
+        broadcast: run a broadcast to the players and this many idle people; 0 means none.
+        chatter: unrelated messages per second in each group.
+        privacy: turn on privacy mode. Group members then use /guess or reply to the board.
+        admin: make the bot an admin of each group, so that it can pin and sees every message.
+        supergroups: use supergroups instead of basic groups.
+        python: the Python of another installation, whose processes run for the whole test.
     """
 
     rate: float = 50.0
@@ -77,6 +101,17 @@ class SwarmOptions:
     database: str | None = None
     redis: str | None = None
     seed: int = 1
+    latency_ms: float = 0.0
+    global_limit: int = 0
+    hold_floods: bool = False
+    settle_s: float = 10.0
+    taps: bool = False
+    broadcast: int = 0
+    chatter: float = 0.0
+    privacy: bool = False
+    admin: bool = False
+    supergroups: bool = False
+    python: str | None = None
 
     def __post_init__(self) -> None:
         for name, value in (
@@ -94,8 +129,19 @@ class SwarmOptions:
         _check_range("--workers", self.workers, 0, MAX_PROCESSES)
         _check_range("--notifiers", self.notifiers, 0, MAX_PROCESSES)
         _check_range("--renew", self.renew_s, 0)
-        if self.renew_s and self.telegram is not None:
-            raise BadSettings("--renew cannot be used with --telegram")
+        _check_range("--latency-ms", self.latency_ms, 0)
+        _check_range("--global-limit", self.global_limit, 0)
+        _check_range("--settle", self.settle_s, 0)
+        _check_range("--broadcast", self.broadcast, 0, MAX_PLAYERS)
+        _check_range("--chatter", self.chatter, 0)
+        if self.chatter and not self.shares.group:
+            raise BadSettings("--chatter requires --groups above 0")
+        if self.python is not None and self.renew_s:
+            raise BadSettings("--python cannot be used with --renew; use --from to test an upgrade")
+        if self.telegram is not None:
+            for field_name, name in _OWN_SYSTEM_ONLY.items():
+                if getattr(self, field_name):
+                    raise BadSettings(f"{name} cannot be used with --telegram")
         if self.older is not None and not self.renew_s:
             raise BadSettings("--from requires --renew, the seconds between process replacements")
         for name, url in (

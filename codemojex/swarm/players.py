@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import random
 import time
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from enum import StrEnum
-from random import Random
 
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
+from codemojex.local.telegram import Message
 from codemojex.play.daily.daily import level_of
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.setup import BotMessage, GameButtons, Setup
@@ -29,50 +29,57 @@ class GameKind(StrEnum):
 LEVEL = Level.HARD
 # Guesses each, unless a deployment says otherwise; past them the chat asks for another game.
 GUESSES = {GameKind.PRIVATE: LEVEL.guesses, GameKind.GROUP: 30, GameKind.DAILY: Level.EASY.guesses}
+_TYPING_S = 4.0  # from choosing the message to reply to until sending the reply
+_RECENT_CARDS = 8
+
+GuessKey = tuple[int, int] | tuple[int, int, str]
+"""The chat and message of a typed guess; the player, game and symbols of one composed with buttons."""
 
 
 @dataclass(slots=True)
 class Guess:
-    """A guess that was sent. Times are seconds of the machine's clock.
+    """A guess that was sent. Times are Unix seconds.
 
     Attributes:
+        draft: the buttons it was composed with, if they were the player's own.
         answered_at: when the bot showed it; None before.
         given_up: it was not shown in time, and the player went on.
     """
 
-    chat_id: int
-    message_id: int
     symbols: str
     kind: GameKind
     sent_at: float
+    draft: GameButtons | None = None
     answered_at: float | None = None
     given_up: bool = False
+
+    def is_shown_by(self, said: BotMessage) -> bool:
+        """Return whether this message shows the guess as played, not merely as a draft."""
+        return self.symbols in said.text and (self.draft is None or said.buttons != self.draft)
 
 
 @dataclass(slots=True, eq=False)
 class ChatPlayer:
-    """A player; sends the next guess when the last one is answered."""
+    """A player, who sends the next guess only after the last one is answered.
+
+    Attributes:
+        sent: the guesses of this game.
+        place: the index among the free players, or -1.
+        composing, tapped: the guess being entered with buttons, and how many of its symbols are in.
+    """
 
     player_id: int
     chat: GameChat
     used: int = 0
     sent: set[str] = field(default_factory=set)
-    """The guesses of this game."""
     waiting: Guess | None = None
     place: int = -1
-    """Where it stands among the players that are free; -1: it is not."""
-
-    def fresh(self, symbols: Sequence[str], dice: Random) -> str:
-        """The next guess: any of the symbols, but nothing sent before, which would be refused."""
-        guess = ""
-        while not guess or guess in self.sent:
-            guess = "".join(dice.sample(symbols, self.chat.places))
-        self.sent.add(guess)
-        return guess
+    composing: Sequence[str] = ()
+    tapped: int = 0
 
     @property
     def free(self) -> bool:
-        """It may send a guess now."""
+        """Whether the player may send a guess now."""
         chat = self.chat
         return chat.buttons is not None and self.waiting is None and self.used < GUESSES[chat.kind]
 
@@ -82,9 +89,11 @@ class GameChat:
     """A chat with a game, or about to have one.
 
     Attributes:
-        owner_id: who asks for games there; in a group an admin.
-        buttons: of the game that is on; None: there is none.
-        asked_at: when a game was asked for last.
+        owner_id: the player who starts games; in a group, an admin.
+        buttons: those of the game in progress, if any.
+        game_id: the latest game.
+        cards: the latest messages with that game's buttons, each with the time it first appeared.
+        asked_at: when a game was last requested.
     """
 
     kind: GameKind
@@ -92,36 +101,58 @@ class GameChat:
     owner_id: int
     players: list[ChatPlayer] = field(default_factory=list)
     buttons: GameButtons | None = None
+    game_id: int = 0
+    cards: deque[tuple[float, Message]] = field(default_factory=deque)
     asked_at: float = float("-inf")
 
     @property
     def places(self) -> int:
-        """Symbols of a guess; of the puzzle of the day they go by the day, where DAILY_TZ is UTC."""
+        """The length of a guess. For the daily puzzle, this assumes that DAILY_TZ is UTC."""
         level = level_of(local_day(datetime.now(UTC), "UTC")) if self.kind is GameKind.DAILY else LEVEL
         return level.places
 
     @property
     def spent(self) -> bool:
-        """Everybody has used their guesses and has every answer."""
+        """Whether every player has used all guesses and has every answer."""
         return all(player.used >= GUESSES[self.kind] and player.waiting is None for player in self.players)
 
+    @property
+    def card(self) -> Message:
+        """The message with the game's buttons."""
+        return self.cards[-1][1]
+
+    def card_at(self, moment: float) -> Message:
+        """Return the card that was current at that moment, or else the oldest one known."""
+        return next((card for at, card in reversed(self.cards) if at <= moment), self.cards[0][1])
+
     def hear(self, said: BotMessage, now: float) -> list[Guess]:
-        """Take in a message of the bot; the guesses it answers."""
+        """Process a message of the bot and return the guesses that it answers."""
         answered = [guess for player in self.players if (guess := _answered(player, said, now)) is not None]
+        is_card = bool(self.cards) and said.message.message_id == self.card.message_id
         if said.buttons is not None:
-            if self.buttons is None or said.buttons.game_id != self.buttons.game_id:
-                for player in self.players:
-                    player.used = 0
-                    player.sent.clear()
-            self.buttons = said.buttons
-        elif said.edited or answered:
-            self.buttons = None  # a card without buttons: its game is over
+            self._show(said.buttons, said.message, now, is_card=is_card)
+        elif is_card or (answered and self.kind is not GameKind.GROUP):
+            self.buttons = None  # the game is over, or a new card is about to appear
         return answered
+
+    def _show(self, buttons: GameButtons, card: Message, now: float, *, is_card: bool) -> None:
+        if is_card:
+            now, _ = self.cards.pop()
+        if buttons.game_id != self.game_id:
+            self.game_id = buttons.game_id
+            self.cards.clear()
+            for player in self.players:
+                player.used, player.composing = 0, ()
+                player.sent.clear()
+        self.cards.append((now, card))
+        if len(self.cards) > (_RECENT_CARDS if self.kind is GameKind.GROUP else 1):
+            self.cards.popleft()
+        self.buttons = buttons
 
 
 def _answered(player: ChatPlayer, said: BotMessage, now: float) -> Guess | None:
     guess = player.waiting
-    if guess is None or guess.symbols not in said.text:
+    if guess is None or not guess.is_shown_by(said):
         return None
     guess.answered_at, player.waiting = now, None
     return guess
@@ -134,13 +165,13 @@ class Players:
     """All players of a swarm.
 
     Attributes:
-        guesses: every guess sent, by chat and message.
+        guesses: every guess sent.
         waiting: how many of them have no answer yet.
         latencies: from sent to shown, in seconds, in the order of the answers.
     """
 
     def __init__(self, setup: Setup, options: SwarmOptions) -> None:
-        self.guesses: dict[tuple[int, int], Guess] = {}
+        self.guesses: dict[GuessKey, Guess] = {}
         self.latencies: list[float] = []
         self.waiting = self.given_up = 0
         self._setup = setup
@@ -148,6 +179,7 @@ class Players:
         self._dice = random.Random(options.seed)
         self._chats: dict[int, GameChat] = {}
         self._free: dict[GameKind, list[ChatPlayer]] = {kind: [] for kind in GameKind}
+        self._members: dict[int, ChatPlayer] = {}
         self._names = 0
 
     @property
@@ -187,18 +219,48 @@ class Players:
                 await self._ask(chat)
 
     async def guess(self) -> bool:
-        """Have somebody guess; False when everybody waits for something."""
+        """Have a random free player type a guess. Return False if no player is free."""
         player = self._next()
         if player is None or player.chat.buttons is None:
             return False
-        symbols = player.fresh(player.chat.buttons.symbols, self._dice)
-        self._take(player)
-        guess = Guess(player.chat.chat_id, 0, symbols, player.chat.kind, time.time())
-        player.used, player.waiting = player.used + 1, guess
-        self.waiting += 1
-        guess.message_id = await self._setup.say(player.player_id, player.chat.chat_id, symbols)
-        self.guesses[guess.chat_id, guess.message_id] = guess
+        chat, symbols = player.chat, "".join(self.choose(player, player.chat.buttons))
+        guess = self._await(player, Guess(symbols, chat.kind, time.time()))
+        text, reply_to = symbols, None
+        if self._options.privacy and chat.kind is GameKind.GROUP:
+            if self._dice.random() < 0.5:
+                text = f"/guess {symbols}"
+            else:
+                reply_to = chat.card_at(guess.sent_at - _TYPING_S)
+        message_id = await self._setup.say(player.player_id, chat.chat_id, text, reply_to)
+        self.guesses[chat.chat_id, message_id] = guess
         return True
+
+    def choose(self, player: ChatPlayer, buttons: GameButtons) -> Sequence[str]:
+        """Pick a random guess that the player has not tried in this game."""
+        while True:
+            symbols = self._dice.sample(buttons.symbols, player.chat.places)
+            if (guess := "".join(symbols)) not in player.sent:
+                player.sent.add(guess)
+                return symbols
+
+    def submitted(self, player: ChatPlayer, buttons: GameButtons) -> None:
+        """Record that a player submits the guess composed with these buttons."""
+        symbols, kind = "".join(player.composing), player.chat.kind
+        guess = Guess(symbols, kind, time.time(), None if kind is GameKind.GROUP else buttons)
+        self.guesses[player.player_id, buttons.game_id, symbols] = self._await(player, guess)
+        player.composing = ()
+
+    def everybody(self) -> list[ChatPlayer]:
+        """Return all players."""
+        return [player for chat in self._chats.values() for player in chat.players]
+
+    def groups(self) -> list[GameChat]:
+        """Return the group chats."""
+        return [chat for chat in self._chats.values() if chat.kind is GameKind.GROUP]
+
+    def awaited(self, member_id: int) -> Guess | None:
+        """Return the unanswered guess of a group member, if any."""
+        return self._members[member_id].waiting
 
     async def follow(self) -> None:
         """Hear the bot, until this is cancelled."""
@@ -231,6 +293,12 @@ class Players:
         ]
         return [shown_at - sent_at for sent_at, shown_at in answered if shown_at is not None]
 
+    def _await(self, player: ChatPlayer, guess: Guess) -> Guess:
+        self._take(player)
+        player.used, player.waiting = player.used + 1, guess
+        self.waiting += 1
+        return guess
+
     async def _add_private(self, kind: GameKind) -> None:
         id = await self._person()
         chat = self._chats[id] = GameChat(kind, id, id)
@@ -241,6 +309,7 @@ class Players:
         chat_id = await self._setup.group(f"Group {len(self._chats)}", members[0], members)
         chat = self._chats[chat_id] = GameChat(GameKind.GROUP, chat_id, members[0])
         chat.players += [ChatPlayer(id, chat) for id in members]
+        self._members |= zip(members, chat.players, strict=True)
 
     async def _person(self) -> int:
         self._names += 1

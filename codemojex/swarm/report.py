@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
-from typing import Any
+from typing import Any, TypeVar
 
 from codemojex.play.upkeep.audit import AuditReport
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,7 +25,8 @@ class Latency:
         if not seconds:
             return None
         ordered = sorted(seconds)
-        return cls(*(round(1_000 * each, 1) for each in (_at(ordered, 0.5), _at(ordered, 0.99), ordered[-1])))
+        marks = (percentile(ordered, 0.5), percentile(ordered, 0.99), ordered[-1])
+        return cls(*(round(1_000 * each, 1) for each in marks))
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +54,8 @@ class Snapshot:
     latency: Latency | None = None
 
 
-def _at(ordered: Sequence[float], share: float) -> float:
+def percentile(ordered: Sequence[T], share: float) -> T:
+    """Return the value at this share, from 0 to 1, of a sorted sequence."""
     return ordered[min(len(ordered) - 1, round(share * (len(ordered) - 1)))]
 
 
@@ -63,6 +67,92 @@ class DatabaseCounts:
     refused: int
     scored: int
     told: int
+
+
+@dataclass(frozen=True, slots=True)
+class Calls:
+    """Requests that count against Telegram's rate limits: messages, edits and pins.
+
+    Attributes:
+        refused, refused_share: those answered with 429.
+    """
+
+    calls: int
+    refused: int
+    refused_share: float
+    accepted_per_second: float
+
+    def text(self) -> str:
+        return (
+            f"{self.calls:,} messages, edits and pins; {self.accepted_per_second:,.1f}/s accepted, "
+            f"{self.refused:,} refused with 429 ({self.refused_share:.1%})"
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Traffic:
+    """The bot's requests while guesses were being sent.
+
+    Attributes:
+        settled: the same after the warm-up; None if the run was shorter.
+        chat_violations: requests beyond a chat's limit, including during setup. Counted only with --limits.
+    """
+
+    overall: Calls
+    settled: Calls | None
+    chat_violations: int
+    by_method: Mapping[str, int]
+
+    def lines(self) -> list[str]:
+        return [
+            f"Telegram: {self.overall.text()}.",
+            *([f"Once settled: {self.settled.text()}."] if self.settled else []),
+            f"Per-chat limit violations: {self.chat_violations:,}.",
+        ]
+
+
+@dataclass(frozen=True, slots=True)
+class GroupActivity:
+    """What the members of all groups saw.
+
+    Attributes:
+        messages, edits, pins, deletions: the bot's.
+        most_per_minute: the most messages, edits and pins in any group within any minute.
+        results_unseen: typed guesses that no message showed within 30 seconds.
+        distance_p50, distance_p99, distance_max: the number of messages between a typed guess and the nearest
+            message that showed it or replied to it.
+    """
+
+    chatter: int
+    messages: int
+    edits: int
+    pins: int
+    deletions: int
+    most_per_minute: int
+    results_unseen: int
+    distance_p50: int | None
+    distance_p99: int | None
+    distance_max: int | None
+
+    def lines(self) -> list[str]:
+        found = [
+            f"Groups: {self.messages:,} messages, {self.edits:,} edits, {self.pins:,} pins and "
+            f"{self.deletions:,} deletions; at most {self.most_per_minute:,} sent, edited or pinned in a minute."
+        ]
+        if self.distance_max is not None:
+            found.append(
+                f"Messages between a guess and its result: p50 {self.distance_p50}, p99 {self.distance_p99}, "
+                f"max {self.distance_max}; {self.results_unseen:,} results were not shown."
+            )
+        return found
+
+
+@dataclass(frozen=True, slots=True)
+class MemorySample:
+    """Resident memory in MiB by role, this many seconds after the first guess."""
+
+    second: float
+    mib: Mapping[str, float]
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +169,10 @@ class Report:
         processor_us: CPU time per guess in microseconds, summed over each role's processes.
         renewed: processes replaced during the run.
         upgraded_from: the schema revision at the start, if the run included an upgrade.
+        answered_in_window: the replies that appeared before the last guess was sent.
+        taps: buttons pressed. With taps, ``answer`` is from the submitting tap to the result.
+        broadcast_delivered: copies of the broadcast that arrived while guesses were being sent.
+        telegram, groups, memory: absent with an external system. ``memory`` also needs Linux.
     """
 
     rate: float
@@ -95,11 +189,29 @@ class Report:
     processor_us: Mapping[str, float] = field(default_factory=dict)
     renewed: int = 0
     upgraded_from: str | None = None
+    answered_in_window: int = 0
+    taps: int = 0
+    broadcast_delivered: int | None = None
+    telegram: Traffic | None = None
+    groups: GroupActivity | None = None
+    memory: Sequence[MemorySample] = ()
 
     @property
     def rate_answered(self) -> float:
-        """Replies per second."""
+        """All replies, including those that came after the window, per second of the window."""
         return self.answered / self.seconds
+
+    @property
+    def rate_in_window(self) -> float:
+        """Replies per second while guesses were being sent."""
+        return self.answered_in_window / self.seconds
+
+    @property
+    def lost(self) -> int:
+        """Guesses that got neither a result nor a refusal, however late."""
+        if self.database is None:
+            return self.sent - self.answered
+        return self.sent - self.database.told - self.database.refused
 
     @property
     def broken(self) -> Sequence[str]:
@@ -129,15 +241,19 @@ class Report:
         audit = None if self.audit is None else self.audit.as_dict()
         return values | {
             "rate_answered": round(self.rate_answered, 1),
+            "rate_in_window": round(self.rate_in_window, 1),
+            "lost": self.lost,
             "audit": audit,
             "broken": list(self.broken),
         }
 
     def text(self) -> str:
         """Return the report as text."""
+        load = f"{self.taps:,} taps" if self.taps else f"target {self.rate:,.0f}/s"
         lines = [
             f"{self.players} players sent {self.sent:,} guesses in {self.seconds:.1f} s "
-            f"({self.sent / self.seconds:,.0f}/s, target {self.rate:,.0f}/s); {self.answered:,} were answered.",
+            f"({self.sent / self.seconds:,.0f}/s, {load}); {self.answered:,} were answered, {self.lost:,} lost.",
+            f"{self.rate_in_window:,.1f}/s were answered within that time.",
         ]
         if self.held_back:
             lines.append(f"{self.held_back:,} were skipped because every player was waiting for a reply.")
@@ -151,6 +267,10 @@ class Report:
             lines.append(
                 f"admitted {row.admitted:,}, refused {row.refused:,}, scored {row.scored:,}, delivered {row.told:,}"
             )
+        if self.broadcast_delivered is not None:
+            lines.append(f"The broadcast reached {self.broadcast_delivered:,} people in that time.")
+        for section in (self.telegram, self.groups):
+            lines += [] if section is None else section.lines()
         lines += ["", f"{'ms':<24}{'p50':>10}{'p99':>10}{'max':>10}"]
         for stage, found in self.latencies.items():
             if found is not None:
@@ -158,4 +278,11 @@ class Report:
         if self.processor_us:
             used = ", ".join(f"{name} {spent:,.0f}" for name, spent in self.processor_us.items())
             lines += ["", f"CPU time per guess, µs: {used}"]
+        if self.memory:
+            samples = [self.memory[index].mib for index in (0, len(self.memory) // 2, -1)]
+            held = ", ".join(
+                f"{role} " + "/".join(f"{sample.get(role, 0):,.0f}" for sample in samples)
+                for role in samples[-1]
+            )
+            lines.append(f"Memory at the start/middle/end, MiB: {held}")
         return "\n".join([*lines, "", *(self.broken or ["Every guess was answered; no violations found."])])

@@ -10,16 +10,21 @@ from typing import Any, Protocol
 
 import aiohttp
 
+from codemojex.swarm.broadcast import Broadcast
+from codemojex.swarm.groups import GroupWatch
 from codemojex.swarm.monitor import GuessTimes, Monitor
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.players import GameKind, Players
-from codemojex.swarm.report import DatabaseCounts, Latency, Report, Snapshot
+from codemojex.swarm.report import DatabaseCounts, Latency, MemorySample, Report, Snapshot, Traffic
 from codemojex.swarm.setup import GivenSetup, OwnSetup, Setup
 from codemojex.swarm.system import System, start
+from codemojex.swarm.tapping import Tappers
+from codemojex.swarm.traffic import TrafficMeter
 
 _TICK_S = 0.01
 _LOOK_S = 1.0
 _LOOK_SHARE = 50  # it takes a fiftieth of the time at most
+_MEMORY_S = 5.0
 _OPENING_S = 60.0
 _AT_ONCE = 100  # games asked for in a breath while everybody sits down
 
@@ -51,7 +56,7 @@ async def swarm(options: SwarmOptions, watch: Display, meanwhile: Meanwhile | No
         crowd = Players(setup, options)
         following = asyncio.create_task(crowd.follow(), name="swarm: follow")
         try:
-            return await _Swarm(options, crowd, system, watch, following).play(meanwhile)
+            return await _Swarm(options, setup, crowd, system, watch, following).play(meanwhile)
         finally:
             following.cancel()
             await asyncio.gather(following, return_exceptions=True)
@@ -61,7 +66,7 @@ async def swarm(options: SwarmOptions, watch: Display, meanwhile: Meanwhile | No
 async def _set_up(options: SwarmOptions) -> AsyncIterator[tuple[Setup, System | None]]:
     if options.telegram is None:
         async with start(options) as system:
-            yield OwnSetup(system.telegram), system
+            yield OwnSetup(system.telegram, admin=options.admin, supergroups=options.supergroups), system
     else:
         async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=30)) as session:
             yield GivenSetup(options.telegram, session), None
@@ -73,6 +78,7 @@ class _Swarm:
     def __init__(
         self,
         options: SwarmOptions,
+        setup: Setup,
         crowd: Players,
         system: System | None,
         watch: Display,
@@ -85,34 +91,30 @@ class _Swarm:
         self._beside = [following]
         self._awaited: list[asyncio.Task[None]] = []
         self._began = 0.0
-        self._held_back = self._without_game = 0
+        self._held_back = self._without_game = self._in_window = 0
+        self._memory: list[MemorySample] = []
+        self._traffic: Traffic | None = None
+        self._broadcast_delivered: int | None = None
+        self._groups = self._tappers = self._broadcast = None
+        if isinstance(setup, OwnSetup) and system is not None:
+            self._groups = GroupWatch(setup, crowd) if options.shares.group else None
+            self._tappers = Tappers(setup, crowd) if options.taps else None
+            self._broadcast = Broadcast(setup, system) if options.broadcast else None
 
     @property
     def _monitor(self) -> Monitor | None:
         return None if self._system is None else self._system.monitor
 
     async def play(self, meanwhile: Meanwhile | None) -> Report:
-        """Sit down, send, wait for the answers."""
-        self._watch.say("Creating players …")
-        await self._crowd.gather()
-        await self._until(lambda: self._crowd.closed == 0, _OPENING_S, opening=True)
-        self._without_game = self._crowd.closed
-        if self._monitor is not None:
-            await self._monitor.begin()
+        """Set up the players, send guesses, wait for the answers and report."""
+        await self._prepare()
         used = {} if self._system is None else await self._system.processor_s()
-        beside = [asyncio.create_task(self._look(), name="swarm: look")]
-        if self._system is not None and self._options.renew_s:
-            beside.append(asyncio.create_task(self._system.renew(self._options.renew_s), name="swarm: renew"))
-            if self._options.older is not None:  # else it never ends
-                self._awaited.append(beside[-1])
-        if self._system is not None and meanwhile is not None:
-            beside.append(asyncio.create_task(meanwhile(self._system, self._crowd), name="swarm: meanwhile"))
-            self._awaited.append(beside[-1])
-        self._beside += beside
+        beside = self._start_tasks(meanwhile)
         try:
-            self._began = time.monotonic()
-            await self._send()
-            seconds = time.monotonic() - self._began
+            seconds = await self._send()
+            if self._broadcast is not None:
+                self._broadcast_delivered = self._broadcast.delivered
+                await self._broadcast.stop()
             await self._until(lambda: self._crowd.waiting == 0, self._options.patience_s)
             if self._monitor is not None:
                 await self._rest(self._monitor)
@@ -122,23 +124,66 @@ class _Swarm:
             await asyncio.gather(*beside, return_exceptions=True)
         return await self._report(seconds, used)
 
-    async def _send(self) -> None:
-        """Send at the rate, until the time and what is done meanwhile are over.
+    async def _prepare(self) -> None:
+        self._watch.say("Creating players …")
+        await self._crowd.gather()
+        if self._broadcast is not None:
+            await self._broadcast.gather(self._options.broadcast)
+        await self._until(lambda: self._crowd.closed == 0, _OPENING_S, opening=True)
+        self._without_game = self._crowd.closed
+        if self._broadcast is not None:
+            await self._broadcast.start()
+        if self._monitor is not None:
+            await self._monitor.begin()
 
-        What nobody is free to send is not made up for.
+    def _start_tasks(self, meanwhile: Meanwhile | None) -> list[asyncio.Task[None]]:
+        """Start whatever runs alongside the players."""
+        options, system = self._options, self._system
+        beside = [asyncio.create_task(self._look(), name="swarm: look")]
+        if self._groups is not None and options.chatter:
+            chatter = self._groups.chatter(options.chatter, options.seed)
+            beside.append(asyncio.create_task(chatter, name="swarm: chatter"))
+        if system is not None and options.renew_s:
+            beside.append(asyncio.create_task(system.renew(options.renew_s), name="swarm: renew"))
+            if options.older is not None:  # else it never ends
+                self._awaited.append(beside[-1])
+        if system is not None and meanwhile is not None:
+            beside.append(asyncio.create_task(meanwhile(system, self._crowd), name="swarm: meanwhile"))
+            self._awaited.append(beside[-1])
+        self._beside += beside
+        return beside
+
+    async def _send(self) -> float:
+        """Send until the time is up and the awaited tasks have ended, and return how long that took.
+
+        A guess that is due while no player is free is skipped.
         """
-        sent, rate = 0, self._options.rate
+        act = self._crowd.guess if self._tappers is None else self._tappers.tap
+        rate = self._options.rate if self._tappers is None else len(self._crowd.everybody())
+        meter = None if self._system is None else TrafficMeter(self._system.telegram, 0.0)
+        sent, self._began = 0, time.monotonic()
         while (now := time.monotonic() - self._began) < self._options.seconds or self._awaits():
-            due = int(now * rate) - sent
-            for _ in range(due):
-                if not await self._crowd.guess():
+            for _ in range(int(now * rate) - sent):
+                if not await act():
                     missed = int((time.monotonic() - self._began) * rate) - sent
                     self._held_back += missed
                     sent += missed
                     break
                 sent += 1
+            if meter is not None and now >= self._options.settle_s:
+                meter.settle(now)
+            if not self._memory or now >= self._memory[-1].second + _MEMORY_S:
+                self._sample_memory(now)
             self._check()
             await asyncio.sleep(_TICK_S)
+        self._sample_memory(now)
+        self._in_window = self._crowd.answered
+        self._traffic = None if meter is None else meter.stop(now)
+        return now
+
+    def _sample_memory(self, second: float) -> None:
+        if self._system is not None and (mib := self._system.memory_mib()):
+            self._memory.append(MemorySample(round(second, 1), mib))
 
     def _awaits(self) -> bool:
         """Whether people go on for something: some processes still have the version before, for example."""
@@ -159,10 +204,16 @@ class _Swarm:
             await asyncio.sleep(0.05)
 
     async def _rest(self, monitor: Monitor) -> None:
-        """Wait until nothing is left to be told, for as long as an answer may take."""
+        """Wait until every result is recorded as delivered, for at most the time an answer may take."""
+
+        async def done() -> bool:
+            if self._options.python is None:
+                return await monitor.at_rest()
+            counts = await monitor.counts()  # the full check needs this version's schema
+            return counts.told >= counts.admitted
+
         until = time.monotonic() + self._options.patience_s
-        # Asked again and again: the end of the telling signals nothing here.
-        while not await monitor.at_rest() and time.monotonic() < until:  # noqa: ASYNC110
+        while not await done() and time.monotonic() < until:  # noqa: ASYNC110 (another process writes it)
             await asyncio.sleep(0.1)
 
     def _check(self) -> None:
@@ -200,10 +251,15 @@ class _Swarm:
     async def _report(self, seconds: float, used: dict[str, float]) -> Report:
         crowd, database, audit, stages = self._crowd, None, None, {}
         spent = {} if self._system is None else await self._system.processor_s()
+        if self._system is not None and self._options.python is not None:
+            await self._system.stop()
+            await asyncio.to_thread(self._system.migrate)  # the audit needs this version's schema
         if self._monitor is not None:
             entries = await self._monitor.entries(crowd.guesses)
             stages, database = _stages(entries), await self._told(self._monitor, entries)
             audit = await self._monitor.audit()
+        if self._tappers is not None:
+            stages["tap answered"] = Latency.of(self._tappers.latencies)
         sent = len(crowd.guesses)
         return Report(
             rate=self._options.rate,
@@ -224,6 +280,12 @@ class _Swarm:
             },
             renewed=0 if self._system is None else self._system.renewed,
             upgraded_from=None if self._system is None else self._system.upgraded_from,
+            answered_in_window=self._in_window,
+            taps=0 if self._tappers is None else self._tappers.taps,
+            broadcast_delivered=self._broadcast_delivered,
+            telegram=self._traffic,
+            groups=None if self._groups is None else self._groups.activity(),
+            memory=self._memory,
         )
 
     async def _told(self, monitor: Monitor, entries: list[GuessTimes]) -> DatabaseCounts:

@@ -9,11 +9,11 @@ from typing import Any, Protocol
 
 import aiohttp
 
-from codemojex.local.telegram import EventKind, Group, LocalTelegram, Person
+from codemojex.local.telegram import EventKind, Group, LocalTelegram, Message, Person
 from codemojex.settings import BadSettings
 
-_KEY = re.compile(r"g:(\d+):(\d+):")
-_SEEN = (EventKind.MESSAGE, EventKind.EDITED)
+_KEY = re.compile(r"g:(\d+):\d+:(.+)")
+_SEEN = (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED)
 _WAIT_S = 5.0
 
 Raw = dict[str, Any]
@@ -21,23 +21,28 @@ Raw = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class GameButtons:
-    """A game's buttons, as a client shows them."""
+    """A game's buttons, as a client shows them.
+
+    Attributes:
+        version: the draft that they compose; "-" where a group shares them.
+    """
 
     game_id: int
     symbols: tuple[str, ...]
+    version: str = "0"
+
+    def data(self, key: int | str) -> str:
+        """Return the callback data of a symbol's index, or of an action such as "submit"."""
+        return f"g:{self.game_id}:{key}:{self.version}"
 
 
 @dataclass(frozen=True, slots=True)
 class BotMessage:
-    """A message of the bot, new or edited.
-
-    Attributes:
-        buttons: None where there are none.
-    """
+    """A message that the bot sent, edited or deleted. A deleted one has no text and no buttons."""
 
     chat_id: int
+    message: Message
     text: str
-    edited: bool
     buttons: GameButtons | None
 
 
@@ -48,46 +53,59 @@ class Setup(Protocol):
         """Somebody new; their id."""
 
     async def group(self, title: str, owner: int, members: list[int]) -> int:
-        """A group with the bot in it, which sees every message; its id."""
+        """Create a group with the bot in it and return its id."""
 
-    async def say(self, person_id: int, chat_id: int, text: str) -> int:
-        """A message to the bot in private (the chat has the person's id), or to a group; its number."""
+    async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
+        """Send a message to a group, or in private if the chat has the person's id. Return the message's id."""
 
     def hear(self) -> AsyncIterator[BotMessage]:
         """Everything the bot says from now on, anywhere."""
 
 
 class OwnSetup:
-    """A local Telegram in this process."""
+    """A local Telegram in this process.
 
-    def __init__(self, telegram: LocalTelegram) -> None:
-        self._telegram = telegram
+    Args:
+        admin: make the bot an admin of each group.
+        supergroups: create supergroups instead of basic groups.
+    """
+
+    def __init__(self, telegram: LocalTelegram, *, admin: bool = False, supergroups: bool = False) -> None:
+        self.telegram = telegram
+        self._admin = admin
+        self._supergroups = supergroups
         self._people: dict[int, Person] = {}
         self._groups: dict[int, Group] = {}
 
     async def person(self, name: str) -> int:
-        """As the protocol says."""
-        made = self._telegram.person(name, language_code="en")
+        made = self.telegram.person(name, language_code="en")
         self._people[made.id] = made
         return made.id
 
     async def group(self, title: str, owner: int, members: list[int]) -> int:
-        """As the protocol says."""
         people = [self._people[id] for id in members]
-        made = self._telegram.group(title, people, owner=self._people[owner], privacy=False, known=True)
+        made = self.telegram.group(
+            title, people, owner=self._people[owner], supergroup=self._supergroups, known=True
+        )
+        if self._admin:
+            made.promote_bot()
         self._groups[made.id] = made
         return made.id
 
-    async def say(self, person_id: int, chat_id: int, text: str) -> int:
-        """As the protocol says."""
+    async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
         where = None if chat_id == person_id else self._groups[chat_id]
-        return (await self._people[person_id].say(where, text)).message_id
+        return (await self._people[person_id].say(where, text, reply_to=reply_to)).message_id
+
+    async def press(self, person_id: int, message: Message, data: str) -> None:
+        """Press the button with this callback data."""
+        await self._people[person_id].press(message, data)
 
     async def hear(self) -> AsyncIterator[BotMessage]:
-        """As the protocol says."""
-        async for event in self._telegram.events():
+        async for event in self.telegram.events():
             if event.by is None and event.kind in _SEEN and event.message is not None:
-                yield heard(event.chat_id, event.message.raw, edited=event.kind is EventKind.EDITED)
+                if (view := self._people.get(event.chat_id) or self._groups.get(event.chat_id)) is not None:
+                    view.inbox.clear()  # nothing reads it, and it would keep every message of a long test
+                yield heard(event.chat_id, event.message.raw, deleted=event.kind is EventKind.DELETED)
 
 
 class GivenSetup:
@@ -102,29 +120,28 @@ class GivenSetup:
         self._session = session
 
     async def person(self, name: str) -> int:
-        """As the protocol says."""
         return int((await self._ask("POST", "people", {"name": name, "language_code": "en"}))["id"])
 
     async def group(self, title: str, owner: int, members: list[int]) -> int:
-        """As the protocol says."""
         body = {"title": title, "owner": owner, "members": members, "privacy": False, "known": True}
         return int((await self._ask("POST", "groups", body))["id"])
 
-    async def say(self, person_id: int, chat_id: int, text: str) -> int:
-        """As the protocol says."""
+    async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
         body: Raw = {"text": text} if chat_id == person_id else {"text": text, "chat": chat_id}
+        if reply_to is not None:
+            body["reply_to"] = reply_to.message_id
         return int((await self._ask("POST", f"people/{person_id}/say", body))["message_id"])
 
     async def hear(self) -> AsyncIterator[BotMessage]:
-        """As the protocol says."""
         since = int((await self._ask("GET", "events?since=-1"))["next"])
         while True:
             found = await self._ask("GET", f"events?since={since}&wait={_WAIT_S}")
             since = int(found["next"])
             for event in found["events"]:
                 if event["by"] is None and event["kind"] in _SEEN and event["message"] is not None:
-                    edited = event["kind"] == EventKind.EDITED
-                    yield heard(event["chat_id"], event["message"], edited=edited)
+                    yield heard(
+                        event["chat_id"], event["message"], deleted=event["kind"] == EventKind.DELETED
+                    )
 
     async def _ask(self, method: str, path: str, body: Raw | None = None) -> Any:
         try:
@@ -142,18 +159,22 @@ class GivenSetup:
             ) from error
 
 
-def heard(chat_id: int, message: Raw, *, edited: bool) -> BotMessage:
-    """A message of the bot as a player reads it."""
-    rows = (message.get("reply_markup") or {}).get("inline_keyboard", ())
-    return BotMessage(chat_id, str(message.get("text", "")), edited, _buttons(rows))
+def heard(chat_id: int, raw: Raw, *, deleted: bool = False) -> BotMessage:
+    """Return a message of the bot as a player reads it."""
+    message = Message(raw)
+    if deleted:
+        return BotMessage(chat_id, message, "", None)
+    return BotMessage(chat_id, message, message.text, _buttons(message))
 
 
-def _buttons(rows: Any) -> GameButtons | None:
-    symbols, game_id = [], 0
-    for row in rows:
-        for button in row:
-            found = _KEY.match(button.get("callback_data", ""))
-            if found is not None:
-                game_id = int(found[1])
-                symbols.append(str(button["text"]))
-    return GameButtons(game_id, tuple(symbols)) if symbols else None
+def _buttons(message: Message) -> GameButtons | None:
+    keys = [
+        (button["text"], found)
+        for row in message.keyboard
+        for button in row
+        if (found := _KEY.match(button.get("callback_data", "")))
+    ]
+    if not keys:
+        return None
+    game_id, version = keys[0][1].groups()
+    return GameButtons(int(game_id), tuple(symbol for symbol, _ in keys), version)

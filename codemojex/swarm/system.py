@@ -24,11 +24,12 @@ from codemojex.process.connections import usage_of
 from codemojex.settings import BadSettings, Settings, read_settings
 from codemojex.store import revision
 from codemojex.swarm.member import STARTED
-from codemojex.swarm.monitor import Monitor, used_s
+from codemojex.swarm.monitor import Monitor, resident_mib, used_s
 from codemojex.swarm.options import SwarmOptions
 
 _START_S = 60.0
 _STOP_S = 10.0
+_KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 40  # messages per chat; enough to reach back to a game's card
 _PASSED_ON = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
 _MODULES = ("PYTHONPATH", "VIRTUAL_ENV")
 PROGRAM = "codemojex.swarm.member"
@@ -76,6 +77,7 @@ class System:
         monitor: what its database and its queue say.
         pids: what runs beside the members, by name.
         migrate: brings the tables to this version.
+        command: runs `codemojex` with these arguments against this system.
         renewed: processes that were replaced.
         outdated: processes of the version before, which `renew` is to replace.
         upgraded_from: the revision that these work on; None where there are none.
@@ -85,6 +87,7 @@ class System:
     monitor: Monitor
     pids: dict[str, int]
     migrate: Callable[[], object]
+    command: Callable[..., None]
     members: list[Member] = field(default_factory=list)
     renewed: int = 0
     outdated: int = 0
@@ -141,11 +144,25 @@ class System:
                 raise BadSettings(late)
             await asyncio.sleep(0.05)
 
+    async def stop(self) -> None:
+        """Stop the bot, workers and notifiers."""
+        await asyncio.gather(*(member.end() for member in self.members))
+
+    def memory_mib(self) -> dict[str, float]:
+        """Return the resident memory by role, summed over each role's processes."""
+        found: dict[str, float] = {}
+        for role, pid in self._running():
+            if (resident := resident_mib(pid)) is not None:
+                found[role] = round(found.get(role, 0.0) + resident, 1)
+        return found
+
+    def _running(self) -> list[tuple[str, int]]:
+        return [*self.pids.items(), *((member.role, member.process.pid) for member in self.members)]
+
     async def processor_s(self) -> dict[str, float]:
         """Seconds of processor time by role, also of those that have ended; nothing where the system does not tell."""
         found = dict(self._ended_s)
-        running = [*self.pids.items(), *((member.role, member.process.pid) for member in self.members)]
-        for role, pid in running:
+        for role, pid in self._running():
             if (used := used_s(pid)) is not None:
                 found[role] = found.get(role, 0.0) + used
         if (server := await self.monitor.server_s()) is not None:
@@ -162,7 +179,7 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
     """
     async with contextlib.AsyncExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="cmx-swarm-")))
-        telegram = LocalTelegram(options=Options(privacy=False, keep_requests=100, budgets=options.limits))
+        telegram = LocalTelegram(options=_telegram_options(options))
         await stack.enter_async_context(telegram)
         pids = {"swarm and Telegram": os.getpid()}
         settings = _settings(options, home, telegram)
@@ -175,11 +192,13 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
             pids["Valkey"] = server.pid
         python = _python(options)
         await asyncio.to_thread(_make_tables, python, settings)
-        database = connections.open_database(settings, any_revision=options.older is not None)
+        database = connections.open_database(settings, any_revision=python != sys.executable)
         store = await stack.enter_async_context(database)
         migrate = partial(revision.upgrade, settings.store_url, settings.daily_tz)
-        system = System(telegram, Monitor(store, queue, settings), pids, migrate)
-        stack.push_async_callback(_stop, system)
+        system = System(
+            telegram, Monitor(store, queue, settings), pids, migrate, partial(_command, python, settings)
+        )
+        stack.push_async_callback(system.stop)
         lifted = () if options.limits else ("--lifted",)
         for roles in _processes(options):
             system.members.append(_start_member(python, roles, settings, *lifted))
@@ -194,7 +213,20 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
 
 def _python(options: SwarmOptions) -> str:
     """Whose modules run at first; no link is followed, since that of an environment says which modules it has."""
-    return str(Path(options.older).absolute()) if options.older else sys.executable
+    other = options.older or options.python
+    return str(Path(other).absolute()) if other else sys.executable
+
+
+def _telegram_options(options: SwarmOptions) -> Options:
+    return Options(
+        privacy=options.privacy,
+        budgets=options.limits,
+        global_limit=options.global_limit,
+        hold_floods=options.hold_floods,
+        latency_s=options.latency_ms / 1_000,
+        keep_requests=0,
+        keep_messages=_KEPT_IN_GROUPS if options.shares.group else _KEPT_IN_PRIVATE,
+    )
 
 
 def _processes(options: SwarmOptions) -> list[tuple[str, ...]]:
@@ -234,16 +266,27 @@ def _make_tables(python: str, settings: Settings) -> None:
     if python == sys.executable:
         revision.upgrade(settings.store_url)
         return
-    command = [python, "-m", "codemojex.cli.main", "db", "upgrade"]
     try:
-        made = subprocess.run(command, **_surroundings(python, settings), capture_output=True, text=True)
+        _command(python, settings, "db", "upgrade")
+    except BadSettings as error:
+        raise BadSettings(f"--from and --python need an installation of codemojex: {error}") from None
+
+
+def _command(python: str, settings: Settings, *words: str) -> None:
+    """Run a `codemojex` command, away from any settings file in the current directory.
+
+    Raises:
+        BadSettings: it failed.
+    """
+    command = [python, "-m", "codemojex.cli.main", *words]
+    surroundings = _surroundings(python, settings) | {"cwd": settings.home}
+    try:
+        done = subprocess.run(command, **surroundings, capture_output=True, text=True)
     except OSError as error:
-        raise BadSettings(f"--from: cannot run {python} ({error.strerror})") from None
-    if made.returncode:
-        last = made.stderr.strip().rpartition("\n")[2]
-        raise BadSettings(
-            f"--from: the codemojex of {python} is missing or cannot create its schema ({last})"
-        )
+        raise BadSettings(f"cannot run {python} ({error.strerror})") from None
+    if done.returncode:
+        last = done.stderr.strip().rpartition("\n")[2]
+        raise BadSettings(f"`codemojex {words[0]}` failed with {python} ({last})")
 
 
 def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *more: str) -> Member:
@@ -280,7 +323,3 @@ def _environment(settings: Settings) -> dict[str, str]:
         "ACTS_PER_SECOND": str(settings.acts_per_second),
         "LOG_LEVEL": "WARNING",
     }
-
-
-async def _stop(system: System) -> None:
-    await asyncio.gather(*(member.end() for member in system.members))

@@ -10,14 +10,19 @@ import pytest
 from rich.console import Console
 
 from codemojex.game.keyboards import LENGTHS
-from codemojex.local.telegram import LocalTelegram
+from codemojex.local.telegram import LocalTelegram, Options
+from codemojex.local.telegram.chat_methods import pin_message
+from codemojex.local.telegram.message_methods import edit_text, send_message
 from codemojex.play.upkeep.audit import AuditReport, Violation
 from codemojex.settings import BadSettings
 from codemojex.swarm.command import table
+from codemojex.swarm.groups import GroupWatch
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import GUESSES, ChatPlayer, GameChat, GameKind, Guess, Players
-from codemojex.swarm.report import DatabaseCounts, Latency, Report, Snapshot
-from codemojex.swarm.setup import GameButtons, OwnSetup, heard
+from codemojex.swarm.report import Calls, DatabaseCounts, Latency, Report, Snapshot
+from codemojex.swarm.setup import BotMessage, GameButtons, OwnSetup, heard
+from codemojex.swarm.tapping import Tappers
+from codemojex.swarm.traffic import TrafficMeter
 
 SYMBOLS = tuple("🍎🍌🍇🍓🍒🍍🥝🍑")
 
@@ -72,6 +77,11 @@ def test_everything_else_is_refused(name, url):
         {"players": -1},
         {"patience_s": 0},
         {"older": "python"},
+        {"latency_ms": float("nan")},
+        {"global_limit": -1},
+        {"chatter": 1, "shares": Shares(1, 0, 0)},
+        {"taps": True, "telegram": "http://127.0.0.1:1"},
+        {"python": "python", "renew_s": 1},
     ],
 )
 def test_a_swarm_that_cannot_be_is_refused(options):
@@ -81,9 +91,9 @@ def test_a_swarm_that_cannot_be_is_refused(options):
         Shares(0, 0, 0)
 
 
-def _keyboard(game: int, symbols: tuple[str, ...] = SYMBOLS) -> dict[str, object]:
-    keys = [{"text": char, "callback_data": f"g:{game}:{at}:0"} for at, char in enumerate(symbols)]
-    return {"inline_keyboard": [keys, [{"text": "⌫", "callback_data": f"g:{game}:del:0"}]]}
+def _keyboard(game: int, version: int = 0) -> dict[str, object]:
+    keys = [{"text": char, "callback_data": f"g:{game}:{at}:{version}"} for at, char in enumerate(SYMBOLS)]
+    return {"inline_keyboard": [keys, [{"text": "✅", "callback_data": f"g:{game}:submit:{version}"}]]}
 
 
 def test_a_game_is_known_by_its_buttons_and_over_when_they_are_gone():
@@ -94,25 +104,25 @@ def test_a_game_is_known_by_its_buttons_and_over_when_they_are_gone():
     assert not player.free
 
     # when / then
-    ada.hear(heard(5, {"text": "new game", "reply_markup": _keyboard(3)}, edited=False), 1.0)
+    ada.hear(heard(5, {"message_id": 1, "text": "new game", "reply_markup": _keyboard(3)}), 1.0)
     assert ada.buttons == GameButtons(3, SYMBOLS)
     assert player.free
-    ada.hear(heard(5, {"text": "hello"}, edited=False), 1.0)
+    ada.hear(heard(5, {"message_id": 2, "text": "hello"}), 1.0)
     assert player.free
-    ada.hear(heard(5, {"text": "game over"}, edited=True), 1.0)
+    ada.hear(heard(5, {"message_id": 1, "text": "game over"}), 1.0)
     assert not player.free
 
 
 def test_a_guess_is_answered_by_the_message_that_shows_its_symbols():
     # given
-    fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS))
+    fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [ChatPlayer(1, fruit), ChatPlayer(2, fruit)]
     for player, symbols in zip(fruit.players, ("🍎🍌🍇🍓🍒🍍", "🥝🍑🍇🍓🍒🍍"), strict=True):
-        player.used, player.waiting = 1, Guess(-5, 9, symbols, GameKind.GROUP, 1.0)
+        player.used, player.waiting = 1, Guess(symbols, GameKind.GROUP, 1.0)
 
     # when
-    board = {"text": "Bo 🥝🍑🍇🍓🍒🍍 80", "reply_markup": _keyboard(3)}
-    answered = fruit.hear(heard(-5, board, edited=True), 1.5)
+    board = {"message_id": 1, "text": "Bo 🥝🍑🍇🍓🍒🍍 80", "reply_markup": _keyboard(3)}
+    answered = fruit.hear(heard(-5, board), 1.5)
 
     # then
     assert [(guess.symbols, guess.answered_at) for guess in answered] == [("🥝🍑🍇🍓🍒🍍", 1.5)]
@@ -121,7 +131,7 @@ def test_a_guess_is_answered_by_the_message_that_shows_its_symbols():
 
 def test_a_table_is_spent_when_all_guesses_are_used_and_answered_and_another_game_begins_anew():
     # given
-    fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS))
+    fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [
         ChatPlayer(1, fruit, used=GUESSES[GameKind.GROUP]),
         ChatPlayer(2, fruit, used=GUESSES[GameKind.GROUP] - 1),
@@ -131,7 +141,7 @@ def test_a_table_is_spent_when_all_guesses_are_used_and_answered_and_another_gam
     assert not fruit.spent
     fruit.players[1].used += 1
     assert fruit.spent
-    fruit.hear(heard(-5, {"text": "", "reply_markup": _keyboard(4)}, edited=False), 1.0)
+    fruit.hear(heard(-5, {"message_id": 1, "text": "", "reply_markup": _keyboard(4)}), 1.0)
     assert [player.used for player in fruit.players] == [0, 0]
 
 
@@ -147,7 +157,9 @@ async def test_players_guess_only_where_a_game_is_on_and_never_twice_before_an_a
         await crowd.open(100)
         asked = [update["message"]["text"] for update in telegram.pending() if "message" in update]
         for chat_id, chat in crowd._chats.items():
-            await crowd._hear(chat, heard(chat_id, {"text": "", "reply_markup": _keyboard(1)}, edited=False))
+            await crowd._hear(
+                chat, heard(chat_id, {"message_id": 1, "text": "", "reply_markup": _keyboard(1)})
+            )
         while await crowd.guess():
             pass
 
@@ -160,12 +172,98 @@ async def test_players_guess_only_where_a_game_is_on_and_never_twice_before_an_a
     )
 
 
+def _bot_says(
+    telegram: LocalTelegram, chat_id: int, text: str, *, edit: int = 0, **more: object
+) -> BotMessage:
+    values = {"chat_id": chat_id, "text": text, **more}
+    raw = (
+        edit_text(telegram.world, values | {"message_id": edit})
+        if edit
+        else send_message(telegram.world, values)
+    )
+    assert isinstance(raw, dict)
+    return heard(chat_id, raw)
+
+
+async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
+    # given
+    telegram = LocalTelegram()
+    setup = OwnSetup(telegram)
+    crowd = Players(setup, SwarmOptions(players=1, shares=Shares(1, 0, 0), taps=True))
+    tappers = Tappers(setup, crowd)
+    await crowd.gather()
+    await crowd.open(1)
+    [player] = crowd.everybody()
+    chat = player.chat
+    await crowd._hear(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))
+
+    # when: six symbols, submit, and a turn spent waiting
+    for _ in range(8):
+        await tappers.tap()
+
+    # then
+    [guess] = crowd.guesses.values()
+    keys = [update["callback_query"]["data"].split(":")[2] for update in telegram.pending()[1:]]
+    assert keys == [*(str(SYMBOLS.index(symbol)) for symbol in guess.symbols), "submit"]
+    for version, answered in ((0, 0), (1, 1)):
+        markup, card = _keyboard(1, version), chat.card.message_id
+        await crowd._hear(
+            chat, _bot_says(telegram, chat.chat_id, guess.symbols, edit=card, reply_markup=markup)
+        )
+        assert crowd.answered == answered
+
+
+async def test_group_activity_counts_pins_and_the_distance_to_the_nearest_result():
+    # given
+    now = [0.0]
+    telegram = LocalTelegram(options=Options(clock=lambda: now[0]))
+    setup = OwnSetup(telegram, admin=True)
+    crowd = Players(setup, SwarmOptions(players=2, members=2, shares=Shares(0, 1, 0)))
+    watch = GroupWatch(setup, crowd)
+    await crowd.gather()
+    [chat] = crowd.groups()
+    await crowd._hear(chat, _bot_says(telegram, chat.chat_id, "board", reply_markup=_keyboard(1)))
+    pin_message(telegram.world, {"chat_id": chat.chat_id, "message_id": chat.card.message_id})
+    for _ in range(4):
+        await setup.say(chat.owner_id, chat.chat_id, "chatter")
+
+    # when: one of two guesses is edited into the board
+    await crowd.guess()
+    await crowd.guess()
+    first, _ = crowd.guesses.values()
+    _bot_says(telegram, chat.chat_id, first.symbols, edit=chat.card.message_id)
+    now[0] = 60.0
+    _bot_says(telegram, chat.chat_id, "a minute later")
+
+    # then
+    seen = watch.activity()
+    assert seen is not None
+    assert (seen.messages, seen.edits, seen.pins, seen.most_per_minute) == (2, 1, 1, 3)
+    assert (seen.distance_max, seen.results_unseen) == (5, 1)
+
+
+def test_refusals_during_the_warm_up_count_overall_but_not_once_settled():
+    telegram = LocalTelegram()
+    responses = telegram._api.responses
+    responses["sendMessage", 429] += 7  # before the test begins
+    meter = TrafficMeter(telegram, 0.0)
+    responses.update({("sendMessage", 200): 10, ("sendMessage", 429): 10, ("getUpdates", 200): 50})
+    meter.settle(10.0)
+    responses.update({("editMessageText", 200): 79, ("pinChatMessage", 429): 1})
+
+    traffic = meter.stop(20.0)
+
+    assert (traffic.overall.calls, traffic.overall.refused_share) == (100, 0.11)
+    assert traffic.settled == Calls(80, 1, 0.0125, 7.9)
+
+
 GOOD = Report(
     rate=10.0,
     seconds=2.0,
     players=5,
     sent=20,
     answered=19,
+    answered_in_window=16,
     held_back=0,
     without_game=0,
     latencies={"answer": Latency.of([0.1, 0.2, 0.3])},
@@ -177,7 +275,9 @@ GOOD = Report(
 def test_a_report_is_sound_when_each_guess_is_answered_or_refused_and_every_promise_holds():
     assert GOOD.broken == []
     assert "no violations" in GOOD.text()
-    assert GOOD.as_dict()["rate_answered"] == 9.5
+    shown = GOOD.as_dict()
+    assert (shown["rate_answered"], shown["rate_in_window"], shown["lost"]) == (9.5, 8.0, 0)
+    assert dataclasses.replace(GOOD, database=DatabaseCounts(17, 1, 17, 17)).lost == 2
 
 
 @pytest.mark.parametrize(

@@ -187,7 +187,7 @@ def test_the_command_says_in_one_line_why_it_will_not(words, said, short_folder)
 async def test_the_command_prints_its_report_as_json():
     # when
     words = ("--rate", "5", "--seconds", "2", "--players", "6", "--daily", "0", "--groups", "0", "--json")
-    words += ("--notifiers", "1", "--shards", "2")
+    words += ("--notifiers", "1", "--shards", "2", "--latency-ms", "50")
     process = await asyncio.create_subprocess_exec(
         sys.executable,
         "-m",
@@ -204,3 +204,5 @@ async def test_the_command_prints_its_report_as_json():
     assert process.returncode == 0
     assert report["sent"] == report["answered"] == report["database"]["told"] > 0
     assert report["broken"] == []
+    assert report["lost"] == report["telegram"]["overall"]["refused"] == 0
+    assert report["latencies"]["answer"]["p50"] >= 50

@@ -9,7 +9,7 @@ import asyncio
 import json
 import re
 import secrets
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -154,6 +154,7 @@ class BotApi:
         self.requests: deque[Request] = deque(maxlen=world.options.keep_requests)
         self.seen = 0
         """How many requests came in all, also those the log no longer holds."""
+        self.responses: Counter[tuple[str, int]] = Counter()
         self.closing = asyncio.Event()
         options = world.options
         self.budgets = Budgets(options.clock, per_chat=options.budgets, global_limit=options.global_limit)
@@ -296,6 +297,10 @@ class BotApi:
 
     def _log(self, name: str, params: Raw, status: int, reply: Raw | None, fault: Fault | None) -> None:
         self.seen += 1
+        if name.lower() in METHODS:
+            self.responses[name, status] += 1
+        if not self.requests.maxlen:
+            return
         kind = None if fault is None else fault.kind.value
         params = {key: _named(value) for key, value in params.items()}
         request = Request(name, params, status, reply, datetime.now(UTC), kind)

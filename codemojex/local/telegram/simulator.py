@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 import string
+from collections import Counter
 from collections.abc import AsyncIterator, Iterable
 from dataclasses import replace
 from pathlib import Path
@@ -58,6 +59,11 @@ class Simulator(Fixtures, FaultInjector):
     def requests_seen(self) -> int:
         """How many requests came in all, also those the log has forgotten."""
         return self._api.seen
+
+    @property
+    def responses(self) -> Counter[tuple[str, int]]:
+        """How many requests there have been, by method and HTTP status."""
+        return self._api.responses.copy()
 
     @property
     def chat_violations(self) -> int:

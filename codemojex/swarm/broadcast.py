@@ -1,0 +1,49 @@
+"""An operator's broadcast that runs during a load test."""
+
+from __future__ import annotations
+
+import asyncio
+
+from codemojex.local.telegram import Event, EventKind
+from codemojex.swarm.setup import OwnSetup
+from codemojex.swarm.system import System
+
+_TEXT = "Load test announcement"
+_AT_ONCE = 100
+
+
+class Broadcast:
+    """A broadcast to the players and to an idle audience.
+
+    Attributes:
+        delivered: how many copies have arrived so far.
+    """
+
+    def __init__(self, setup: OwnSetup, system: System) -> None:
+        self.delivered = 0
+        self._setup = setup
+        self._system = system
+        self._ungreeted: set[int] = set()
+        setup.telegram.world.listen(None, self._notice)
+
+    async def gather(self, audience: int) -> None:
+        """Have this many people start the bot and then stay idle."""
+        for number in range(1, audience + 1):
+            person = await self._setup.person(f"Reader {number}")
+            self._ungreeted.add(person)
+            await self._setup.say(person, person, "/start")
+            if number % _AT_ONCE == 0 or number == audience:
+                await self._system.until(lambda: not self._ungreeted, "the bot did not answer /start in time")
+
+    async def start(self) -> None:
+        """Run `codemojex broadcast`."""
+        await asyncio.to_thread(self._system.command, "broadcast", "--yes", _TEXT)
+
+    async def stop(self) -> None:
+        """Cancel whatever is left of the broadcast."""
+        await asyncio.to_thread(self._system.command, "broadcast", "--stop")
+
+    def _notice(self, event: Event) -> None:
+        if event.by is None and event.kind is EventKind.MESSAGE:
+            self._ungreeted.discard(event.chat_id)
+            self.delivered += _TEXT in event.text

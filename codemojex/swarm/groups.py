@@ -1,0 +1,116 @@
+"""Chatter in the groups of a load test, and how the bot's messages look to their members."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+from bisect import bisect_right
+from collections import Counter, defaultdict, deque
+from dataclasses import dataclass, field
+
+from codemojex.local.telegram import Event, EventKind, Message
+from codemojex.swarm.players import Players
+from codemojex.swarm.report import GroupActivity, percentile
+from codemojex.swarm.setup import OwnSetup
+
+_LINES = ("lol", "anyone up for lunch?", "no way", "that was close 😅", "brb", "see you at 7")
+_MINUTE_S = 60.0
+_ATTENTION_S = 30.0  # a result that appears later than this does not count as visible
+
+
+@dataclass(slots=True)
+class _Typed:
+    """A typed guess, and the fewest messages between it and a message that showed its result."""
+
+    message_id: int
+    symbols: str
+    at: float
+    distance: int | None = None
+
+
+@dataclass(slots=True)
+class _Timeline:
+    """One group's messages.
+
+    Attributes:
+        positions: each message's place in the chat, by id. Deleted messages keep theirs.
+        writes: when the bot sent, edited or pinned a message.
+    """
+
+    positions: dict[int, int] = field(default_factory=dict)
+    recent: deque[_Typed] = field(default_factory=deque)
+    writes: list[float] = field(default_factory=list)
+
+
+class GroupWatch:
+    """Follows the groups' messages from the moment it is created."""
+
+    def __init__(self, setup: OwnSetup, crowd: Players) -> None:
+        self._setup = setup
+        self._crowd = crowd
+        self._timelines: defaultdict[int, _Timeline] = defaultdict(_Timeline)
+        self._typed: list[_Typed] = []
+        self._counts: Counter[str] = Counter()
+        setup.telegram.world.listen(None, self._notice)
+
+    async def chatter(self, per_second: float, seed: int) -> None:
+        """Have members talk in each group at random moments, until cancelled."""
+        dice, groups = random.Random(seed), self._crowd.groups()
+        while groups:
+            await asyncio.sleep(dice.expovariate(per_second * len(groups)))
+            chat = dice.choice(groups)
+            await self._setup.say(dice.choice(chat.players).player_id, chat.chat_id, dice.choice(_LINES))
+            self._counts["chatter"] += 1
+
+    def activity(self) -> GroupActivity | None:
+        """Summarize all groups, or return None if there were none."""
+        if not self._timelines:
+            return None
+        distances = sorted(each.distance for each in self._typed if each.distance is not None)
+        return GroupActivity(
+            chatter=self._counts["chatter"],
+            messages=self._counts["messages"],
+            edits=self._counts["edits"],
+            pins=self._counts["pins"],
+            deletions=self._counts["deletions"],
+            most_per_minute=max(_most_per_minute(each.writes) for each in self._timelines.values()),
+            results_unseen=len(self._typed) - len(distances),
+            distance_p50=percentile(distances, 0.5) if distances else None,
+            distance_p99=percentile(distances, 0.99) if distances else None,
+            distance_max=max(distances, default=None),
+        )
+
+    def _notice(self, event: Event) -> None:
+        if event.chat_id > 0 or event.message is None:
+            return
+        timeline, message, now = self._timelines[event.chat_id], event.message, event.at.timestamp()
+        if event.kind is EventKind.MESSAGE:
+            timeline.positions[message.message_id] = len(timeline.positions)
+        if event.by is not None:
+            guess = self._crowd.awaited(event.by)
+            if guess is not None and message.text.endswith(guess.symbols):
+                self._typed.append(typed := _Typed(message.message_id, guess.symbols, now))
+                timeline.recent.append(typed)
+        elif event.kind is EventKind.DELETED:
+            self._counts["deletions"] += 1
+        elif event.kind in (EventKind.MESSAGE, EventKind.EDITED):
+            new = "pins" if "pinned_message" in message.raw else "messages"
+            self._counts["edits" if event.kind is EventKind.EDITED else new] += 1
+            timeline.writes.append(now)
+            _measure(timeline, message, now)
+
+
+def _measure(timeline: _Timeline, message: Message, now: float) -> None:
+    """Update the distance of each recent guess that this message of the bot shows."""
+    while timeline.recent and timeline.recent[0].at < now - _ATTENTION_S:
+        timeline.recent.popleft()
+    replied = message.raw.get("reply_to_message", {}).get("message_id")
+    for typed in timeline.recent:
+        if typed.symbols in message.text or typed.message_id == replied:
+            between = abs(timeline.positions[message.message_id] - timeline.positions[typed.message_id]) - 1
+            typed.distance = between if typed.distance is None else min(typed.distance, between)
+
+
+def _most_per_minute(times: list[float]) -> int:
+    """Return the most of these sorted times that fall within any one minute."""
+    return max((index + 1 - bisect_right(times, at - _MINUTE_S) for index, at in enumerate(times)), default=0)

@@ -1,0 +1,53 @@
+"""Players who compose their guesses with the buttons instead of typing them."""
+
+from __future__ import annotations
+
+import time
+from collections import defaultdict, deque
+
+from codemojex.local.telegram import Event, EventKind
+from codemojex.swarm.players import ChatPlayer, Players
+from codemojex.swarm.setup import OwnSetup
+
+
+class Tappers:
+    """Gives each player a turn in rotation. A turn is one tap, unless the player is waiting for a result.
+
+    Attributes:
+        taps: how many buttons were pressed.
+        latencies: seconds from a tap to its callback answer.
+    """
+
+    def __init__(self, setup: OwnSetup, crowd: Players) -> None:
+        self.taps = 0
+        self.latencies: list[float] = []
+        self._setup = setup
+        self._crowd = crowd
+        self._turns: deque[ChatPlayer] = deque()
+        self._unanswered: defaultdict[int, deque[float]] = defaultdict(deque)
+        setup.telegram.world.listen(None, self._notice)
+
+    async def tap(self) -> bool:
+        """Let the next player tap. Always returns True: a player who has to wait skips the turn."""
+        if not self._turns:
+            self._turns.extend(self._crowd.everybody())
+        player = self._turns.popleft()
+        buttons = player.chat.buttons
+        if buttons is None or not player.free:
+            return True
+        if not player.composing:
+            player.composing, player.tapped = self._crowd.choose(player, buttons), 0
+        if player.tapped < len(player.composing):
+            data = buttons.data(buttons.symbols.index(player.composing[player.tapped]))
+            player.tapped += 1
+        else:
+            data = buttons.data("submit")
+            self._crowd.submitted(player, buttons)
+        self.taps += 1
+        self._unanswered[player.player_id].append(time.time())
+        await self._setup.press(player.player_id, player.chat.card, data)
+        return True
+
+    def _notice(self, event: Event) -> None:
+        if event.kind is EventKind.ANSWER and event.to is not None and self._unanswered[event.to]:
+            self.latencies.append(time.time() - self._unanswered[event.to].popleft())

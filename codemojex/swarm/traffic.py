@@ -1,0 +1,52 @@
+"""Counts the bot's requests to the local Telegram during a load test."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from codemojex.local.telegram import LocalTelegram
+from codemojex.local.telegram.bot_api import METHODS
+from codemojex.swarm.report import Calls, Traffic
+
+_LIMITED = frozenset(method.name for method in METHODS.values() if method.sends)
+
+Responses = Counter[tuple[str, int]]
+
+
+class TrafficMeter:
+    """Measures from its creation until `stop`, and separately from `settle` on."""
+
+    def __init__(self, telegram: LocalTelegram, now: float) -> None:
+        self._telegram = telegram
+        self._began = (now, telegram.responses)
+        self._settled: tuple[float, Responses] | None = None
+
+    def settle(self, now: float) -> None:
+        """Mark the end of the warm-up. Only the first call counts."""
+        if self._settled is None:
+            self._settled = (now, self._telegram.responses)
+
+    def stop(self, now: float) -> Traffic:
+        """Return the counts up to now."""
+        responses = self._telegram.responses
+        by_method: Counter[str] = Counter()
+        for (method, _), count in (responses - self._began[1]).items():
+            by_method[method] += count
+
+        def since(at: float, before: Responses) -> Calls:
+            return _calls(responses - before, now - at)
+
+        return Traffic(
+            overall=since(*self._began),
+            settled=None if self._settled is None else since(*self._settled),
+            chat_violations=self._telegram.chat_violations,
+            by_method=dict(by_method.most_common()),
+        )
+
+
+def _calls(responses: Responses, seconds: float) -> Calls:
+    limited = [(status, count) for (method, status), count in responses.items() if method in _LIMITED]
+    calls = sum(count for _, count in limited)
+    refused = sum(count for status, count in limited if status == 429)
+    accepted = sum(count for status, count in limited if status == 200)
+    return Calls(calls, refused, round(refused / max(1, calls), 4), round(accepted / seconds, 1))
