@@ -47,3 +47,8 @@ def verify(symbols: Sequence[str], nonce: str, committed: str) -> bool:
     return bool(_NONCE.fullmatch(nonce)) and hmac.compare_digest(
         commitment(symbols, nonce).encode(), committed.encode()
     )
+
+
+def fingerprint(commitment: str) -> str:
+    """Return the beginning of a commitment, which is short enough to show on a board."""
+    return commitment[:16]

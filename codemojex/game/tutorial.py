@@ -1,90 +1,101 @@
-"""Choose a tip for a new player after a guess. Tips follow from the player's own feedback, never from the secret."""
+"""Choose a tip for a new player after a guess. Tips follow from the player's own results, never from the secret."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
-from itertools import permutations
-from math import perm
+from functools import lru_cache
+from itertools import combinations
+from math import comb
 from typing import Final
 
 LESSONS: Final = 3
-"""Guesses after which something is said; then a player goes on alone."""
+"""The number of guesses that get a tip."""
 
-_MOST_CODES: Final = 10_000  # looked through for what is certain: a larger keyboard is no beginning
+_MAX_SETS: Final = 1_000  # every render of the board needs the tip, so the search must stay small
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """A guess and what was told of it: how many are in place, and how many belong elsewhere."""
+    """A guess and its result."""
 
     symbols: str
     exact: int
     misplaced: int
 
+    @property
+    def absent(self) -> int:
+        """The number of its symbols that are not in the code."""
+        return len(self.symbols) - self.exact - self.misplaced
+
 
 class Lesson(StrEnum):
-    """What an answer teaches."""
+    """What the results prove about the last guess."""
 
-    NONE = "none"  # nothing of the guess is in the code
-    ORDER = "order"  # all of it is, and nothing stands right
-    SWAP = "swap"  # all of it is, and some of it stands right
-    IN = "in"  # a symbol is surely in the code
-    OUT = "out"  # a symbol surely is not
-    REST = "rest"  # what was not guessed is all in the code
-    KEEP = "keep"  # some of it stands right
-    MOVE = "move"  # some of it belongs elsewhere, and nothing stands right
+    NONE = "none"  # none of its symbols is in the code
+    ORDER = "order"  # all are in the code, and none is in place
+    SWAP = "swap"  # all are in the code, and some are in place
+    IN = "in"  # one particular symbol is in the code
+    OUT = "out"  # one particular symbol is not
+    REST = "rest"  # all symbols that it lacks are in the code
+    KEEP = "keep"  # some are in place, and the others are absent
+    MOVE = "move"  # some are misplaced, and the others are absent
+    MIX = "mix"  # some are in place, some are misplaced, and some are absent
 
 
 @dataclass(frozen=True, slots=True)
 class Advice:
-    """A lesson, and the symbols it is about, where it names some."""
+    """A lesson, and the symbols that it names, if any."""
 
     lesson: Lesson
     symbols: str = ""
 
 
 def advice(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
-    """What the last of ``answers`` teaches, with those before; None after a crack and where lessons are over."""
+    """Return the tip for the last of ``answers``; None after a crack or after `LESSONS` guesses."""
     if not 0 < len(answers) <= LESSONS:
         return None
     last = answers[-1]
-    places, found = len(last.symbols), last.exact + last.misplaced
+    places = len(last.symbols)
     if last.exact == places:
         return None
-    if found == 0:
+    if last.absent == places:
         return Advice(Lesson.NONE)
-    if found == places:
+    if not last.absent:
         return Advice(Lesson.SWAP if last.exact else Lesson.ORDER)
     rest = "".join(symbol for symbol in keyboard if symbol not in last.symbols)
-    if len(answers) == 1 and len(rest) == places - found:
+    if len(rest) == last.absent:
         return Advice(Lesson.REST, rest)
-    certain = _certain(keyboard, answers) if len(answers) > 1 else None
-    return certain or Advice(Lesson.KEEP if last.exact else Lesson.MOVE)
+    certain = _newly_certain(tuple(keyboard), tuple(answers))
+    if certain is not None:
+        return certain
+    if last.exact and last.misplaced:
+        return Advice(Lesson.MIX)
+    return Advice(Lesson.KEEP if last.exact else Lesson.MOVE)
 
 
-def _certain(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
-    """A symbol of the last guess of which the answers leave no doubt, where those before it did."""
-    if perm(len(keyboard), len(answers[-1].symbols)) > _MOST_CODES:
+@lru_cache(maxsize=4_096)
+def _newly_certain(keyboard: tuple[str, ...], answers: tuple[Told, ...]) -> Advice | None:
+    """Find a symbol of the last guess that its result, with the earlier ones, proves to be in or out of the code."""
+    *earlier, last = answers
+    places = len(last.symbols)
+    if not earlier or comb(len(keyboard), places) > _MAX_SETS:
         return None
-    before, now = (_possible(keyboard, each) for each in (answers[:-1], answers))
-    # What was changed is what one learns from.
-    for symbol in sorted(answers[-1].symbols, key=lambda symbol: symbol in answers[-2].symbols):
-        if all(symbol in code for code in now) and not all(symbol in code for code in before):
-            return Advice(Lesson.IN, symbol)
-        if not any(symbol in code for code in now) and any(symbol in code for code in before):
-            return Advice(Lesson.OUT, symbol)
+    before = [frozenset(each) for each in combinations(keyboard, places)]
+    for answer in earlier:
+        before = _matching(before, answer)
+    now = _matching(before, last)
+    # Prefer a symbol that the player has just brought in, because the deduction is easier to follow.
+    for symbol in sorted(last.symbols, key=lambda symbol: symbol in earlier[-1].symbols):
+        was, still = ({symbol in code for code in codes} for codes in (before, now))
+        if len(was) > len(still) == 1:
+            return Advice(Lesson.IN if True in still else Lesson.OUT, symbol)
     return None
 
 
-def _possible(keyboard: Sequence[str], answers: Sequence[Told]) -> Collection[tuple[str, ...]]:
-    """Every code that would have been answered just so."""
-    codes = permutations(keyboard, len(answers[0].symbols))
-    return [code for code in codes if all(_is_consistent(code, each) for each in answers)]
-
-
-def _is_consistent(code: Sequence[str], answer: Told) -> bool:
-    exact = sum(mine == theirs for mine, theirs in zip(code, answer.symbols, strict=True))
-    found = sum(symbol in code for symbol in answer.symbols)
-    return (exact, found - exact) == (answer.exact, answer.misplaced)
+def _matching(codes: Sequence[frozenset[str]], answer: Told) -> list[frozenset[str]]:
+    """Return the sets of symbols that have as many in common with the guess as its result says."""
+    return [
+        code for code in codes if len(code.intersection(answer.symbols)) == answer.exact + answer.misplaced
+    ]

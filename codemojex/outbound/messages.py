@@ -69,6 +69,7 @@ class Outgoing(NamedTuple):
         document, picture: sent with ``text`` under it.
         reaction: what else may be done when this is told.
         housekeeping: what is to be done then.
+        celebrates: it announces its reader's win, and is sent with a message effect.
     """
 
     chat_id: int
@@ -88,6 +89,7 @@ class Outgoing(NamedTuple):
     picture: ResultCard | None = None
     reaction: Reaction | None = None
     housekeeping: Housekeeping | None = None
+    celebrates: bool = False
 
     @property
     def named(self) -> dict[str, str]:
@@ -245,7 +247,17 @@ def _alone(notice: Notice, text: Html, markup: Markup, now: datetime) -> Outgoin
         edits=notice.data.get("edits"),
         document=_document(notice),
         picture=ResultCard.read(notice.data["card"]) if notice.kind == _PICTURE and can_draw() else None,
+        celebrates=_is_win(notice),
     )
+
+
+def _is_win(notice: Notice) -> bool:
+    """Return whether a notice announces a win in a private chat. Telegram allows message effects only there."""
+    if notice.kind == "ended":  # a daily's arrives at midnight, long after the win was celebrated
+        won = notice.data.get("you_won") and not notice.data.get("day")
+    else:
+        won = notice.kind == "daily_done" and notice.data.get("cracked")
+    return notice.chat_id > 0 and bool(won)
 
 
 def guesses_of(told: Sequence[Notice]) -> tuple[str, ...]:
@@ -280,6 +292,7 @@ def _merged(
         text=longer,
         markup=markup,
         reply_to=None,
+        celebrates=message.celebrates or _is_win(notice),
     )
 
 

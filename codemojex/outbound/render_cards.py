@@ -72,14 +72,16 @@ def show(
     results = [notice for notice in waiting if notice.card_id is None]
     if not view.playing and not results and cards_.is_gone(tx, card):
         return None
+    view = view._replace(page=_page(refreshes, results))
     if view.shared:
-        view = _with_guesses(tx, view, refreshes, results)
+        view = _with_guesses(tx, view, results)
     topic = _topic(card, view, refreshes, results)
     how = [notice.data for notice in refreshes]
     tells = bool(results) or cards_.LAST in how
     # Only a result or a request moves the card; a tap would move it from under the player's finger.
     anew = (view.game.open and cards_.ANEW in how) or (tells and (view.far or topic != view.topic))
-    face = texts.card(view, now, sees_all=chat.sees_all)
+    anew |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
+    face = texts.card(view, now, sees_all=chat.sees_all, spoken=texts.in_words)
     return Outgoing(
         chat_id=card.chat_id,
         thread_id=topic if anew or card.message_id is None else view.topic,
@@ -140,16 +142,18 @@ def _housekeeping(
     return None if housekeeping == Housekeeping() else housekeeping
 
 
-def _with_guesses(
-    tx: Connection, view: CardView, refreshes: Sequence[Notice], results: Sequence[Notice]
-) -> CardView:
+def _with_guesses(tx: Connection, view: CardView, results: Sequence[Notice]) -> CardView:
     """A group's card with its newest guesses, or with those of the page that somebody has turned to."""
     carried = [notice.guess_id for notice in results if notice.guess_id is not None]
-    asked = [notice.data["page"] for notice in refreshes if "page" in notice.data]
     most = PAGE if view.game.open else MAX_FEED
-    page = 1 if carried or not asked else max(1, asked[-1])
-    found = feed(tx, view.game, carried, most, page)
-    return view._replace(guesses=found.lines, page=page, pages=max(1, -(-found.total // most)))
+    found = feed(tx, view.game, carried, most, view.page)
+    return view._replace(guesses=found.lines, pages=max(1, -(-found.total // most)))
+
+
+def _page(refreshes: Sequence[Notice], results: Sequence[Notice]) -> int:
+    """Return the page that a player turned to. A new result turns back to the first."""
+    asked = [notice.data["page"] for notice in refreshes if "page" in notice.data]
+    return 1 if results or not asked else max(1, int(asked[-1]))
 
 
 def _topic(card: Card, view: CardView, refreshes: Sequence[Notice], results: Sequence[Notice]) -> int:

@@ -62,6 +62,7 @@ from codemojex.texts.markup import Html, plain
 from emq import parse
 
 _NO_PREVIEW = '{"is_disabled":true}'
+_CONFETTI = "5046509860389126442"  # the 🎉 effect; Telegram does not document these ids and may retire them
 
 
 class FormData:
@@ -101,6 +102,8 @@ async def request(
     if message.edits is None:
         method = "sendMessage"
         form |= _place(message)
+        if message.celebrates:
+            form["message_effect_id"] = _CONFETTI
         if message.replaces is not None:
             form["disable_notification"] = "true"  # it says what its reader has caused, or has seen before
     else:
@@ -241,6 +244,8 @@ async def _deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads
             said = error.message.lower()
             if markup and "can't parse entities" in said:
                 markup = False
+            elif message.celebrates:  # the error for a rejected effect is undocumented, so retry after any
+                message = message._replace(celebrates=False)
             elif _goes_elsewhere(message) and any(words in said for words in _NO_TOPIC):
                 message = message._replace(thread_id=0, reply_to=None)
             else:

@@ -1,7 +1,7 @@
-"""A game's card: one message with the whole game and its keyboard, edited as the game proceeds.
+"""A game's card, which players call the board: one message with the whole game, edited as the game proceeds.
 
-A one-line header is followed by the guesses and their marks. The emoji names, the legend and the commitment are
-in a collapsed section.
+The newest result is the last line before the draft and the keys, so it stays on screen with a phone's keyboard open.
+The rules appear only before the first guess.
 """
 
 from __future__ import annotations
@@ -10,138 +10,158 @@ from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from typing import Any
 
-from codemojex.game.keyboards import Level
-from codemojex.game.modes import MARKS
 from codemojex.game.pins import no_pins
 from codemojex.game.scoring import crack, percent
-from codemojex.game.tutorial import Told
-from codemojex.play.outbox.buttons import key_rows, page_row
+from codemojex.game.secret import fingerprint
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import BoardRow, FeedLine
 from codemojex.play.views.cards import CardView
-from codemojex.texts import boards, daily, symbols
-from codemojex.texts.buttons import menu
+from codemojex.texts import boards, options, symbols
+from codemojex.texts.card_keys import keys
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.marks import counts, in_words
-from codemojex.texts.markup import Html, fits, folded, looks_blank, plain, short
+from codemojex.texts.markup import Html, fits, folded, looks_blank, short
 from codemojex.texts.results import bar
-from codemojex.texts.tutorial import guide, skip
+from codemojex.texts.tutorial import tip
 
 PAGE = 12
-"""Guesses on a group's card; more only to tell more."""
+"""The number of guesses on a group's card, unless more results are being delivered."""
 MAX_FEED = 50
-"""Guesses that always fit, whatever the players are called."""
+"""The number of guesses that always fit, however long the players' names are."""
 
 _MOST_ROWS = 30
 _CELLS = 5
 _DOT = " · "
+_MINUTE = timedelta(minutes=1)
 
 
 @dataclass(frozen=True, slots=True)
 class CardMessage:
-    """A card as Telegram takes it: its text, and its ``reply_markup`` or None."""
+    """A rendered card: its text, and its ``reply_markup`` or None."""
 
     text: Html
     keys: dict[str, Any] | None
 
 
 class CardTexts(Topic):
-    """What a game looks like while it is on, and when it is over."""
+    """The board of an open or finished game."""
 
-    def card(self, view: CardView, now: datetime, *, sees_all: bool = False) -> CardMessage:
-        """One message within the limits, and its buttons.
+    def card(
+        self, view: CardView, now: datetime, *, sees_all: bool = False, spoken: bool = False
+    ) -> CardMessage:
+        """Render a card within the limits of one message.
 
         Args:
             now: aware UTC, for the clock.
-            sees_all: in a group emojis alone are a guess, since the bot is shown every message there.
+            sees_all: the bot receives every message in this group, so plain emojis count as a guess.
+            spoken: a screen reader reads it from the top, so the newest result comes first.
         """
-        text = _everybodys(self._language, view, now, sees_all) if view.shared else self._own(view, now)
-        return CardMessage(text, _keys(self._language, view))
-
-    def _own(self, view: CardView, now: datetime) -> Html:
-        """The card in a player's own chat."""
-        say = self._language.say
-        head = _head(self._language, view, now) if view.used or not view.playing else self._opening(view)
-        about = [_legend(self._language, view.game), *symbols.names(self._language, view.game.keyboard.chars)]
-        fold = folded(rows(*about, say("new-seal", commitment=view.game.commitment)))
-        told = [line(self._language, each, view.game) for each in view.guesses[-MAX_FEED:]]
-        if told and not _ends(view):
-            told.append(answer(self._language, view))
-        tip = _tip(self._language, view)
-        others = any(row.player_id != view.player_id for row in view.players)
-        company = [rows(*_standings(self._language, view))] if others else []
-        draft = (
-            [symbols.composer_line(self._language, view.draft, view.pins or no_pins(view.game.places))]
-            if view.playing
-            else []
-        )
-        # A quote stands apart by itself.
-        return rows(head, fold, blocks(rows(*told), *company, *tip, *draft))
-
-    def _opening(self, view: CardView) -> Html:
-        """What the game is, as long as nobody has guessed."""
-        game, say = view.game, self._language.say
-        about = [say("new-guesses", game.guess_limit), say(f"new-{game.mode}")]
-        if game.closes_at is not None:
-            about.append(say("new-minutes", max(1, round((game.closes_at - game.opened_at) / _MINUTE))))
-        title = say("new-title", places=game.places)
-        if view.day is not None:
-            title = daily.title(self._language, date.fromisoformat(view.day), game.places)
-            about.append(say("daily-now"))
-        room = [] if view.code is None else [say("new-room", code=view.code)]
-        return rows(title, *room, " ".join(about))
+        language = self._language
+        if view.shared:
+            text = _shared(language, view, now, sees_all)
+        else:
+            text = _spoken(language, view, now) if spoken and view.guesses else _own(language, view, now)
+        return CardMessage(text, keys(language, view))
 
 
-_MINUTE = timedelta(minutes=1)
+def _own(language: Language, view: CardView, now: datetime) -> Html:
+    """Render the card in a player's private chat."""
+    game = view.game
+    opening = view.playing and not view.guesses
+    head = [_head(language, view, now), *(_rules(language, view) if opening else [])]
+    if opening or not game.open:
+        head.append(_fingerprint(language, game))
+    guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED:]]
+    below = _explanation(language, view)
+    return blocks(rows(*head), _rivals(language, view), rows(*guesses, *below), _next_guess(language, view))
+
+
+def _spoken(language: Language, view: CardView, now: datetime) -> Html:
+    """Render a player's card for a screen reader: the newest result, then the state, then the earlier guesses."""
+    *earlier, newest = view.guesses[-MAX_FEED:]
+    result = language.say("aloud-newest", len(view.guesses), result=line(language, newest, view.game))
+    history = [line(language, each, view.game) for each in earlier]
+    return blocks(
+        rows(result, *_explanation(language, view._replace(learning=False))),
+        _head(language, view, now),
+        _next_guess(language, view),
+        rows(language.say("aloud-earlier"), *history) if history else "",
+        _rivals(language, view),
+    )
 
 
 def _head(language: Language, view: CardView, now: datetime) -> Html:
-    """The one line above the guesses: which game, how many guesses are left, how much time.
-
-    The code stands in the message that tells the end; that of a day is not sent to everybody who has its card.
-    """
-    game = view.game
+    """Return the first line: which game, its level, and the guesses and time that remain."""
+    game, say = view.game, language.say
+    parts = [_title(language, view)]
     if game.secret is not None:
-        over = view.day is None or _is_told(view)
-        return language.say("ended-over" if over else "card-over", symbols="".join(game.secret))
+        # Players who get no ending message for a daily see its code here.
+        if view.day is not None and not _gets_ending(view):
+            parts.append(say("card-over", symbols="".join(game.secret)))
+        else:
+            parts.append(say("card-cracked" if game.winner_id and view.day is None else "card-ended"))
+    elif view.shared or not any(map(_cracks, view.guesses)):
+        if not view.shared:
+            left = game.guess_limit - view.used
+            parts.append(say("result-left", left) if left > 0 else say("result-none-left"))
+        if game.closes_at is not None:
+            # Rounded up: a 15-minute game shows 15 until its first minute has passed.
+            parts.append(say("card-minutes", max(0, -(-(game.closes_at - now) // _MINUTE))))
+    return Html(_DOT.join(parts))
+
+
+def _title(language: Language, view: CardView) -> Html:
+    level = options.name(language, view.game.level)
     if view.day is not None:
-        title = language.say("card-day", day=language.day(date.fromisoformat(view.day)))
-    elif view.code is not None:
-        title = language.say("card-room", code=view.code)
-    else:
-        title = language.say("card-title")
-    said = [title]
-    if not view.shared:
-        left = game.guess_limit - view.used
-        said.append(language.say("result-left", left) if left > 0 else language.say("result-none-left"))
-    if game.closes_at is not None:
-        said.append(_clock(language, game.closes_at - now))
-    return Html(_DOT.join(said))
+        return language.say("card-day", day=language.day(date.fromisoformat(view.day)), level=level)
+    if view.code is not None:
+        return language.say("card-room", code=view.code, level=level)
+    if view.challenge:
+        return language.say("card-challenge", level=level)
+    return language.say("card-title", level=level.capitalize())
 
 
-def _is_told(view: CardView) -> bool:
-    """Whether the player of a day's puzzle was in the middle of it, and is told its end by a message."""
+def _gets_ending(view: CardView) -> bool:
+    """Return whether the player left a daily unfinished, in which case a message announces its end."""
     return 0 < view.used < view.game.guess_limit and not any(map(_cracks, view.guesses))
 
 
-def _clock(language: Language, left: timedelta) -> Html:
-    # Begun minutes count: a game of fifteen has fifteen left until the first is over.
-    return language.say("card-minutes", max(0, -(-left // _MINUTE)))
+def _rules(language: Language, view: CardView) -> list[Html]:
+    """State the task and the legend. A new player also gets the mode's explanation and the emojis' names."""
+    game, say = view.game, language.say
+    said = [say("new-title", places=game.places), _legend(language, game)]
+    if view.learning:
+        said.append(say(f"new-{game.mode}"))
+        said.append(folded(rows(*symbols.names(language, game.keyboard.chars))))
+    elif view.day is not None:  # only an experienced player can have another game to return to
+        said.append(say("daily-now"))
+    return said
 
 
 def _legend(language: Language, game: GameView) -> Html:
     return language.say(f"card-legend-{game.mode}")
 
 
+def _fingerprint(language: Language, game: GameView) -> Html:
+    return language.say("card-fingerprint", fingerprint=fingerprint(game.commitment))
+
+
+def _next_guess(language: Language, view: CardView) -> Html:
+    """Return the tip, if there is one, and the draft."""
+    if not view.playing:
+        return Html("")
+    advice = tip(language, view)
+    draft = symbols.composer_line(language, view.draft, view.pins or no_pins(view.game.places))
+    return draft if advice is None else rows(advice, draft)
+
+
 def line(language: Language, guess: FeedLine, game: GameView) -> Html:
-    """One guess with its marks, without anything that Telegram makes an entity of."""
-    marks = _marks(language, guess, game)
-    return Html(f"{guess.symbols} {marks}" if marks else guess.symbols)
+    """Return one guess with its result. The line contains no entities, of which a message may have only 100."""
+    result = _result(language, guess)
+    return Html(f"{guess.symbols} {result}" if result else guess.symbols)
 
 
-def _marks(language: Language, guess: FeedLine, game: GameView) -> str:
-    """Shapes that tell nothing of the places: pegs, or points with a small bar."""
-    places = len(guess.symbols)
+def _result(language: Language, guess: FeedLine) -> str:
     if guess.late:
         return language.say("card-late")
     if _cracks(guess):
@@ -149,7 +169,7 @@ def _marks(language: Language, guess: FeedLine, game: GameView) -> str:
     if guess.exact is not None:
         return counts(guess.exact, guess.misplaced)
     if guess.total is not None:
-        return f"{bar(guess.total, places, _CELLS)} {guess.total}"
+        return f"{bar(guess.total, len(guess.symbols), _CELLS)} {guess.total}"
     return ""
 
 
@@ -158,46 +178,38 @@ def _cracks(guess: FeedLine) -> bool:
     return guess.exact == places or guess.total == crack(places)
 
 
-def _ends(view: CardView) -> bool:
-    """Whether the newest guess is the crack that the message below celebrates."""
-    newest = view.guesses[-1]
-    return not view.playing and not newest.late and _cracks(newest)
-
-
-def answer(language: Language, view: CardView) -> Html:
-    """The newest guess in words, for whoever cannot read the marks yet."""
+def _explanation(language: Language, view: CardView) -> list[Html]:
+    """Put the newest result into words, unless its line says enough. Marks are explained only to new players."""
+    if not view.guesses:
+        return []
     *earlier, newest = view.guesses
-    game = view.game
     if newest.late:
-        return language.say("result-late", symbols=newest.symbols)
+        return [language.say("result-late", symbols=newest.symbols)]
     if _cracks(newest):
-        return language.say("result-crack")
+        return [language.say("result-crack")] if view.playing else []
     if newest.exact is not None:
-        return in_words(language, "card", newest.exact, newest.misplaced)
+        return [in_words(language, "card", newest.exact, newest.misplaced)] if view.learning else []
     if newest.total is None:
-        return language.say("card-blind")
-    earned = {"most": crack(game.places), "percent": percent(newest.total, game.places)}
+        return [language.say("card-blind")]
+    places = view.game.places
+    earned = {"most": crack(places), "percent": percent(newest.total, places)}
     said = [language.say("card-classic", total=newest.total, **earned)]
     best = max((each.total or 0 for each in earlier if not each.late), default=0)
     if newest.total > best and earlier:
         said.append(language.say("result-best-now"))
     elif best:
         said.append(language.say("result-best", best=best))
-    return Html(_DOT.join(said))
+    return [Html(_DOT.join(said))]
 
 
-def _tip(language: Language, view: CardView) -> list[Html]:
-    """What a newcomer may learn from their last answer, at the first level."""
-    game = view.game
-    if not view.learning or not view.playing or (game.level, game.mode.spec.reveals) != (Level.FIRST, MARKS):
-        return []
-    answers = [Told(each.symbols, each.exact or 0, each.misplaced or 0) for each in view.guesses]
-    said = guide(language, game.keyboard.chars, game.places, answers)
-    return [] if said is None else [said]
+def _rivals(language: Language, view: CardView) -> Html:
+    """Return the standings in a room of friends, once another player has guessed."""
+    others = any(row.player_id != view.player_id for row in view.players)
+    return rows(*_standings(language, view)) if others else Html("")
 
 
 def _standings(language: Language, view: CardView) -> list[Html]:
-    """How everybody stands, never what they guessed."""
+    """Return each player's rank and best result, without their guesses."""
     return [_standing(language, row, view.game) for row in view.players[:_MOST_ROWS]]
 
 
@@ -206,51 +218,35 @@ def _standing(language: Language, row: BoardRow, game: GameView) -> Html:
 
 
 def small(language: Language, name: str | None, player_id: int) -> Html:
-    """A name where many stand: short, and nothing in it becomes a link."""
+    """Shorten a name for a list, so that no part of it becomes a link."""
     if name is None or looks_blank(name):
         return language.name(None, player_id)
     return short(name)
 
 
-def _everybodys(language: Language, view: CardView, now: datetime, sees_all: bool) -> Html:
-    """The card of a group. The guesses come first: of the players' rows what does not fit is counted."""
-    game = view.game
+def _shared(language: Language, view: CardView, now: datetime, sees_all: bool) -> Html:
+    """Render a group's card. All guesses are shown; players whose rows do not fit are only counted."""
+    game, say = view.game, language.say
     head = [_head(language, view, now)]
+    if game.open and not view.guesses:
+        head.append(Html(f"{say('new-title', places=game.places)} {say('live-each', game.guess_limit)}"))
+    if game.open:  # someone may join at any time
+        head.append(_legend(language, game))
+    if not game.open or not view.guesses:
+        head.append(_fingerprint(language, game))
     if view.vote is not None:
-        said = language.say("vote", view.vote.votes, needed=view.vote.needed)
-        head.append(Html(f"🏳️ {said} {language.say('vote-how')}"))
-    told = rows(*(_named(language, each, game) for each in view.guesses[-MAX_FEED:]))
-    ways = "live-how-sees-all" if sees_all else "live-how"
-    how = [language.say(ways, places=game.places)] if game.open else []
-    each = [language.say("live-each", game.guess_limit)] if game.open else []
-    about = [*each, _legend(language, game)]
-    fold = folded(rows(*about, language.say("new-seal", commitment=game.commitment)))
+        head.append(Html(f"🏳️ {say('vote', view.vote.votes, needed=view.vote.needed)} {say('vote-how')}"))
+    guesses = rows(*(_named(language, each, game) for each in view.guesses[-MAX_FEED:]))
+    how = say("live-how-sees-all" if sees_all else "live-how", places=game.places) if game.open else ""
     ranked = _standings(language, view)
-    # Rows are dropped only where the limits leave no room: as a rule the loop ends at once.
-    for shown in range(len(ranked), -1, -1):
+    for shown in range(len(ranked), -1, -1):  # the first attempt almost always fits
         left_out = len(view.players) - shown
-        more = [language.say("board-more", left_out)] if left_out else []
-        text = blocks(rows(*head), rows(*ranked[:shown], *more), told, rows(*how, fold))
+        more = [say("board-more", left_out)] if left_out else []
+        text = blocks(rows(*head), rows(*ranked[:shown], *more), guesses, how)
         if fits(text):
             break
     return text
 
 
 def _named(language: Language, guess: FeedLine, game: GameView) -> Html:
-    # No dot in between: marks end with dots.
     return Html(f"{line(language, guess, game)} – {small(language, guess.name, guess.player_id)}")
-
-
-def _keys(language: Language, view: CardView) -> dict[str, Any] | None:
-    """The symbols to guess with, and the way to earlier guesses."""
-    pages = [(plain(language.say("card-earlier")), view.page + 1)] if view.page < view.pages else []
-    pages += [(plain(language.say("card-later")), view.page - 1)] if view.page > 1 else []
-    keyboard: list[Any] = []
-    if view.playing:
-        version = None if view.shared else view.version
-        keyboard += key_rows(view.game.id, view.game.keyboard, version)["inline_keyboard"]
-    if _tip(language, view):
-        keyboard += menu([skip(language)])["inline_keyboard"]
-    if pages:
-        keyboard.append(page_row(view.game.id, *pages))
-    return {"inline_keyboard": keyboard} if keyboard else None

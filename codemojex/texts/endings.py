@@ -9,28 +9,39 @@ from typing import Any
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import crack
-from codemojex.play.rooms.games import EndReason
+from codemojex.play.results.periods import SHARED
+from codemojex.play.rooms.games import NEXT, EndReason
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.texts import marks
+from codemojex.texts import marks, options
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, rows
-from codemojex.texts.markup import Html, folded
+from codemojex.texts.markup import Html
 
-# Causes that are told otherwise to several players.
+# These causes have a different headline when several people played.
 _TOGETHER = frozenset({EndReason.GAVE_UP, EndReason.OUT_OF_GUESSES})
+
+Button = tuple[str, str]
 
 
 def ended(language: Language, data: Mapping[str, Any]) -> Html:
-    """The end of a game, as the reader is told it.
+    """Announce the end of a game: the outcome, the code, the reader's result and their rating.
 
     Args:
-        data: ``room`` is the kind of room the game was played in, and a daily has its ``day``; a notice of an
-            earlier version has neither, and was for somebody who played alone.
+        data: notices written by earlier releases may lack ``room``, which then means a solo game, as well as
+            ``level``, ``game``, ``of`` and ``rating``.
     """
-    head = Html(" ".join([_headline(language, data), *_mine(language, data)]))
     code = language.say("ended-code", symbols="".join(data["secret"]))
-    soon = [language.say("ended-next")] if data.get("next") else []
-    return rows(head, code, *soon, folded(language.say("ended-proof", nonce=data["nonce"])))
+    mine = _mine(language, data)
+    said = [_headline(language, data), code, *([" ".join(mine)] if mine else []), *_rating(language, data)]
+    return rows(*said, *([language.say("ended-next")] if data.get("next") else []))
+
+
+def _rating(language: Language, data: Mapping[str, Any]) -> list[Html]:
+    if "rating" not in data:
+        return []
+    moved = data["moved"]
+    key = "ended-rating-up" if moved > 0 else "ended-rating-down" if moved < 0 else "ended-rating"
+    return [language.say(key, rating=data["rating"], change=abs(moved))]
 
 
 def _kind(data: Mapping[str, Any]) -> RoomKind:
@@ -38,7 +49,7 @@ def _kind(data: Mapping[str, Any]) -> RoomKind:
 
 
 def _mine(language: Language, data: Mapping[str, Any]) -> list[Html]:
-    """How the reader did, where the headline does not say it."""
+    """Describe the reader's best guess and rank, unless they won."""
     if not data["best"] or data["you_won"]:
         return []
     said = [_best(language, data)]
@@ -82,21 +93,33 @@ def _winner(language: Language, data: Mapping[str, Any]) -> Html:
     return language.name(data["winner"], data["winner_id"])
 
 
-def steps(language: Language, data: Mapping[str, Any], share: Sequence[tuple[str, str]]) -> dict[str, Any]:
-    """What to do next, as buttons: play again, a level up for who has won, show it to friends, ask the coach."""
-    if _kind(data) is RoomKind.DAILY:
-        return menu([(language.say("step-daily"), "/daily"), (language.say("step-top"), "/top")], share)
-    play = [] if data.get("next") else [(language.say("step-again"), "/new")]
-    level = _above(data.get("level"))
-    if play and data["reason"] == "cracked" and level is not None:
-        play.append((language.say("step-level-up"), f"/new {level}"))
-    coach = f"/coach {data['game']}" if "game" in data else "/coach"  # a notice of an earlier version
-    return menu(play, share, [(language.say("step-coach"), coach)])
+def steps(language: Language, data: Mapping[str, Any], share: Sequence[Button]) -> dict[str, Any]:
+    """Return the buttons under an ending: play again, change level, share and review.
+
+    Args:
+        share: the Share button, which is left out if the reader has nothing to share.
+    """
+    say, kind = language.say, _kind(data)
+    if kind is RoomKind.DAILY:
+        return menu(
+            [(say("step-daily"), "/daily"), (say("step-top"), "/top")], share if data["you_won"] else []
+        )
+    again = [] if data.get("next") else [(say("step-again"), "/new")]
+    played = data.get("of", 1) if kind in SHARED else data["guesses"]
+    review = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
+    results = [*share, review] if Mode(data["mode"]).spec.coach else share
+    return menu(again, _levels(language, data), results if played else [])
 
 
-def _above(level: str | None) -> Level | None:
-    """The next level; None above the last, and of a notice of an earlier version."""
+def _levels(language: Language, data: Mapping[str, Any]) -> list[Button]:
+    """Return a button for the level below the game's and one for the level above, where they exist."""
     levels = list(Level)
-    if level not in levels:
-        return None
-    return next(iter(levels[levels.index(Level(level)) + 1 :]), None)
+    if data.get("level") not in levels:
+        return []
+    at = levels.index(Level(data["level"]))
+    queue = f" {NEXT}" if data.get("next") else ""  # the next round may have started by then
+    return [
+        (language.say(key, level=options.name(language, level).capitalize()), f"/new {level}{queue}")
+        for key, neighbour in (("step-level-down", levels[:at][-1:]), ("step-level-up", levels[at + 1 :][:1]))
+        for level in neighbour
+    ]

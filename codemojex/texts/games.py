@@ -47,9 +47,10 @@ class GameTexts(Topic):
         known = [symbol for symbol in draft if symbol in keyboard.chars]
         return symbols.composer_line(self._language, known, pins or no_pins(keyboard.places))
 
-    def toast(self, draft: Sequence[str], pins: Pins) -> str:
-        """The guess so far, pins in their places, as the plain answer to a tap."""
-        return symbols.slots(draft, pins)
+    def toast(self, draft: Sequence[str], pins: Pins, *, copied: bool = False) -> str:
+        """Return the draft as the plain answer to a tap. If it was ``copied`` from a guess, say how to edit it."""
+        slots = symbols.slots(draft, pins)
+        return plain(self._say("composer-copied", slots=slots)) if copied else slots
 
     def guess_accepted(self, guess: Sequence[str]) -> str:
         """A guess put together with buttons was admitted, as the answer to the tap that sent it."""

@@ -4,42 +4,41 @@ from __future__ import annotations
 
 from codemojex.game import secret
 from codemojex.play.rooms.games import GameView
-from codemojex.texts.language import Topic, blocks, rows
+from codemojex.texts.language import Topic, blocks
 from codemojex.texts.markup import Html
 
 _SEPARATOR = "\\036"  # U+001E as every printf spells it
 
 
 class ProofTexts(Topic):
-    """What /verify says."""
+    """The reply to ``/verify``."""
 
-    def verify(self, view: GameView, *, playing: bool = False) -> Html:
-        """Whether secret and nonce of a closed game give its commitment, and how to see that by hand.
-
-        Args:
-            playing: another game is on meanwhile, so that it has to be said which one this is about.
+    def verify(self, finished: GameView | None, running: GameView | None = None) -> Html:
+        """Prove that the ``finished`` game's code never changed, and show the full commitment of the ``running`` one.
 
         Raises:
-            ValueError: the game is still open.
+            ValueError: ``finished`` is still open.
         """
-        if view.secret is None or view.nonce is None:
-            raise ValueError("an open game has nothing to verify")
-        kept = secret.verify(view.secret, view.nonce, view.commitment)
+        if finished is None and running is None:
+            return self._say("verify-nothing")
         return blocks(
-            self._say("verify-last") if playing else "",
-            rows(
-                self._say("verify-kept" if kept else "verify-broken"),
-                self._say("verify-seal", commitment=view.commitment),
-            ),
-            self._say("verify-code", symbols="".join(view.secret), nonce=view.nonce),
-            self._say("verify-hand", command=by_hand(view.secret, view.nonce)),
+            "" if finished is None else self._proof(finished),
+            "" if running is None else self._say("verify-running", commitment=running.commitment),
         )
 
-    def nothing_to_verify(self, *, playing: bool = False) -> Html:
-        """There is no finished game; ``playing``: the first is on."""
-        return self._say("verify-not-yet" if playing else "verify-nothing")
+    def _proof(self, game: GameView) -> Html:
+        if game.secret is None or game.nonce is None:
+            raise ValueError("an open game cannot be verified")
+        kept = secret.verify(game.secret, game.nonce, game.commitment)
+        return blocks(
+            self._say("verify-kept" if kept else "verify-broken"),
+            self._say(
+                "verify-code", symbols="".join(game.secret), nonce=game.nonce, commitment=game.commitment
+            ),
+            self._say("verify-hand", command=by_hand(game.secret, game.nonce)),
+        )
 
 
 def by_hand(symbols: tuple[str, ...], nonce: str) -> str:
-    """A line for any shell that prints the commitment."""
+    """Return a shell command that prints the commitment."""
     return f"printf '{_SEPARATOR.join([*symbols, nonce])}' | sha256sum"

@@ -11,7 +11,7 @@ from typing import Any
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import crack
 from codemojex.texts import marks
-from codemojex.texts.language import Language
+from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
 
 _CELLS = 10
@@ -57,7 +57,7 @@ def _marks(language: Language, data: Mapping[str, Any], exact: int, misplaced: i
     places = len(data["symbols"])
     said = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
     below = [language.say("result-crack")] if exact == places else _left(language, data)
-    return _told([said], marks.counts(exact, misplaced), below)
+    return rows(said, *below)
 
 
 def _blind(language: Language, data: Mapping[str, Any]) -> Html:

@@ -12,6 +12,7 @@ from typing import Any
 
 import regex
 
+from codemojex.play.outbox.buttons import USED
 from codemojex.texts.language import Language
 from codemojex.texts.marks import ABSENT, EXACT, MISPLACED, in_words
 from codemojex.texts.markup import Html, fits, plain
@@ -52,14 +53,14 @@ class ScreenReader:
         if markup is None or "inline_keyboard" not in markup:
             return None if markup is None else dict(markup)
         rows = [
-            [button | {"text": self._button(button["text"])} for button in row]
-            for row in markup["inline_keyboard"]
+            [button | {"text": self._button(button)} for button in row] for row in markup["inline_keyboard"]
         ]
         return {**markup, "inline_keyboard": rows}
 
-    def _button(self, label: str) -> str:
-        key = _KEYS.get(label)
-        return plain(self._language.say(key) if key else self.text(label))
+    def _button(self, button: Mapping[str, Any]) -> str:
+        key = _KEYS.get(button["text"])
+        label = plain(self._language.say(key) if key else self.text(button["text"]))
+        return plain(self._language.say("aloud-used", name=label)) if button.get("style") == USED else label
 
     def _part(self, found: regex.Match[str]) -> str:
         if found["copied"]:
@@ -89,7 +90,7 @@ class ScreenReader:
     def _counted(self, marks: str) -> str:
         numbers = [int(char) for char in marks if char.isdigit()]
         exact, *misplaced = numbers or [marks.count(EXACT), marks.count(MISPLACED)]
-        return in_words(self._language, "board", exact, misplaced[0] if misplaced else None)
+        return in_words(self._language, "card", exact, misplaced[0] if misplaced else None)
 
 
 @lru_cache

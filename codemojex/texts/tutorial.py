@@ -2,37 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
-from codemojex.game.tutorial import Lesson, Told, advice
+from codemojex.game.modes import MARKS
+from codemojex.game.tutorial import Told, advice
+from codemojex.play.views.cards import CardView
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html
 
 
-def guide(language: Language, keyboard: Sequence[str], places: int, answers: Sequence[Told]) -> Html | None:
-    """What to do next and why; None where nothing is to be said any more.
-
-    Args:
-        keyboard: the emojis of the game, places: of its code.
-        answers: those that the player was told so far, in their order.
-    """
-    if not answers:
-        return language.say("guide-begin", places)
-    said = advice(keyboard, answers)
-    if said is None:
+def tip(language: Language, view: CardView) -> Html | None:
+    """Suggest the next move to a new player, or return None if there is nothing more to teach."""
+    game = view.game
+    if not view.learning or not view.playing:
+        return None
+    if not view.guesses:
+        return language.say("guide-begin", game.places)
+    if game.mode.spec.reveals != MARKS:
+        return None
+    answers = [Told(each.symbols, each.exact or 0, each.misplaced or 0) for each in view.guesses]
+    found = advice(game.keyboard.chars, answers)
+    if found is None:
         return None
     last = answers[-1]
-    match said.lesson:
-        case Lesson.KEEP | Lesson.SWAP:
-            return language.say(f"guide-{said.lesson}", last.exact)
-        case Lesson.MOVE:
-            return language.say("guide-move", last.misplaced)
-        case Lesson.REST | Lesson.IN | Lesson.OUT:
-            return language.say(f"guide-{said.lesson}", symbols=said.symbols)
-        case Lesson.NONE | Lesson.ORDER:
-            return language.say(f"guide-{said.lesson}")
-
-
-def skip(language: Language) -> tuple[str, str]:
-    """The button that ends it, as `menu` takes it."""
-    return language.say("guide-skip"), "/skip"
+    counts = {"keep": last.exact, "move": last.misplaced, "replace": last.absent}
+    return language.say(
+        f"guide-{found.lesson}", symbols=found.symbols, found=last.exact + last.misplaced, **counts
+    )

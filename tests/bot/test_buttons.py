@@ -37,7 +37,7 @@ async def test_a_guess_is_put_together_and_sent_with_buttons(desk):
     assert [each[:2] for each in said[:2]] == ["🍎🍌", "🍎⬜"]
     assert said[2].startswith("⬜")
     assert said[3] == SECRET
-    assert "on its way" in said[4]
+    assert "submitted:" in said[4]
     assert await desk.guesses() == [SECRET]
     [guess] = await rows(desk.store, schema.guesses)
     assert guess.message_id < 0
@@ -135,7 +135,7 @@ async def test_nobody_taps_into_the_game_of_somebody_else(desk):
     said += [await desk.tap(CY, f"g:{game.id}:1:-", FRUIT) for game in (alone, together)]
 
     # then
-    assert ["not your game" in each for each in said] == [True] * 4
+    assert ["not in that game" in each for each in said] == [True] * 4
     assert await rows(desk.store, schema.drafts) == []
 
 

@@ -100,7 +100,7 @@ async def test_a_hint_for_somebody_the_bot_cannot_write_to_costs_nothing(desk):
     await desk.group(ADA, "/new", "/hint")
 
     # then
-    assert "/start" in await desk.last(FRUIT)
+    assert "tap Start" in await desk.last(FRUIT)
     assert await rows(desk.store, schema.hints) == []
 
 
@@ -149,7 +149,7 @@ async def test_who_has_not_guessed_has_no_vote_unless_they_are_an_admin(desk):
 
     # then
     assert before == "open"
-    assert "One vote of 2" in voted
+    assert "1 of 2 votes" in voted
     assert (await desk.game(FRUIT)).state == "closed"
 
 
@@ -161,8 +161,8 @@ async def test_verify_proves_the_last_game_and_keeps_the_running_one_sealed(desk
     # then
     said = await desk.last(ADA)
     assert first.commitment in said
-    assert second.commitment not in said
-    assert "The one that is on stays sealed" in said
+    assert second.commitment in said
+    assert second.nonce not in said
 
 
 async def test_rules_name_the_symbols_of_the_game_that_is_on(desk):

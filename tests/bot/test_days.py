@@ -175,7 +175,7 @@ async def test_buttons_of_the_daily_make_guesses(desk):
     said = await desk.tap(ADA, f"g:{game.id}:submit:0")
 
     # then
-    assert "on its way" in said
+    assert "submitted:" in said
     assert len(await desk.guesses()) == 1
 
 

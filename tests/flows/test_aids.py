@@ -133,7 +133,7 @@ async def test_in_a_group_a_hint_is_told_in_private(game):
     await group.ada.says("/hint")
 
     # then
-    assert "cost you nothing" in unknown
+    assert "haven't used a hint" in unknown
     assert "in the code" in group.ada.alone.last
     assert not group.saw("in the code")
     await group.ada.says("/giveup")
@@ -155,7 +155,7 @@ async def test_who_blocked_the_bot_is_charged_for_no_hint_that_cannot_be_told(ga
     await group.bo.says("/hint")
 
     # then
-    assert "cost you nothing" in blocked
+    assert "haven't used a hint" in blocked
     assert "in the code" in group.bo.alone.last
     await group.bo.says("/giveup")
     assert {each.name: each.hints for each in await game.finishes(group.played)} == {"Bo": 1}

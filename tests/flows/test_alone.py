@@ -27,13 +27,13 @@ async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
     await ada.guesses(FAR)
 
     # then
-    assert "560/600 · 93 %" in first
-    assert "240/600 · 40 %" in ada.last
+    assert "560/600 · 93%" in first
+    assert "240/600 · 40%" in ada.last
     assert "best 560" in ada.last
     assert "10 guesses left" in ada.last
 
 
-async def test_six_right_end_the_game_and_show_secret_and_nonce(game):
+async def test_six_right_end_the_game_and_show_the_secret(game):
     """The earliest admitted correct guess wins and ends the game. Later guesses do not count."""
     # given
     bo = await game.person("Bo")
@@ -47,7 +47,7 @@ async def test_six_right_end_the_game_and_show_secret_and_nonce(game):
     assert bo.chat.winner == "Bo"
     assert "You cracked it in 2 guesses" in bo.last
     assert bo.chat.secret in bo.last
-    assert bo.chat.played.nonce in bo.last
+    assert bo.chat.played.nonce not in bo.last
 
 
 async def test_giving_up_alone_asks_once_and_then_ends_the_game(game):
@@ -59,7 +59,7 @@ async def test_giving_up_alone_asks_once_and_then_ends_the_game(game):
 
     # when
     await ada.says("/giveup")
-    await ada.presses("Play on")
+    await ada.presses("Keep playing")
     still = ada.chat.played.open
     await ada.says("/giveup")
     await ada.presses("Give up")
@@ -115,7 +115,7 @@ async def test_a_game_alone_has_no_clock_and_twelve_guesses(game):
     # then
     assert ada.chat.played.closes_at is None
     assert ada.chat.played.closed_reason == "out_of_guesses"
-    assert "That was your last guess" in ada.last
+    assert "Out of guesses" in ada.last
     assert len(await ada.chat.guessed()) == 12
 
 
@@ -137,15 +137,18 @@ async def test_the_commitment_shown_at_the_start_is_that_of_the_secret_shown_at_
     # given
     ada = await game.person("Ada")
     await ada.says("/new")
-    shown = re.search(r"[0-9a-f]{64}", "".join(ada.chat.texts))
+    short = re.search(r"\b[0-9a-f]{16}\b", ada.last)
+    await ada.says("/verify")
+    shown = re.search(r"[0-9a-f]{64}", ada.last)
 
     # when
-    await ada.says("/giveup yes")
+    await ada.says("/giveup yes", "/verify")
     nonce = re.search(r"\b[0-9a-f]{32}\b", ada.last)
 
     # then
     sealed = "\x1e".join([*ada.chat.secret, nonce[0]])
     assert hashlib.sha256(sealed.encode()).hexdigest() == shown[0]
+    assert shown[0].startswith(short[0])
 
 
 @pytest.mark.usefixtures("starts_processes")
@@ -159,7 +162,7 @@ async def test_verify_proves_it_and_its_command_prints_the_same(game):
     command = re.search(r"printf .* sha256sum", ada.last)
 
     # then
-    assert "The code never changed" in ada.last
+    assert "never changed" in ada.last
     printed = subprocess.run(["bash", "-c", command[0]], capture_output=True, text=True, check=True).stdout
     assert ada.chat.played.commitment in printed
 
@@ -174,7 +177,7 @@ async def test_an_open_game_cannot_be_verified(game):
 
     # then
     assert ada.chat.played.nonce not in ada.last
-    assert "nothing to check yet" in ada.last
+    assert ada.chat.played.commitment in ada.last
 
 
 @pytest.mark.parametrize(

@@ -57,7 +57,7 @@ async def test_a_board_is_edited_at_most_once_in_three_seconds(game):
 
     # then
     shown = (EventKind.MESSAGE, EventKind.EDITED)
-    times = [each.at for each in group.events if each.kind in shown and "Crack the code" in each.text]
+    times = [each.at for each in group.events if each.kind in shown and "🔐" in each.text]
     gaps = [(later - earlier).total_seconds() for earlier, later in itertools.pairwise(times)]
     assert gaps
     assert min(gaps) >= 2.9

@@ -71,7 +71,7 @@ async def test_the_end_leaves_the_card_without_keys_and_says_what_comes_next(gam
 
     # then
     card, _ = ada.chat.texts
-    assert card.startswith("🏁 The game is over.")
+    assert card.startswith("🔐 Hard level · cracked!")
     assert f"{ada.chat.secret} 🎉" in card
     assert cards(ada.chat) == []
     assert ada.last.startswith(f"🏆 You cracked it in 2 guesses!\n🔓 The code: {ada.chat.secret}\n")
@@ -108,7 +108,7 @@ async def test_in_a_group_every_guess_is_a_page_away_and_all_are_shown_at_the_en
     board = await group.board()
     assert all(guess in board for guess in (*WRONG[:20], NEAR, group.secret))
     assert cards(group) == []
-    assert "🔁 Again" in group.buttons
+    assert "🔁 Play again" in group.buttons
 
 
 async def test_friends_in_a_room_see_each_others_progress_at_once(game):
@@ -142,7 +142,7 @@ async def test_nothing_superseded_stays_with_keys(game, where):
 
     # then
     assert len(cards(ada.chat)) == 1
-    assert sum("Crack the code" in text or "hidden" in text for text in ada.chat.texts) == 2
+    assert sum("🔐" in text for text in ada.chat.texts) == 2
 
 
 @pytest.mark.game(strict=True)

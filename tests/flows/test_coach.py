@@ -67,13 +67,13 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
 
     # then
     assert "Your game on level hard is still on." in asked
-    assert ada.last.startswith("🔐 Crack the code · 11 guesses left")
+    assert ada.last.startswith("🔐 Hard level · 11 guesses left")
     assert FAR in ada.last
 
     # when: a look back has a button that does the same
     await ada.guesses(ada.chat.games[0].secret)
-    await ada.presses("💡 What could I have known?")
-    await ada.presses("🔁 Again")
+    await ada.presses("🧠 Review my game")
+    await ada.presses("🔁 Play again")
 
     # then
     assert "What you could have known" in ada.chat.texts[-2]

@@ -30,7 +30,7 @@ async def test_the_buttons_are_the_keyboard_in_even_rows_and_three_to_change_and
 
     # then
     rows = [[button["text"] for button in row] for row in ada.chat.messages[-1].keyboard]
-    assert rows == [list("🍎🍌🍇🍓"), list("🍒🍍🍋🍉"), ["⌫", "🗑", "✅"]]
+    assert rows == [list("🍎🍌🍇🍓"), list("🍒🍍🍋🍉"), ["⌫", "🗑", "✅"], ["💡 Hint", "⋯ More"]]
     for row in ada.chat.messages[-1].keyboard:
         assert all(len(button["callback_data"].encode()) <= 64 for button in row)
 
@@ -116,7 +116,7 @@ async def test_pins_are_shown_and_filled_in(game):
     await ada.composes("🍌🍇🍓🍒")
 
     # then
-    assert ada.saw("📌 🍎 at 1")
+    assert ada.saw("📌 🍎 in spot 1")
     assert ada.chat.winner == "Ada"
 
 
@@ -201,7 +201,7 @@ async def test_nobody_plays_in_a_game_of_others(game):
     answers += [await cy.forges(f"g:{played.id}:submit:0") for played in (group.played, ada.chat.played)]
 
     # then
-    assert all("not your game" in answer for answer in answers)
+    assert all("not in that game" in answer for answer in answers)
 
 
 async def test_a_press_on_a_message_too_old_to_be_seen_is_answered(game):

@@ -44,7 +44,7 @@ async def test_everybody_has_the_same_secret_ten_guesses_and_pegs(game):
     assert played.keyboard == "".join(keyboard(played.theme, Level.EASY).chars)
     assert played.closes_at is None
     await ada.guesses(played.secret[1] + played.secret[0] + played.secret[2:])
-    assert "3 in place · 2 elsewhere" in ada.last
+    assert "🟢3 🔶2" in ada.last
     await bo.guesses(*misses(played, 10))
     assert bo.saw("That was your last guess")
     assert len(await game.guesses_of(played)) == 11
@@ -58,7 +58,7 @@ async def test_on_saturdays_and_sundays_it_is_bigger(game):
     for _ in range(7):
         ada = await begins(game, "Ada")
         levels.append(game.games[-1].level)
-        big.append("The big one of the weekend" in ada.last)
+        big.append("· normal ·" in ada.last)
         await game.pass_time(days=1)
 
     # then
@@ -113,7 +113,7 @@ async def test_it_closes_ten_minutes_after_its_day_and_who_was_not_through_is_to
     assert still
     assert not game.games[0].open
     assert game.name_of(game.games[0].winner_id) == "Bo"
-    assert bo.saw("Nobody cracked it before you!")
+    assert bo.saw("You were the first to crack it!")
     assert cy.saw(f"The code: {secret}")
     assert sum(secret in text for text in cy.chat.texts) == 1
     assert not ada.saw("is over")
@@ -294,7 +294,7 @@ async def test_in_a_group_there_is_a_link_and_the_link_begins_it(game):
     # then
     assert "?start=daily" in group.last
     assert game.games[0].kind == "daily"
-    assert group.ada.alone.saw("The puzzle of December 1")
+    assert group.ada.alone.saw("📅 December 1")
 
 
 async def test_it_cannot_be_given_up(game):

@@ -164,11 +164,11 @@ async def test_a_majority_gives_up(game):
     await group.bo.presses("🏳️ Give up 1/2", on=vote)
 
     # then
-    assert "One vote of 2" in one
+    assert "1 of 2 votes" in one
     assert still
     assert watched
     assert group.played.closed_reason == "gave_up"
-    assert group.saw("The game was given up")
+    assert group.saw("You all gave up")
 
     # and: a button that is left of it says nothing about the next game
     await group.ada.says("/new")
@@ -194,7 +194,7 @@ async def test_an_admin_has_one_vote_and_ends_alone_what_nobody_else_plays(game)
     await group.cy.says("/giveup")
 
     # then
-    assert "One vote of 3" in voted
+    assert "1 of 3 votes" in voted
     assert still
     assert len(votes) == 1
     assert given_up == "gave_up"

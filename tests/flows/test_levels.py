@@ -31,7 +31,7 @@ async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_
 
     # then
     assert kind(first) == ("first", "pegs", 4)
-    assert ada.saw("2 in place · 2 elsewhere")
+    assert ada.saw("🟢2 🔶2")
     assert ada.saw("You cracked it in 2 guesses")
     assert kind(ada.chat.played) == ("normal", "pegs", 6)
 
@@ -47,7 +47,7 @@ async def test_a_group_begins_at_the_first_level_too_and_what_somebody_plays_the
     # when
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
-    await group.ada.presses("⬆️ One level up")
+    await group.ada.presses("⬆️ Easy level")
     await group.ada.guesses(group.secret)
     await group.ada.says("/again")
     await group.ada.alone.says("/new")
@@ -78,8 +78,8 @@ async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
 
     # when: they crack it, play on, and think of something harder before they have guessed
     await ada.guesses(now.secret)
-    await ada.presses("🔁 Again")
-    await ada.presses("⬆️ One level up")
+    await ada.presses("🔁 Play again")
+    await ada.presses("⬆️ Normal level")
 
     # then: nothing is asked, since nothing is lost
     assert [each.closed_reason for each in ada.chat.games][2:] == ["replaced", None]
@@ -103,7 +103,7 @@ async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(gam
     # then
     assert offered == ["Show it", "⏭ Play it next"]
     assert during == ["first"]
-    assert group.saw("Next: hard")
+    assert group.saw("Next level: hard")
     assert [played.level for played in group.games] == ["first", "hard"]
 
 
@@ -119,9 +119,9 @@ async def test_levels_and_modes_are_chosen_with_buttons(game):
     await ada.presses("hard")
 
     # then
-    assert "first: 4 of 6 emojis" in levels
+    assert "first: pick 4 out of 6 emojis" in levels
     assert "blind" in offered
-    assert ada.saw("After each guess I tell you your points")
+    assert ada.saw("Each guess earns points")
     assert kind(ada.chat.played) == ("hard", "classic", 6)
 
 
@@ -139,7 +139,7 @@ async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
     await ada.says("/stats")
 
     # then
-    assert not any(word in before for word in ("560", "4 in place", "🟢4"))
+    assert not any(word in before for word in ("560", "4 in the right spot", "🟢4"))
     assert ada.saw("560")
     assert "600 points\n1 game · 1 win\n2 guesses · 1 code cracked" in ada.last
     assert ada.chat.played.mode == "blind"

@@ -37,10 +37,10 @@ async def test_friends_play_one_secret_in_their_own_chats(game):
     assert game.games[-1].kind == "link"
     assert len(game.games) == 1
     assert game.name_of(game.games[-1].winner_id) == "Cy"
-    assert all(seat.saw("A new code is hidden") for seat in (ada, bo, cy))
+    assert all(seat.saw("Crack the code") for seat in (ada, bo, cy))
     assert ada.saw("Cy cracked the code")
     assert bo.saw("Cy cracked the code")
-    assert cy.saw("Cracked with your very first guess")
+    assert cy.saw("on your first guess")
 
 
 async def test_members_see_names_and_bests_and_never_a_guess_of_another(game):
@@ -147,7 +147,7 @@ async def test_a_room_gives_up_by_majority_and_everybody_is_told(game):
     # then
     assert still
     assert game.games[-1].closed_reason == "gave_up"
-    assert all(seat.saw("given up") and seat.saw(game.games[-1].secret) for seat in (ada, bo, cy))
+    assert all(seat.saw("gave up") and seat.saw(game.games[-1].secret) for seat in (ada, bo, cy))
 
 
 @pytest.mark.parametrize(
@@ -191,7 +191,7 @@ async def test_who_has_left_a_room_plays_in_it_no_more(game):
     answers = [await bo.forges(f"g:{played.id}:{key}:0") for key in ("0", "submit", "clear")]
 
     # then
-    assert all("not your game" in answer for answer in answers)
+    assert all("not in that game" in answer for answer in answers)
     assert await game.guesses_of(played) == []
 
 
@@ -219,7 +219,7 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     assert cy.saw("You're in room")
     assert not cy.saw("/new starts a game")
     assert (before, len([each for each in game.games if each.kind == "link"])) == (0, 1)
-    assert all(each.saw("A new code is hidden") for each in (ada, bo, cy))
+    assert all(each.saw("Crack the code") for each in (ada, bo, cy))
 
     # and: that was this once
     await ada.says("/giveup")

@@ -34,7 +34,7 @@ async def test_pegs_counts_what_is_right_and_what_is_misplaced(game):
     await ada.guesses(NEAR)
 
     # then
-    assert "4 in place · 2 elsewhere" in ada.last
+    assert "🟢4 🔶2" in ada.last
     assert not re.search(r"\b560\b", ada.last)  # the seal has any digits
 
 
@@ -48,7 +48,7 @@ async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
     await ada.says("/giveup yes")
 
     # then
-    assert "Your best: 4 in place, 2 elsewhere." in ada.last
+    assert "Your best: 🟢4 🔶2." in ada.last
     assert not ada.saw("560/600")
 
 
@@ -128,7 +128,7 @@ async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
     assert ada.chat.played.keyboard == "".join(keyboard("fruit", level).chars)
     assert (len(ada.chat.secret), len(ada.chat.played.keyboard)) == (level.places, level.size)
     assert all(symbol in ada.last for symbol in ada.chat.played.keyboard)
-    assert f"You have {level.guesses} guesses." in ada.last
+    assert f"{level.guesses} guesses left" in ada.last
     await ada.guesses(ada.chat.secret[1:] + ada.chat.secret[0], ada.chat.secret)
     assert "in 2 guesses" in ada.last
 

@@ -26,7 +26,7 @@ async def test_who_blocks_the_bot_is_left_alone_until_they_write_again(game):
     assert len(tried) <= 1
     assert "560/600" in bo.last
     assert ada.chat.played.open
-    assert ada.saw("A new code is hidden")
+    assert ada.saw("Crack the code")
 
 
 async def test_a_block_in_the_middle_of_a_room_delays_nobody(game):
@@ -41,7 +41,7 @@ async def test_a_block_in_the_middle_of_a_room_delays_nobody(game):
     await ada.guesses(game.games[-1].secret)
 
     # then
-    assert ada.saw("Cracked with your very first guess")
+    assert ada.saw("on your first guess")
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ async def test_ids_beyond_32_bits_go_all_the_way(game):
 
     # then
     assert ada.chat.played.winner_id == large
-    assert ada.saw("Cracked with your very first guess")
+    assert ada.saw("on your first guess")
 
 
 @pytest.mark.parametrize("new_first", [False, True], ids=["old chat first", "new chat first"])

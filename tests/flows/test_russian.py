@@ -34,7 +34,7 @@ async def test_a_game_alone_from_the_greeting_to_the_proof(game):
     assert "560/600" in near
     assert "осталось 11 попыток" in near
     assert "осталось 10 попыток" in far
-    assert "Код взломан за 3 попытки!" in end
+    assert "Код разгадан за 3 попытки!" in end
     assert "Код: 🍎🍌🍇🍓🍒🍍" in end
     assert CYRILLIC.search(ira.last)
 
@@ -78,9 +78,9 @@ async def test_a_group_speaks_the_language_of_who_brought_the_bot(game):
 
     # then
     assert "Всем привет!" in group.texts[0]
-    assert "Код взломан! Победитель: Боря." in group.last
+    assert "Код разгадан! Побеждает Боря." in group.last
     assert "Код:" in group.last
-    assert "Игра окончена." in await group.board()
+    assert "код разгадан!" in await group.board()
 
 
 async def test_everybody_in_a_room_is_told_in_their_own_language(game):
@@ -95,4 +95,4 @@ async def test_everybody_in_a_room_is_told_in_their_own_language(game):
 
     # then
     assert ada.saw("Ира cracked the code!")
-    assert ira.saw("Код взломан с первой же попытки!")
+    assert ira.saw("Код разгадан с первой попытки!")

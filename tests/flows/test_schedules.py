@@ -25,7 +25,7 @@ async def test_the_next_round_begins_by_itself_until_nobody_plays_one(game):
 
     # then: another one like it, once, however often somebody looks
     await game.sweep()
-    assert "next round begins in a minute" in announced
+    assert "next round starts in a minute" in announced
     assert (before, meanwhile, len(group.games)) == (1, 1, 2)
     assert (group.played.closes_at - group.played.opened_at).total_seconds() == 5 * 60
     assert group.buttons

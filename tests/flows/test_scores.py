@@ -25,7 +25,7 @@ async def test_a_guess_earns_what_the_vectors_say(game):
         await ada.guesses(row["guess"])
 
         # then
-        told = "🎉" if row["total"] == 600 else f"{row['total']}/600 · {row['percent']} %"
+        told = "🎉" if row["total"] == 600 else f"{row['total']}/600 · {row['percent']}%"
         assert any(f"\n{row['guess']} " in text and told in text for text in ada.chat.texts)
 
 

@@ -18,7 +18,7 @@ async def test_a_person_chooses_their_language_whatever_telegram_says(game):
     await ada.says("/settings language auto", "/giveup yes")
 
     # then
-    assert "Спрятан новый код" in russian
+    assert "Разгадай код" in russian
     assert "You gave up" in ada.last
 
 
@@ -55,7 +55,7 @@ async def test_a_menu_shows_what_is_set_and_each_button_leads_to_what_it_can_be(
     # and
     await ada.says("/new")
     assert ada.chat.played.mode == "pegs"
-    assert ada.saw("Спрятан новый код")
+    assert ada.saw("Разгадай код")
 
 
 async def test_in_a_group_admins_choose_and_nobody_else(game):
@@ -70,7 +70,7 @@ async def test_in_a_group_admins_choose_and_nobody_else(game):
     # then
     assert "admins" in refused
     assert group.played.mode == "blind"
-    assert "Взломай код" in await group.board()
+    assert "Разгадай код" in await group.board()
 
 
 async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game):

@@ -49,7 +49,7 @@ async def test_who_finishes_hears_how_it_went_and_when_the_next_one_comes(game):
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
     await plays(ira)
     told = ada.chat.messages[-1]
-    await ada.presses("💡 What could I have known?")
+    await ada.presses("🧠 Review my game")
     reviewed = ada.saw("What you could have known") and ada.saw("50 is usual")
     await ada.presses("💌 Share")
 

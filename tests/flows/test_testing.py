@@ -118,7 +118,7 @@ def test_a_flow_that_fails_shows_what_was_said(tmp_path):
     # then
     assert done.returncode == 1
     said = done.stdout.partition("what was said")[2]
-    for words in ("Ada #1: /new", "A new code is hidden", "[🍎] [🍌]", "Ada presses [🍎]", "toast"):
+    for words in ("Ada #1: /new", "Crack the code", "[🍎] [🍌]", "Ada presses [🍎]", "toast"):
         assert words in said
 
 

@@ -158,7 +158,7 @@ async def test_a_pasted_link_is_followed_whatever_it_opens(game):
 
 @pytest.mark.parametrize(
     ("language", "apple", "told"),
-    [("en", "apple", "4 in place"), ("ru", "яблоко", "4 на месте")],
+    [("en", "apple", "4 in the right spot"), ("ru", "яблоко", "4 на месте")],
 )
 async def test_for_a_screen_reader_everything_is_in_words(game, language, apple, told):
     """Screen reader mode has no bars, reports results in words and labels buttons with names."""
@@ -195,10 +195,10 @@ async def test_the_first_game_is_led_by_the_hand_and_then_let_go(game):
     await ada.says("/new first")
 
     # then
-    assert "Begin with any 4" in said[0]
-    assert "So few of these are in the code that 🍇🍓 must be" in said[1]
-    assert all("💡" in each for each in said[:4])
-    assert "💡" not in said[4] + ada.last
+    assert "Pick any 4" in said[0]
+    assert "must also include 🍇🍓" in said[1]
+    assert all("👉" in each for each in said[:4])
+    assert "👉" not in said[4] + ada.last
 
 
 @pytest.mark.game(usual="", secret="🍌🍎🍇🍓")
@@ -209,9 +209,10 @@ async def test_who_knows_the_game_skips_the_tips(game):
     before = ada.last
 
     # when
-    await ada.presses("Skip the tips")
+    await ada.presses("⋯ More")
+    await ada.presses("Turn off tips")
 
     # then
-    assert "💡" in before
-    assert "💡" not in ada.last
-    assert "Skip the tips" not in ada.chat.buttons
+    assert "👉" in before
+    assert "👉" not in ada.last
+    assert "✅" in ada.chat.buttons

@@ -1,52 +1,83 @@
-"""The first game: what three answers teach, told of the answers alone."""
+"""Tips in a player's first game follow from that player's own results."""
 
 from __future__ import annotations
 
+import random
+from collections.abc import Sequence
 from itertools import permutations
 
 import pytest
 
-from codemojex.game.tutorial import Advice, Lesson, Told, advice
+from codemojex.game.keyboards import Level, keyboard
+from codemojex.game.tutorial import LESSONS, Advice, Lesson, Told, advice
 
 KEYS = "🍎🍌🍇🍓🍒🍍"
 
 
-def answer(secret: str, guess: str) -> Told:
-    """What a secret answers to a guess."""
+def answer(secret: Sequence[str], guess: str) -> Told:
     exact = sum(mine == theirs for mine, theirs in zip(secret, guess, strict=True))
     return Told(guess, exact, sum(symbol in secret for symbol in guess) - exact)
 
 
 @pytest.mark.parametrize(
-    ("secret", "guesses", "taught"),
+    ("guesses", "tip"),
     [
-        ("🍎🍌🍇🍓", ["🍎🍌🍒🍍"], Advice(Lesson.REST, "🍇🍓")),
-        ("🍎🍌🍇🍓", ["🍎🍒🍇🍌"], Advice(Lesson.KEEP)),
-        ("🍎🍌🍇🍓", ["🍌🍇🍒🍎"], Advice(Lesson.MOVE)),
-        ("🍎🍌🍇🍓", ["🍌🍎🍓🍇"], Advice(Lesson.ORDER)),
-        ("🍎🍌🍇🍓", ["🍎🍌🍓🍇"], Advice(Lesson.SWAP)),
-        ("🍎🍌🍇🍓", ["🍎🍌🍇🍒", "🍎🍌🍇🍍"], Advice(Lesson.OUT, "🍍")),
-        ("🍎🍌🍇🍓", ["🍎🍒🍇🍌", "🍎🍓🍇🍌"], Advice(Lesson.SWAP)),
-        ("🍎🍌🍇🍓", ["🍎🍌🍇🍒", "🍍🍌🍇🍓"], Advice(Lesson.IN, "🍌")),
-        ("🍎🍌🍇🍓", ["🍎🍌🍇🍓"], None),
-        ("🍎🍌🍇🍓", [], None),
-        ("🍎🍌🍇🍓", ["🍎🍌🍒🍍"] * 4, None),
+        (["🍎🍌🍒🍍"], Advice(Lesson.REST, "🍇🍓")),
+        (["🍎🍌🍇🍒"], Advice(Lesson.KEEP)),
+        (["🍎🍒🍌🍇"], Advice(Lesson.MIX)),
+        (["🍌🍇🍒🍎"], Advice(Lesson.MOVE)),
+        (["🍌🍎🍓🍇"], Advice(Lesson.ORDER)),
+        (["🍎🍌🍓🍇"], Advice(Lesson.SWAP)),
+        (["🍎🍌🍓🍇", "🍎🍌🍇🍍"], Advice(Lesson.KEEP)),
+        (["🍎🍌🍒🍍", "🍎🍇🍓🍍"], Advice(Lesson.MIX)),
+        (["🍎🍌🍇🍒", "🍍🍌🍇🍓"], Advice(Lesson.IN, "🍌")),
+        (["🍎🍌🍇🍓"], None),
+        ([], None),
+        (["🍎🍌🍒🍍"] * (LESSONS + 1), None),
     ],
 )
-def test_an_answer_teaches_one_thing(secret: str, guesses: list[str], taught: Advice | None) -> None:
-    assert advice(KEYS, [answer(secret, guess) for guess in guesses]) == taught
+def test_tip_for_the_last_guess(guesses: list[str], tip: Advice | None) -> None:
+    assert advice(KEYS, [answer("🍎🍌🍇🍓", guess) for guess in guesses]) == tip
 
 
-def test_what_is_called_certain_is_true_of_every_code_that_answers_so() -> None:
-    answers = [Told("🍎🍌🍇🍒", 1, 2), Told("🍎🍇🍌🍓", 1, 2)]
-    taught = advice(KEYS, answers)
-    codes = ["".join(code) for code in permutations(KEYS, 4)]
-    fitting = [code for code in codes if [answer(code, each.symbols) for each in answers] == answers]
-    assert taught is not None
-    assert fitting
-    if taught.symbols:
-        assert {taught.symbols in code for code in fitting} == {taught.lesson is Lesson.IN}
+def holds(tip: Advice, guess: str, code: Sequence[str]) -> bool:
+    """Return whether following the tip after ``guess`` can lead to ``code``."""
+    needed = {
+        "keep" if symbol == wanted else "move" if symbol in code else "replace"
+        for symbol, wanted in zip(guess, code, strict=True)
+    }
+    match tip.lesson:
+        case Lesson.IN | Lesson.REST:
+            return bool(tip.symbols) and set(tip.symbols) <= set(code)
+        case Lesson.OUT:
+            return bool(tip.symbols) and set(tip.symbols).isdisjoint(code)
+    advised = {
+        Lesson.NONE: {"replace"},
+        Lesson.ORDER: {"move"},
+        Lesson.SWAP: {"keep", "move"},
+        Lesson.KEEP: {"keep", "replace"},
+        Lesson.MOVE: {"move", "replace"},
+    }
+    return needed == advised.get(tip.lesson, {"keep", "move", "replace"})
 
 
-def test_where_nothing_of_a_guess_is_in_the_code_that_is_said() -> None:
-    assert advice(KEYS + "🍋🍉", [Told("🍎🍌🍇🍓", 0, 0)]) == Advice(Lesson.NONE)
+def test_every_tip_holds_for_every_code_that_fits_the_results() -> None:
+    dice, lessons = random.Random(6), set()
+    for chars, places, games in (
+        (KEYS, 4, 150),
+        (keyboard("fruit", Level.EASY).chars, 5, 8),
+        ("abcdefg", 3, 80),
+    ):
+        codes = list(permutations(chars, places))
+        for _ in range(games):
+            secret, possible, answers = dice.choice(codes), codes, []
+            for guess in map("".join, dice.sample([code for code in codes if code != secret], LESSONS)):
+                answers.append(answer(secret, guess))
+                possible = [code for code in possible if answer(code, guess) == answers[-1]]
+
+                tip = advice(chars, answers)
+
+                assert tip is not None
+                assert all(holds(tip, guess, code) for code in possible), (answers, tip)
+                lessons.add(tip.lesson)
+    assert lessons == set(Lesson)

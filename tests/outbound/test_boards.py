@@ -60,7 +60,6 @@ async def test_a_board_that_is_asked_for_comes_again_at_the_bottom_and_is_edited
     [board] = [message for message in group.messages if message.sender_id == desk.bot.id]
     assert group.messages[-1] is board
     assert NEAR in board.text
-    assert match.table.game.commitment in board.text
 
 
 async def test_results_that_come_together_are_told_by_one_edit(desk: Desk) -> None:
@@ -150,9 +149,9 @@ async def test_a_board_nobody_saw_is_sent_after_the_end_for_its_seal(desk: Desk)
 
     # then
     ending, board = match.requests(SEND)
-    assert "given up" in ending
-    assert match.table.game.commitment in board
-    seal = match.table.game.commitment
+    assert "gave up" in ending
+    assert match.table.game.commitment[:16] in board
+    seal = match.table.game.commitment[:16]
     assert [message.keyboard for message in group.messages if seal in message.text] == [[]]
 
 
@@ -170,7 +169,7 @@ async def test_a_board_that_was_seen_and_deleted_is_not_sent_again_after_the_end
 
     # then
     _, ending = match.requests(SEND)
-    assert "given up" in ending
+    assert "gave up" in ending
 
 
 async def _nothing_waits(desk: Desk, chat_id: int) -> bool:

@@ -76,8 +76,8 @@ async def test_a_composer_is_the_games_first_message_with_its_buttons(desk: Desk
     # then
     [message] = [event.message for event in ada.inbox]
     assert message is not None
-    assert match.table.game.commitment in message.text
-    assert [len(row) for row in message.keyboard] == [6, 6, 3]
+    assert match.table.game.commitment[:16] in message.text
+    assert [len(row) for row in message.keyboard] == [6, 6, 3, 2]
     first = buttons.read_tap(message.keyboard[0][0]["callback_data"])
     assert first == buttons.Tap(match.table.game.id, 0, 0)
 
@@ -98,7 +98,7 @@ async def test_taps_and_pins_are_shown_by_editing_the_same_message(desk: Desk) -
     # then
     [message] = [message for message in ada.messages if message.sender_id == desk.bot.id]
     assert f"{APPLE}{BANANA}" in message.text
-    assert table.game.commitment in message.text
+    assert table.game.commitment[:16] in message.text
 
 
 async def test_a_guess_is_told_by_an_edit_of_the_card_and_its_old_buttons_are_gone(desk: Desk) -> None:
@@ -115,7 +115,6 @@ async def test_a_guess_is_told_by_an_edit_of_the_card_and_its_old_buttons_are_go
     [card] = _said(desk, ada)
     assert NEAR in card.text
     assert "560/600" in card.text
-    assert match.table.game.commitment in card.text
     assert buttons.read_tap(card.keyboard[0][0]["callback_data"]) == buttons.Tap(match.table.game.id, 0, 1)
     assert await match.told() == [True]
     assert (await desk.row(refs[0])).message_id == card.message_id
@@ -198,9 +197,9 @@ async def test_a_game_that_was_dealt_keeps_its_rules_and_seal_through_taps_and_t
 
     # then
     first, _ending = [message for message in ada.messages if message.sender_id == desk.bot.id]
-    assert match.table.game.commitment in tapped
+    assert match.table.game.commitment[:16] in tapped
     assert APPLE in tapped
-    assert match.table.game.commitment in first.text
+    assert match.table.game.commitment[:16] in first.text
     assert first.keyboard == []
 
 
@@ -237,10 +236,10 @@ async def test_a_game_that_ends_with_a_composed_guess_keeps_its_seal_and_loses_i
 
     # then
     card, ending = _said(desk, ada)
-    assert match.table.game.commitment in card.text
+    assert match.table.game.commitment[:16] in card.text
     assert SECRET in card.text
     assert card.keyboard == []
-    assert [button["callback_data"][0] for row in ending.keyboard for button in row] == ["/"] * 4
+    assert [button["callback_data"][0] for row in ending.keyboard for button in row] == ["/"] * 5
 
 
 async def test_a_composer_that_was_to_come_again_when_the_game_ended_does_not(desk: Desk) -> None:
@@ -272,7 +271,7 @@ async def test_a_game_that_is_over_before_anybody_saw_it_still_shows_its_seal(de
     await shown(desk, dealt, *await match.end())
 
     # then
-    [game] = [message for message in _said(desk, ada) if match.table.game.commitment in message.text]
+    [game] = [message for message in _said(desk, ada) if match.table.game.commitment[:16] in message.text]
     assert game.keyboard == []
 
 
@@ -291,7 +290,7 @@ async def test_a_seal_that_could_not_be_sent_at_first_is_sent_when_the_game_is_o
         await until(lambda: _nothing_waits(desk, ada.id))
 
     # then
-    assert any(match.table.game.commitment in message.text for message in ada.messages)
+    assert any(match.table.game.commitment[:16] in message.text for message in ada.messages)
 
 
 async def test_a_player_who_has_used_every_guess_has_no_buttons(desk: Desk) -> None:

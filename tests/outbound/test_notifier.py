@@ -42,7 +42,7 @@ async def test_a_result_is_rendered_when_it_is_sent_and_answers_its_guess(desk: 
     # then
     [event] = ada.inbox
     assert event.message is not None
-    assert "560/600 · 93 %" in event.text
+    assert "560/600 · 93%" in event.text
     assert event.message.raw["reply_to_message"]["message_id"] == guess.message_id
 
 

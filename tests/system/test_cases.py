@@ -199,8 +199,8 @@ async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
     assert await desk.guesses() == [SECRET]
     assert len(desk.queued) == 1
     said = {answer.id: answer.text or "" for answer in desk.answers}
-    assert "on its way" in said["7000000001"]
-    assert "on its way" not in said["7000000002"]
+    assert "submitted:" in said["7000000001"]
+    assert "submitted:" not in said["7000000002"]
 
 
 async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
@@ -214,7 +214,7 @@ async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
 
     # then
     assert await desk.guesses() == [SECRET]
-    assert "on its way" in said[0]
+    assert "submitted:" in said[0]
     assert "old" in said[1]
 
 

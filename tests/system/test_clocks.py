@@ -33,7 +33,7 @@ async def test_a_worker_two_hours_ahead_ends_no_game_before_its_time(deployment:
     deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic 5")
-    await ada.hears("A new code is hidden")
+    await ada.hears("Crack the code")
 
     # when a worker whose machine is two hours ahead scores, and sweeps
     deployment.settings[CLOCK] = "7200"

@@ -38,7 +38,7 @@ def test_a_round_is_played_from_a_pipe_in_a_locale_without_emojis(short_folder):
 
     # then
     assert run.returncode == 0, run.stderr
-    assert f"{NEAR} ▰▰▰▰▱ 560\n560/600 · 93 %" in run.stdout
+    assert f"{NEAR} ▰▰▰▰▱ 560\n560/600 · 93%" in run.stdout
     assert run.stdout.index("560/600") < run.stdout.index("The code:")
     assert run.stderr == ""
 
@@ -94,7 +94,7 @@ def test_pins_take_letters_and_the_rest_of_a_guess_does_as_well(short_folder):
     # then: the card of the game is not told again for each pin
     assert run.returncode == 0, run.stderr
     assert "🍎🍌🍇🍓🍍🍒 ▰▰▰▰▱ 560" in run.stdout
-    assert run.stdout.count("A new code is hidden") == 1
+    assert run.stdout.count("Crack the code") == 1
     assert "(edited)" not in run.stdout
 
 
@@ -124,7 +124,7 @@ def test_an_ephemeral_game_leaves_nothing_but_what_was_asked_for(short_folder):
 
 
 @pytest.mark.parametrize(
-    ("locale", "greeting"), [("ru_RU.UTF-8", "Спрятан новый код"), ("de_DE.UTF-8", "hidden")]
+    ("locale", "greeting"), [("ru_RU.UTF-8", "Разгадай код"), ("de_DE.UTF-8", "Crack the code")]
 )
 def test_the_language_is_that_of_the_machine_until_another_is_chosen(short_folder, locale, greeting):
     # when

@@ -17,8 +17,8 @@ ENGLISH, RUSSIAN = aloud(language("en")), aloud(language("ru"))
 @pytest.mark.parametrize(
     ("shown", "said"),
     [
-        ("🍎🍌🍇🍓 🟢2 🔶1", "2 in place, 1 elsewhere: apple, banana, grapes, strawberry"),
-        ("🍎🍌  420/600 · 70 %\n▰▰▰▱▱\n10 left", "apple, banana  420/600 · 70 %\n10 left"),
+        ("🍎🍌🍇🍓 🟢2 🔶1", "2 in the right spot, 1 in the wrong spot: apple, banana, grapes, strawberry"),
+        ("🍎🍌  420/600 · 70%\n▰▰▰▱▱\n10 left", "apple, banana  420/600 · 70%\n10 left"),
         ("🍎 apple · 🍌 banana", "apple · banana"),
         ("🎯 Your guess: 🍎🍌⬜⬜", "🎯 Your guess: apple, banana, 2 free places"),
         ("printf <pre>🍎🍌</pre>", "printf <pre>🍎🍌</pre>"),
@@ -34,7 +34,9 @@ def test_pictures_become_words(shown: str, said: str) -> None:
 
 
 def test_every_language_has_its_names() -> None:
-    assert RUSSIAN.text("🍎🍌🍇🍓 🟢2 🔶1") == "2 на месте, 1 не на месте: яблоко, банан, виноград, клубника"
+    assert (
+        RUSSIAN.text("🍎🍌🍇🍓 🟢2 🔶1") == "2 на месте, 1 на другом месте: яблоко, банан, виноград, клубника"
+    )
 
 
 def test_buttons_have_names() -> None:

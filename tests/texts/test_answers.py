@@ -20,18 +20,13 @@ from tests.texts.test_sentences import seen
 TEXTS = Texts()
 
 
-def test_verify_says_which_game_it_is_about_while_another_is_on() -> None:
-    # when
-    meanwhile = seen(TEXTS.verify(makers.game(closed=True), playing=True))
+def test_verify_adds_the_full_commitment_of_the_open_game() -> None:
+    finished, running = makers.game(closed=True), makers.game()
 
-    # then
-    assert meanwhile.startswith("This is about your last finished game.")
-    assert meanwhile.endswith(seen(TEXTS.verify(makers.game(closed=True))))
-
-
-def test_nothing_to_verify_yet_does_not_send_a_player_to_start_another_game() -> None:
-    assert "/new" in TEXTS.nothing_to_verify()
-    assert "/new" not in TEXTS.nothing_to_verify(playing=True)
+    assert TEXTS.verify(finished, running) == f"{TEXTS.verify(finished)}\n\n{TEXTS.verify(None, running)}"
+    assert makers.COMMITMENT in TEXTS.verify(None, running)
+    assert "/new" not in TEXTS.verify(None, running)
+    assert "/new" in TEXTS.verify(None)
 
 
 def test_a_board_of_thousands_is_a_few_messages_that_end_with_ones_own_place() -> None:
@@ -118,9 +113,9 @@ def test_help_names_every_theme_and_the_minutes_a_game_may_take() -> None:
 
 @pytest.mark.parametrize(
     ("minutes", "said"),
-    [(1, "ends in a minute."), (2, "ends in 2 minutes."), (1_440, "ends in 1440 minutes.")],
+    [(1, "⏳ 1 min"), (2, "⏳ 2 min"), (1_440, "⏳ 1440 min")],
 )
 def test_a_new_game_with_a_clock_names_its_end(minutes: int, said: str) -> None:
     timed, endless = (makers.card(makers.game(minutes=each)) for each in (minutes, None))
-    assert f"The game {said}" in seen(TEXTS.card(timed, makers.NOON).text)
-    assert "ends in" not in seen(TEXTS.card(endless, makers.NOON).text)
+    assert said in seen(TEXTS.card(timed, makers.NOON).text)
+    assert "⏳" not in seen(TEXTS.card(endless, makers.NOON).text)

@@ -46,12 +46,12 @@ def test_alone_the_card_has_a_line_of_what_is_left_and_a_row_for_each_guess() ->
 
     # then
     assert said == (
-        "🔐 Crack the code · 9 guesses left · ⏳ 12 min\n"
+        "🔐 Hard level · 9 guesses left · ⏳ 12 min\n"
         "\n"
         f"{GUESS} ▰▰▰▱▱ 420\n"
         f"{GUESS} ▰▰▰▰▱ 560\n"
         f"{GUESS} ▱▱▱▱▱ 80\n"
-        "80/600 · 13 % · best 560\n"
+        "80/600 · 13% · best 560\n"
         "\n"
         "🎯 Your guess: 🍎⬜⬜⬜⬜⬜"
     )
@@ -64,14 +64,15 @@ def test_in_a_group_it_names_leaders_guesses_clock_and_how_to_guess() -> None:
 
     # then
     assert shown(card, minutes=3) == (
-        "🔐 Crack the code · ⏳ 12 min\n"
+        "🔐 Hard level · ⏳ 12 min\n"
+        f"{TEXTS.say('card-legend-classic')}\n"
         "\n"
         "1. Ada · 480/600 · 💡 −60 · 3 guesses\n"
         "2. Bob · 480/600 · 3 guesses\n"
         "\n"
         f"{GUESS} ▰▰▰▱▱ 420 – Bob\n"
         "\n"
-        "Guess: /guess and 6 different emojis, a reply to this message, or the buttons.\n"
+        "Guess: /guess and 6 different emojis, a reply to this message, or the buttons."
     )
 
 
@@ -93,25 +94,25 @@ def test_where_six_emojis_are_enough_the_card_names_no_command(code: str) -> Non
 
 @pytest.mark.parametrize("code", LANGUAGES)
 @pytest.mark.parametrize("player_id", [5, None])
-def test_a_card_that_is_over_still_shows_the_seal(code: str, player_id: int | None) -> None:
+def test_a_card_that_is_over_still_shows_the_fingerprint(code: str, player_id: int | None) -> None:
     """The message was there before the game ended: what it sealed must not be edited away with the end."""
     card = makers.card(makers.game(closed=True), player_id=player_id)
     face = texts_in(code).card(card, makers.NOON)
     said = seen(face.text)
     assert "".join(makers.SECRET) not in said  # stands in the message that tells the end
-    assert f" {makers.COMMITMENT}" in said[said.index("🔒") :]
+    assert f" {makers.COMMITMENT[:16]}" in said[said.index("🔒") :]
     assert face.keys is None
 
 
 @pytest.mark.parametrize(
     ("mode", "told", "marks", "words"),
     [
-        (Mode.CLASSIC, {"total": 420}, " ▰▰▰▱▱ 420", "420/600 · 70 %"),
+        (Mode.CLASSIC, {"total": 420}, " ▰▰▰▱▱ 420", "420/600 · 70%"),
         (Mode.CLASSIC, {"total": 600}, " 🎉", "That's the code!"),
         (Mode.CLASSIC, {"total": 420, "late": True}, " too late", "already cracked"),
-        (Mode.PEGS, {"total": None, "exact": 4, "misplaced": 1}, " 🟢4 🔶1", "4 in place · 1 elsewhere"),
+        (Mode.PEGS, {"total": None, "exact": 4, "misplaced": 1}, " 🟢4 🔶1", "4 in the right spot"),
         (Mode.PEGS, {"total": None, "exact": 6, "misplaced": 0}, " 🎉", "That's the code!"),
-        (Mode.BLIND, {"total": None}, "", "noted"),
+        (Mode.BLIND, {"total": None}, "", "saved"),
     ],
 )
 def test_a_guess_says_what_the_mode_shows(mode: Mode, told: dict[str, Any], marks: str, words: str) -> None:
@@ -120,7 +121,7 @@ def test_a_guess_says_what_the_mode_shows(mode: Mode, told: dict[str, Any], mark
 
     # then
     assert f"\n{GUESS}{marks} – Ada\n" in shown(makers.card(makers.game(mode), guess, player_id=None))
-    alone = shown(makers.card(makers.game(mode), guess))
+    alone = shown(makers.card(makers.game(mode), guess, learning=True))
     assert f"\n{GUESS}{marks}\n" in alone
     assert words in alone
 

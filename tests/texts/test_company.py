@@ -55,23 +55,23 @@ def test_a_vote_names_who_wants_to_give_up_and_what_it_takes() -> None:
 
 def test_a_hint_names_its_symbol_and_its_price() -> None:
     said = seen(TEXTS.hint("🍌", 1))
-    assert said == "💡 🍌 (banana) is in the code.\nIt costs 60 points of your best. You have one more hint."
+    assert said == "💡 🍌 (banana) is in the code.\nThis hint costs 60 points. You have one more hint."
     assert "last hint" in TEXTS.hint("🍌", 0)
     assert "(банан)" in RUSSIAN.hint("🍌", 1)
-    assert "For your rating it counts as a guess." in TEXTS.hint("🍌", 1, Mode.PEGS)
-    assert "On the board it counts against you." in TEXTS.hint("🍌", 1, Mode.PEGS, in_group=True)
+    assert "one guess toward your rating" in TEXTS.hint("🍌", 1, Mode.PEGS)
+    assert "lower your score" in TEXTS.hint("🍌", 1, Mode.PEGS, in_group=True)
 
 
 @pytest.mark.parametrize("kind", [RoomKind.GROUP, RoomKind.TOPIC, RoomKind.LINK])
 def test_several_players_are_not_told_that_one_of_them_gave_up(kind: RoomKind) -> None:
     assert "You gave up" in end(reason="gave_up")
     assert "You gave up" not in end(reason="gave_up", room=kind)
-    assert "your last guess" not in end(reason="out_of_guesses", room=kind)
+    assert "Out of guesses" not in end(reason="out_of_guesses", room=kind)
 
 
 def test_who_did_not_win_is_told_their_place() -> None:
-    assert "Your best: 480/600. You were 2nd of 5." in end(best=480, rank=2, of=5, room="link")
-    assert "You were" not in end(best=480, rank=1, of=1)
+    assert "Your best: 480/600. You finished 2nd of 5." in end(best=480, rank=2, of=5, room="link")
+    assert "You finished" not in end(best=480, rank=1, of=1)
 
 
 def test_the_end_of_a_day_names_it_and_who_cracked_it_first() -> None:
@@ -79,9 +79,11 @@ def test_the_end_of_a_day_names_it_and_who_cracked_it_first() -> None:
     day = {"reason": "day_over", "room": "daily", "day": "2026-11-29"}
 
     # then
-    assert "The puzzle of November 29 is over. Ada cracked it first." in end(**day)
-    assert "Nobody cracked it before you!" in end(**day, you_won=True)
-    assert end(**day, winner=None, winner_id=None).startswith("📅 The puzzle of November 29 is over.\n")
+    assert "The daily puzzle for November 29 has ended. Ada cracked it first." in end(**day)
+    assert "You were the first to crack it!" in end(**day, you_won=True)
+    assert end(**day, winner=None, winner_id=None).startswith(
+        "📅 The daily puzzle for November 29 has ended.\n"
+    )
 
 
 def test_a_shared_day_shows_pegs_and_no_symbol() -> None:
@@ -149,8 +151,8 @@ def test_the_puzzle_of_a_day_is_introduced_as_one() -> None:
     said = seen(TEXTS.card(makers.card(makers.game(Mode.PEGS), day="2026-11-27"), makers.NOON).text)
 
     # then
-    assert said.startswith("📅 The puzzle of November 27: one code for everybody")
-    assert "/leave goes back" in said
+    assert said.startswith("📅 November 27 · hard")
+    assert "/leave" in said
     assert "🎯 Your guess: ⬜" in said
 
 

@@ -148,7 +148,7 @@ def test_plural_forms_are_those_of_the_language(code: str) -> None:
     ("n", "said"),
     [
         (0, "0 guesses left"),
-        (1, "one guess left"),
+        (1, "1 guess left"),
         (2, "2 guesses left"),
         (11, "11 guesses left"),
         (21, "21 guesses left"),
@@ -187,8 +187,7 @@ def test_guesses_are_counted_as_russian_counts(n: int, said: str) -> None:
 @pytest.mark.parametrize(
     ("key", "one", "few", "many"),
     [
-        ("new-guesses", "попытка.", "попытки.", "попыток."),
-        ("new-minutes", "минуту.", "минуты.", "минут."),
+        ("result-left", "попытка", "попытки", "попыток"),
         ("ended-you-won", "попытку!</b>", "попытки!</b>", "попыток!</b>"),
         ("board-guesses", "попытка", "попытки", "попыток"),
         ("board-minutes", "минута.", "минуты.", "минут."),

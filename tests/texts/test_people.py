@@ -34,7 +34,7 @@ def test_a_players_numbers_stand_above_a_bar_for_each_number_of_guesses() -> Non
         "👥 In groups: first in 3 of 12 games",
         "🔥 2 days in a row. Your best: 11 days.",
         "",
-        "easy: 5 of 8 emojis",
+        "easy: pick 5 out of 8 emojis",
         " 3 ██ 2",
         " 4 ████████████ 12",
         " 5 0",
@@ -50,7 +50,7 @@ def test_a_screen_reader_gets_words_for_bars() -> None:
 
 
 def test_another_level_is_shown_when_it_was_played() -> None:
-    assert "first: 4 of 6 emojis" in seen(TEXTS.stats(VIEW, Level.FIRST))
+    assert "first: pick 4 out of 6 emojis" in seen(TEXTS.stats(VIEW, Level.FIRST))
     assert TEXTS.stats(VIEW, Level.EXPERT) == TEXTS.stats(VIEW)
     [levels, _] = TEXTS.stats_buttons(VIEW, Level.FIRST)["inline_keyboard"]
     assert [(button["text"], button["callback_data"]) for button in levels] == [

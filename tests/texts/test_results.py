@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from codemojex.game.keyboards import Level
+import pytest
+
+from codemojex.play.rooms.games import NEXT
 from codemojex.texts import Texts
 from tests.texts import makers
 from tests.texts.test_sentences import seen
@@ -17,7 +19,7 @@ def test_a_tie_with_the_best_recalls_it_and_celebrates_nothing() -> None:
     said = seen(TEXTS.notice("result", makers.result(number=2)))
 
     # then
-    assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93 % · best 560\n▰▰▰▰▰▰▰▰▰▱\n10 guesses left"
+    assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93% · best 560\n▰▰▰▰▰▰▰▰▰▱\n10 guesses left"
 
 
 def test_notices_of_an_earlier_version_are_told_all_the_same() -> None:
@@ -28,21 +30,28 @@ def test_notices_of_an_earlier_version_are_told_all_the_same() -> None:
     del end["level"]
 
     # then
-    assert "93 % · best 560\n" in seen(TEXTS.notice("result", old))
+    assert "93% · best 560\n" in seen(TEXTS.notice("result", old))
     assert seen(TEXTS.notice("ended", end)).startswith("🏆")
 
 
-def test_after_a_crack_there_is_another_game_and_one_a_level_up() -> None:
-    # given
-    def steps(**changes: Any) -> list[str]:
-        markup = TEXTS.buttons("ended", makers.ended(**changes), 7)
-        assert markup is not None
-        return [button["callback_data"] for row in markup["inline_keyboard"] for button in row]
+@pytest.mark.parametrize(
+    ("changes", "commands"),
+    [
+        ({}, ["/new", "/new easy", "/new hard", "/share 7", "/coach"]),
+        ({"reason": "gave_up", "you_won": False}, ["/new", "/new easy", "/new hard", "/share 7", "/coach"]),
+        ({"reason": "gave_up", "you_won": False, "guesses": 0}, ["/new", "/new easy", "/new hard"]),
+        ({"level": "first", "mode": "blind"}, ["/new", "/new easy", "/share 7"]),
+        ({"level": "expert", "room": "group", "guesses": 0, "of": 0}, ["/new", "/new hard"]),
+        ({"level": "first", "room": "group", "next": True}, [f"/new easy {NEXT}", "/share 7", "/coach"]),
+        ({"room": "daily", "day": "2026-11-29", "you_won": False}, ["/daily", "/top"]),
+    ],
+)
+def test_an_ending_offers_other_levels_and_only_buttons_that_work(changes: Any, commands: list[str]) -> None:
+    markup = TEXTS.buttons("ended", makers.ended(**changes), 7)
+    assert markup is not None
+    assert [button["callback_data"] for row in markup["inline_keyboard"] for button in row] == commands
 
-    # then
-    levels = list(Level)
-    assert steps(level=levels[0]) == ["/new", f"/new {levels[1]}", "/share 7", "/coach"]
-    assert steps(next=True) == ["/share 7", "/coach"]
-    assert f"/new {levels[-1]}" not in steps(level=levels[-1])
-    assert not any(each.startswith("/new ") for each in steps(reason="gave_up", you_won=False))
-    assert steps(room="daily", day="2026-11-29") == ["/daily", "/top", "/share"]
+
+@pytest.mark.parametrize(("moved", "shown"), [(12, "1512 (+12)"), (-8, "1512 (−8)"), (0, "1512 (no change)")])
+def test_an_ending_shows_the_rating_change(moved: int, shown: str) -> None:
+    assert seen(TEXTS.notice("ended", makers.ended(rating=1512, moved=moved))).endswith(shown)

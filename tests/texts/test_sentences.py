@@ -38,7 +38,7 @@ def test_a_classic_result_names_points_percent_best_and_rank_beside_a_bar() -> N
 
     # then
     assert (
-        seen(TEXTS.notice("result", data)) == "🍌🍎🍇🍓🍒🍍  420/600 · 70 % · best 480 · 2nd of 5\n▰▰▰▰▰▰▰▱▱▱"
+        seen(TEXTS.notice("result", data)) == "🍌🍎🍇🍓🍒🍍  420/600 · 70% · best 480 · 2nd of 5\n▰▰▰▰▰▰▰▱▱▱"
     )
 
 
@@ -47,7 +47,7 @@ def test_a_first_guess_alone_says_its_points_and_what_is_left() -> None:
     said = seen(TEXTS.notice("result", makers.result()))
 
     # then
-    assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93 %\n▰▰▰▰▰▰▰▰▰▱\n11 guesses left"
+    assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93%\n▰▰▰▰▰▰▰▰▰▱\n11 guesses left"
 
 
 def test_a_better_guess_than_before_is_celebrated_and_a_worse_one_recalls_the_best() -> None:
@@ -56,7 +56,7 @@ def test_a_better_guess_than_before_is_celebrated_and_a_worse_one_recalls_the_be
 
 
 @pytest.mark.parametrize(
-    ("number", "said"), [(11, "one guess left"), (12, "no guesses left"), (7, "5 guesses left")]
+    ("number", "said"), [(11, "1 guess left"), (12, "no guesses left"), (7, "5 guesses left")]
 )
 def test_the_last_guesses_are_counted_down(number: int, said: str) -> None:
     assert said in TEXTS.notice("result", makers.result(number=number))
@@ -72,7 +72,7 @@ def test_a_guess_without_points_has_no_rank() -> None:
     said = TEXTS.notice("result", makers.result(total=0, percent=0, best=0, rank=None, of=4, number=3))
 
     # then
-    assert seen(said).startswith("🍌🍎🍇🍓🍒🍍  0/600 · 0 %\n▱▱▱▱▱▱▱▱▱▱")
+    assert seen(said).startswith("🍌🍎🍇🍓🍒🍍  0/600 · 0%\n▱▱▱▱▱▱▱▱▱▱")
 
 
 def test_a_crack_is_told_proudly() -> None:
@@ -80,7 +80,7 @@ def test_a_crack_is_told_proudly() -> None:
     said = seen(TEXTS.notice("result", makers.result(total=600, percent=100, best=600, number=2)))
 
     # then
-    assert said == "🍌🍎🍇🍓🍒🍍  600/600 · 100 %\n▰▰▰▰▰▰▰▰▰▰\n🎉 That's the code!"
+    assert said == "🍌🍎🍇🍓🍒🍍  600/600 · 100%\n▰▰▰▰▰▰▰▰▰▰\n🎉 That's the code!"
 
 
 def test_the_bar_is_full_for_a_crack_only() -> None:
@@ -89,10 +89,7 @@ def test_the_bar_is_full_for_a_crack_only() -> None:
 
 
 def test_pegs_say_how_many_are_in_place_and_never_which() -> None:
-    assert (
-        seen(TEXTS.notice("result", makers.pegs()))
-        == "🍌🍎🍇🍓🍒🍍  4 in place · 1 elsewhere\n🟢4 🔶1\n11 guesses left"
-    )
+    assert seen(TEXTS.notice("result", makers.pegs())) == "🍌🍎🍇🍓🍒🍍 🟢4 🔶1\n11 guesses left"
     assert pegs(0, 0, 6) == "⚫⚫⚫⚫⚫⚫"
     assert pegs(3, 1, 4) == "🟢🟢🟢🔶"
 
@@ -102,14 +99,14 @@ def test_a_blind_result_tells_nothing_even_of_data_that_holds_points() -> None:
     said = seen(TEXTS.notice("result", makers.blind(total=560, percent=93, exact=4, misplaced=2, best=560)))
 
     # then
-    assert said == "🍌🍎🍇🍓🍒🍍  noted · 11 guesses left"
+    assert said == "🍌🍎🍇🍓🍒🍍  saved · 11 guesses left"
 
 
 def test_a_late_guess_is_told_that_it_does_not_count() -> None:
     assert "too late" in TEXTS.notice("late", makers.result(late=True))
 
 
-@pytest.mark.parametrize(("guesses", "said"), [(1, "very first guess"), (2, "in 2 guesses")])
+@pytest.mark.parametrize(("guesses", "said"), [(1, "your first guess"), (2, "in 2 guesses")])
 def test_the_winner_is_told_how_many_guesses_it_took(guesses: int, said: str) -> None:
     assert said in TEXTS.notice("ended", makers.ended(guesses=guesses))
 
@@ -125,13 +122,13 @@ def test_everybody_else_is_told_who_won(name: str, said: str) -> None:
 
 
 @pytest.mark.parametrize("cause", ALONE)
-def test_the_end_shows_the_code_and_its_nonce_whatever_the_cause(cause: EndReason) -> None:
+def test_the_end_shows_the_code_but_no_nonce_whatever_the_cause(cause: EndReason) -> None:
     # when
     told = seen(TEXTS.notice("ended", makers.ended(reason=str(cause), you_won=False, best=None)))
 
     # then
     assert "".join(makers.SECRET) in told
-    assert makers.NONCE in told
+    assert makers.NONCE not in told
 
 
 def test_each_cause_of_an_end_has_a_sentence_of_its_own() -> None:
@@ -144,16 +141,14 @@ def test_an_unknown_kind_of_notice_has_no_sentence() -> None:
         TEXTS.notice("riddle", {})
 
 
-def test_a_new_game_shows_the_keyboard_by_name_and_the_commitment() -> None:
-    # when
-    said = seen(TEXTS.card(makers.card(makers.game(minutes=15)), makers.NOON).text)
+@pytest.mark.parametrize("learning", [True, False])
+def test_a_new_game_shows_its_fingerprint_and_names_the_emojis_only_to_a_new_player(learning: bool) -> None:
+    said = seen(TEXTS.card(makers.card(makers.game(minutes=15), learning=learning), makers.NOON).text)
 
-    # then
-    assert "A new code is hidden" in said
-    assert "🍎 apple · 🍌 banana · 🍇 grapes" in said
-    assert makers.COMMITMENT in said
-    assert "You have 12 guesses." in said
-    assert "ends in 15 minutes" in said
+    assert said.startswith("🔐 Hard level · 12 guesses left · ⏳ 15 min\n")
+    assert ("🍎 apple · 🍌 banana · 🍇 grapes" in said) == learning
+    assert makers.COMMITMENT[:16] in said
+    assert makers.COMMITMENT not in said
 
 
 @pytest.mark.parametrize("mode", Mode)

@@ -7,27 +7,34 @@ from collections.abc import Mapping
 from codemojex.bot.filters import CallbackQueryHandler, Handler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import NoSuchGame
-from codemojex.play.actions import keyboard
-from codemojex.play.actions.types import DraftKey, Key, read_tap
+from codemojex.play.actions import hints, keyboard
+from codemojex.play.actions.types import DraftKey, Key, Remove, Tap, read_tap
 
-_ERASERS: Mapping[Key, DraftKey] = {Key.DELETE: "del", Key.CLEAR: "clear"}
+_EDITS: Mapping[Key, DraftKey] = {Key.DELETE: "del", Key.CLEAR: "clear", Key.LAST: "last"}
 
 
 def tapped(turn: Turn) -> None:
-    """Edit or submit the player's draft, or turn a page. A client can send any data, so it may be invalid."""
+    """Edit or submit the player's draft, give a hint or turn a page. The data may be forged."""
     query = turn.update.callback_query
     tap = None if query is None or query.message is None else read_tap(query.data)
     if tap is None:
         raise NoSuchGame
     if tap.key is Key.PAGE:
         keyboard.turn_page(turn.ctx, tap.game_id, tap.version or 1)
+    elif tap.key is Key.HINT:
+        hints.ask(turn.ctx, tap.game_id)
     elif tap.key is Key.SUBMIT:
         submitted = keyboard.submit_draft(turn.ctx, tap.game_id, tap.version, turn.update.update_id)
         turn.toast(turn.texts.guess_accepted(submitted.symbols))
     else:
-        key = tap.key if isinstance(tap.key, int) else _ERASERS[tap.key]
-        draft = keyboard.edit_draft(turn.ctx, tap.game_id, key, tap.version)
-        turn.toast(turn.texts.toast(draft.symbols, draft.pins))
+        draft = keyboard.edit_draft(turn.ctx, tap.game_id, _edit(tap), tap.version)
+        turn.toast(turn.texts.toast(draft.symbols, draft.pins, copied=tap.key is Key.LAST))
+
+
+def _edit(tap: Tap) -> DraftKey:
+    if isinstance(tap.key, int):
+        return Remove(tap.key) if tap.removes else tap.key
+    return _EDITS[tap.key]
 
 
 def handlers() -> list[Handler]:

@@ -20,7 +20,7 @@ from codemojex.texts.buttons import menu
     admins=AdminLookup.ALWAYS,
 )
 def give_up(turn: Turn) -> None:
-    """End the game, or vote to. Buttons add ``yes``, ``no``, or the id of the game being voted on."""
+    """End the game, or vote to. Buttons add ``yes``, ``no``, the id of the game, or ``yes`` and the id."""
     confirmed, game_id = False, None
     match [] if turn.ctx.actor.person is None else turn.words:
         case ["no"]:
@@ -30,6 +30,8 @@ def give_up(turn: Turn) -> None:
             confirmed = True
         case [number] if number.isascii() and number.isdigit():
             game_id = int(number)
+        case ["yes", number] if number.isascii() and number.isdigit():
+            confirmed, game_id = True, int(number)
         case [_, *_]:
             raise UnknownArgument("/giveup", turn.args[0])
     result = endings.give_up(
@@ -37,16 +39,14 @@ def give_up(turn: Turn) -> None:
     )
     if result is GiveUp.NEEDS_CONFIRMATION:
         yes, no = turn.texts.give_up_buttons()
-        turn.show(turn.texts.give_up_ask(), menu([(yes, "/giveup yes"), (no, "/giveup no")]))
+        confirm = "/giveup yes" if game_id is None else f"/giveup yes {game_id}"
+        turn.show(turn.texts.give_up_ask(), menu([(yes, confirm), (no, "/giveup no")]))
     elif result is GiveUp.ENDED and turn.pressed is not None:
         turn.show(turn.texts.given_up())
 
 
 @command("verify", order=160, senders=ANYONE, takes_arguments=False)
 def verify(turn: Turn) -> None:
-    """Recompute the commitment of the last finished game, and explain how to check it by hand."""
+    """Prove that the last finished game's code never changed, and show the open game's commitment."""
     last = endings.last_game(turn.ctx)
-    if last.game is None:
-        turn.reply(turn.texts.nothing_to_verify(playing=last.playing))
-    else:
-        turn.reply(turn.texts.verify(last.game, playing=last.playing))
+    turn.reply(turn.texts.verify(last.game, last.running))

@@ -106,7 +106,7 @@ class InboxReader:
         before, self._shown[message.message_id] = self._shown.get(message.message_id), message
         if event.kind is EventKind.MESSAGE:
             card, self._card = self._card, None
-            fresh = frozenset() if card is None else _told(card.text, message.text)
+            fresh = frozenset() if card is None else self._told(card.text, message.text)
             if fresh:
                 return ShownMessage(event, fresh, self.buttons.rows(message), self._remarks(message))
         if event.kind is EventKind.MESSAGE or before is None:
@@ -129,7 +129,7 @@ class InboxReader:
     def _changed(self, event: Event, before: Message, message: Message) -> ShownMessage | None:
         card = self.buttons.composes(before) or self.buttons.composes(message)
         typed = card and self.buttons.pressed != message.message_id
-        lines = (_told if typed else changed)(before.text, message.text)
+        lines = (self._told if typed else changed)(before.text, message.text)
         rows = self.buttons.rows(message)
         rows = rows if rows != self.buttons.rows(before) else []
         return ShownMessage(event, lines, rows, follows=typed) if lines or rows else None
@@ -149,12 +149,16 @@ class InboxReader:
             said.append(words.link())
         return said
 
+    def _told(self, before: str, after: str) -> frozenset[int]:
+        """Return the new lines of a card, up to the draft, which the prompt shows instead.
 
-def _told(before: str, after: str) -> frozenset[int]:
-    """What a card says that it did not say before, up to the guess that is being typed: the prompt shows that."""
-    lines = after.split("\n")
-    ends = next((at for at, line in enumerate(lines) if line.startswith(DRAFT)), len(lines))
-    return frozenset(at for at in changed(before, after) if at < ends)
+        The lines under a new guess explain it, so they count as new even if they also applied to the previous guess.
+        """
+        lines = after.split("\n")
+        end = next((at for at, line in enumerate(lines) if line.startswith(DRAFT)), len(lines))
+        fresh = {at for at in changed(before, after) if at < end}
+        newest = max((at for at in fresh if self._letters.is_symbol(lines[at][0])), default=end)
+        return frozenset(fresh | {at for at in range(newest, end) if lines[at]})
 
 
 def changed(before: str, after: str) -> frozenset[int]:

@@ -185,7 +185,7 @@ def reactions(telegram: LocalTelegram, found: Message) -> list[Raw]:
 
 
 def _button(button: Raw) -> Raw:
-    shown = {"label": button["text"]}
+    shown = {"label": button["text"]} | ({"style": button["style"]} if "style" in button else {})
     if "callback_data" in button:
         return shown | {"data": button["callback_data"]}
     if "copy_text" in button:

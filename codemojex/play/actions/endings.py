@@ -34,11 +34,11 @@ class LastGame:
     """The last finished game, with its secret and nonce.
 
     Attributes:
-        playing: another game is open.
+        running: the open game that the actor plays or watches, if any.
     """
 
     game: GameView | None
-    playing: bool
+    running: GameView | None
 
 
 @action()
@@ -53,12 +53,12 @@ def give_up(
     """End a solo game once the player confirms, or vote to end a shared one. See `votes.give_up` for refusals.
 
     Args:
-        game_id: refuse with `NothingToGiveUp` unless this is the open game.
+        game_id: refuse with `NothingToGiveUp` unless this is an open game of the actor.
         replaces: a message in the actor's chat for the vote count to replace.
         reply_to: a message in the group for the vote count to reply to.
     """
     player = None if ctx.actor.person is None and ctx.actor.admin else ctx.player()
-    room = ctx.room() if player is None else ctx.focus()
+    room = ctx.room() if player is None else _room_of(ctx, game_id)
     game = ctx.running(room)
     if game_id is not None and (game is None or game.id != game_id):
         raise NothingToGiveUp
@@ -80,11 +80,20 @@ def last_game(ctx: Context) -> LastGame:
     """Return the game that ended last in the group or, in private, among the player's games."""
     room = ctx.room()
     if not room.alone:
-        return LastGame(games.latest(ctx.tx, room), playing=ctx.running(room) is not None)
+        return LastGame(games.latest(ctx.tx, room), ctx.running(room))
     joined = members.joined(ctx.tx, ctx.actor.id)
     rooms = [room] if joined is None else [room, joined]
     game = stats.last_ended(ctx.tx, ctx.actor.id, [each.id for each in rooms])
-    return LastGame(game, playing=any(ctx.running(each) for each in rooms))
+    return LastGame(game, ctx.running(ctx.watching()))
+
+
+def _room_of(ctx: Context, game_id: int | None) -> Room:
+    """Return the player's own room or room of friends if this game is open in it, otherwise the current one."""
+    if game_id is not None and ctx.actor.private:
+        for room in (ctx.room(), members.joined(ctx.tx, ctx.actor.id)):
+            if room is not None and (game := ctx.running(room)) is not None and game.id == game_id:
+                return room
+    return ctx.focus()
 
 
 def _announce_vote(

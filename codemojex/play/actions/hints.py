@@ -12,19 +12,25 @@ from codemojex.play.rooms import rooms
 
 
 @action()
-def ask(ctx: Context) -> Hint | None:
+def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
     """Reveal one symbol of the secret in the player's private chat. See `hints.ask` for refusals.
+
+    Args:
+        game_id: the game; by default the one that the player's guesses go to.
 
     Returns:
         None, without spending a hint, if the player has no private chat with the bot.
     """
-    game, player, private = ctx.playing(), ctx.player(), ctx.actor.private
+    game = ctx.playing() if game_id is None else ctx.game(game_id)[0]
+    player, private = ctx.player(), ctx.actor.private
     if not private and not rooms.met_in_private(ctx.tx, player.id):
         return None
     hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.dice)
     data = {"symbol": hint.symbol, "number": hint.number, "left": hint.left}
     data |= {"mode": str(game.mode), "in_group": not private}
     ctx.write(Draft(player.id, "hint", data, player_id=player.id, game_id=game.id))
+    if not hint.left:
+        ctx.redraw(game)  # without the Hint button
     return hint
 
 

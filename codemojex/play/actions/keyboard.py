@@ -57,7 +57,10 @@ def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int
 
 @action(cost=(Act.TAP,))
 def turn_page(ctx: Context, game_id: int, page: int) -> None:
-    """Show a page of guesses on the group's card. Page 1 has the newest; ``page`` is clamped to `LAST_PAGE`."""
+    """Show a page of the card in the actor's chat; ``page`` is clamped to `LAST_PAGE`.
+
+    In a group, page 1 has the newest guesses. In private, page 1 has the keys and page 2 the More menu.
+    """
     game, _ = ctx.game(game_id)
     page = max(1, min(page, LAST_PAGE))
     ctx.announce(*cards.turn_to(ctx.tx, ctx.rules.mint, ctx.now, game.id, ctx.actor.chat.id, page))

@@ -4,6 +4,7 @@ Front ends import them from here, because the modules that define them also writ
 """
 
 from codemojex.play.admission.drafts import Key as DraftKey
+from codemojex.play.admission.drafts import Remove
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.outbox.buttons import Action as Key
@@ -30,6 +31,7 @@ __all__ = [
     "Offers",
     "Period",
     "Removal",
+    "Remove",
     "RequestKind",
     "Setting",
     "SharedDaily",

@@ -14,7 +14,7 @@ from typing import Any, Final, Literal
 from sqlalchemy import Connection, bindparam, delete, insert, select, update
 
 from codemojex.game.pins import Slots, check_position, merge, placed
-from codemojex.game.refusals import GameOver, NotOnKeyboard, StaleDraft
+from codemojex.game.refusals import GameOver, NotFilling, NotOnKeyboard, NotSix, StaleDraft
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
 from codemojex.store.locks import lock_player
@@ -72,7 +72,17 @@ def _keep(dialect: str) -> Any:
     return kept.on_conflict_do_update(index_elements=here, set_=changed)
 
 
-Key = int | Literal["del", "clear"]
+@dataclass(frozen=True, slots=True)
+class Remove:
+    """Take the symbol at this index of the keyboard out of a draft, leaving a `GAP`."""
+
+    index: int
+
+
+Key = int | Remove | Literal["del", "clear", "last"]
+
+GAP: Final = "⬜"
+"""Stands for an empty position within a draft. The next symbol fills the first one."""
 
 _VERSIONS: Final = 10_000  # per draft; far more than a game has guesses
 
@@ -82,7 +92,7 @@ class DraftView:
     """A player's draft in a game.
 
     Attributes:
-        symbols: those chosen so far, which fill the unpinned positions in order.
+        symbols: those chosen so far, which fill the unpinned positions in order. May contain `GAP`.
         version: the number of guesses submitted from it.
     """
 
@@ -101,7 +111,7 @@ class DraftView:
 def tap(
     tx: Connection, game: GameView, player: Player, key: Key, version: int | None, now: datetime
 ) -> DraftView:
-    """Add the symbol at index ``key`` of the keyboard, or remove the last symbol or all of them.
+    """Add the symbol at index ``key`` of the keyboard, remove symbols, or copy the player's last guess.
 
     A symbol that is already chosen or pinned, or that does not fit, changes nothing.
 
@@ -116,7 +126,8 @@ def tap(
     if not game.takes_guesses(now):
         raise GameOver
     draft = _lock(tx, game, player, version, now)
-    symbols = _tapped(draft.symbols, key, game, pinned(tx, game, player.id))
+    slots = pinned(tx, game, player.id)
+    symbols = _last_guess(tx, draft, slots) if key == "last" else _tapped(draft.symbols, key, game, slots)
     if symbols == draft.symbols:
         return draft
     changed = {"symbols": "".join(symbols), "changed_at": now}
@@ -134,7 +145,13 @@ def ready(
         Empty, NotSix, NotFilling, Repeated: the draft is not a valid guess.
     """
     draft = _lock(tx, game, player, version, now)
-    guess = merge(draft.symbols, pinned(tx, game, player.id), game.keyboard)
+    slots = pinned(tx, game, player.id)
+    if GAP in draft.symbols:
+        chosen = len(draft.symbols) - draft.symbols.count(GAP)
+        raise (
+            NotFilling(chosen, game.places, slots.count(None)) if any(slots) else NotSix(chosen, game.places)
+        )
+    guess = merge(draft.symbols, slots, game.keyboard)
     if version is None and not draft.symbols and _made_last(tx, draft) == "".join(guess):
         raise StaleDraft  # all places are pinned, and shared buttons have no version to reveal a double tap
     return guess, draft
@@ -177,16 +194,35 @@ def _made_last(tx: Connection, draft: DraftView) -> str | None:
     return tx.execute(query).scalar_one_or_none()
 
 
-def _tapped(symbols: tuple[str, ...], key: Key, game: GameView, pins: Slots) -> tuple[str, ...]:
+def _last_guess(tx: Connection, draft: DraftView, pins: Slots) -> tuple[str, ...]:
+    """Return the unpinned positions of the player's last guess, or the draft's symbols if there is none."""
+    query = select(guesses.c.symbols).where(
+        guesses.c.game_id == draft.game_id, guesses.c.player_id == draft.player_id
+    )
+    last = tx.scalar(query.order_by(guesses.c.number.desc()).limit(1))
+    if last is None:
+        return draft.symbols
+    return tuple(GAP if symbol in pins else symbol for symbol, pin in zip(last, pins, strict=True) if not pin)
+
+
+def _tapped(
+    symbols: tuple[str, ...], key: int | Remove | Literal["del", "clear"], game: GameView, pins: Slots
+) -> tuple[str, ...]:
     if key == "clear":
         return ()
     if key == "del":
-        return symbols[:-1]
-    if not 0 <= key < len(game.keyboard.chars):
-        raise NotOnKeyboard(key)
-    symbol = game.keyboard.chars[key]
-    full = len(symbols) + sum(pin is not None for pin in pins) >= game.places
-    return symbols if full or symbol in symbols or symbol in pins else (*symbols, symbol)
+        return tuple("".join(symbols).rstrip(GAP)[:-1].rstrip(GAP))
+    index = key.index if isinstance(key, Remove) else key
+    if not 0 <= index < len(game.keyboard.chars):
+        raise NotOnKeyboard(index)
+    symbol = game.keyboard.chars[index]
+    if isinstance(key, Remove):
+        return tuple(GAP if each == symbol else each for each in symbols)
+    if symbol in symbols or symbol in pins:
+        return symbols
+    if GAP in symbols:
+        return tuple("".join(symbols).replace(GAP, symbol, 1))
+    return (*symbols, symbol) if len(symbols) < pins.count(None) else symbols
 
 
 def _view(row: AnyRow) -> DraftView:

@@ -10,7 +10,7 @@ ends it only for that player, so none of its guesses is late. In a duel, each pl
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
@@ -347,10 +347,17 @@ def settle_all(
         over_at = _over_at(game, causes[game.id], last, now)
         winner_id = None if crack is None else crack.player_id
         ended.append(Ended(game, winner_id, over_at, max(now, last), tables[game.id], causes[game.id]))
-    drafts += seasons.record(tx, ended, tz)
+    recorded = seasons.record(tx, ended, tz)
+    drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
     refs = cards.retire(tx, mint, now, causes)  # before the endings, which stand below the cards
     refs += outbox.write_many(tx, mint, now, drafts)
     return SettledGames(causes, {id: crack.player_id for id, crack in cracks.items()}, refs)
+
+
+def _with_rating(draft: Draft, recorded: seasons.Recorded) -> Draft:
+    """Add the reader's rating change to the ending of a rated game."""
+    change = recorded.ratings.get((draft.game_id, draft.chat_id)) if draft.kind == "ended" else None
+    return draft if change is None else replace(draft, data={**draft.data, **change})
 
 
 def _is_followed(game: AnyRow, cause: EndReason, table: Standings) -> bool:

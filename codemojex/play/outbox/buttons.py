@@ -1,13 +1,13 @@
-"""Buttons for composing a guess, and for turning the pages of a group's card.
+"""The buttons on a game's card: the keys that compose a guess, Hint, and the pages.
 
-A button carries ``g:<game>:<key>:<version>``. Callback data is untrusted, and parsing checks only its format. The
-action checks that the game is open and that the player may play it.
+A button carries ``g:<game>:<key>:<version>``, followed by ``:x`` if it takes its symbol out of the draft. Callback data
+is untrusted, and parsing checks only its format. The action checks that the player may play the game.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, NamedTuple
@@ -16,19 +16,23 @@ from codemojex.game.keyboards import Keyboard
 
 MOST_BYTES = 64  # Telegram's limit of callback data
 _A_ROW = 6  # at most
-_FORM = re.compile(r"g:([1-9]\d{0,18}):(\d{1,2}|del|clear|submit|page):(\d{1,9}|-)", re.ASCII)
+_FORM = re.compile(r"g:([1-9]\d{0,18}):(\d{1,2}|del|clear|submit|page|last|hint):(\d{1,9}|-)(:x)?", re.ASCII)
 
 
 class Action(StrEnum):
-    """A button that is no symbol."""
+    """A button other than a symbol."""
 
     DELETE = "del"
     CLEAR = "clear"
     SUBMIT = "submit"
     PAGE = "page"
+    LAST = "last"
+    HINT = "hint"
 
 
-_FACES = {Action.DELETE: "⌫", Action.CLEAR: "🗑", Action.SUBMIT: "✅"}
+USED = "primary"
+"""The ``style`` of a key whose symbol is in the draft or pinned. Telegram shows it in blue."""
+_READY = "success"  # green
 
 
 class Tap(NamedTuple):
@@ -37,11 +41,13 @@ class Tap(NamedTuple):
     Attributes:
         key: the place of a symbol on the game's keyboard, from 0, or an action.
         version: of the draft it was made for, None on buttons that several people share; or the page it turns to.
+        removes: it takes its symbol out of the draft. Adding and removing are separate so that both are idempotent.
     """
 
     game_id: int
     key: int | Action
     version: int | None
+    removes: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +94,7 @@ Answer = CallbackAnswer | Offers | Removal
 def tap_data(tap: Tap) -> str:
     """The callback data of a button."""
     version = "-" if tap.version is None else tap.version
-    data = f"g:{tap.game_id}:{tap.key}:{version}"
+    data = f"g:{tap.game_id}:{tap.key}:{version}{':x' if tap.removes else ''}"
     if len(data.encode()) > MOST_BYTES:
         raise ValueError(f"callback data must be at most {MOST_BYTES} bytes")
     return data
@@ -99,34 +105,51 @@ def read_tap(data: str | None) -> Tap | None:
     found = _FORM.fullmatch(data or "")
     if found is None:
         return None
-    game, key, version = found.groups()
-    if int(game) >= 2**63:
+    game, key, version, removes = found.groups()
+    if int(game) >= 2**63 or (removes and not key.isdigit()):
         return None
-    return Tap(
-        int(game), int(key) if key.isdigit() else Action(key), None if version == "-" else int(version)
-    )
+    pressed = int(key) if key.isdigit() else Action(key)
+    return Tap(int(game), pressed, None if version == "-" else int(version), bool(removes))
 
 
-def key_rows(game_id: int, keyboard: Keyboard, version: int | None) -> dict[str, Any]:
-    """Telegram's ``reply_markup`` for a game: its symbols, then the actions.
+def key_rows(
+    game_id: int,
+    keyboard: Keyboard,
+    version: int | None,
+    *,
+    used: Collection[str] = (),
+    removable: Collection[str] = (),
+    complete: bool = False,
+) -> dict[str, Any]:
+    """Return the ``reply_markup`` that composes a guess: the game's symbols, then Delete, Clear and Submit.
 
     Args:
-        version: of the one draft these buttons are for; None where everybody in a group has their own.
+        version: of the draft that these buttons edit; None in a group, where each player has their own.
+        used: the symbols to highlight.
+        removable: the symbols whose keys take them out of the draft.
+        complete: the draft can be submitted.
     """
     symbols = [
-        _button(symbol.char, Tap(game_id, place, version)) for place, symbol in enumerate(keyboard.symbols)
+        button(char, Tap(game_id, place, version, char in removable), USED if char in used else None)
+        for place, char in enumerate(keyboard.chars)
     ]
-    actions = [_button(face, Tap(game_id, action, version)) for action, face in _FACES.items()]
+    actions = [
+        button("⌫", Tap(game_id, Action.DELETE, version)),
+        button("🗑", Tap(game_id, Action.CLEAR, version)),
+        button("✅", Tap(game_id, Action.SUBMIT, version), _READY if complete else None),
+    ]
     return {"inline_keyboard": [*_rows(symbols), actions]}
 
 
 def page_row(game_id: int, *pages: tuple[str, int]) -> list[dict[str, str]]:
-    """Buttons that turn to other pages of a game's guesses, each with its label."""
-    return [_button(label, Tap(game_id, Action.PAGE, page)) for label, page in pages]
+    """Return a row of buttons that turn to other pages of a card, given their labels and page numbers."""
+    return [button(label, Tap(game_id, Action.PAGE, page)) for label, page in pages]
 
 
-def _button(face: str, tap: Tap) -> dict[str, str]:
-    return {"text": face, "callback_data": tap_data(tap)}
+def button(label: str, tap: Tap, style: str | None = None) -> dict[str, str]:
+    """Return an inline keyboard button."""
+    plain = {"text": label, "callback_data": tap_data(tap)}
+    return plain if style is None else plain | {"style": style}
 
 
 def _rows(buttons: Sequence[dict[str, str]]) -> list[Sequence[dict[str, str]]]:

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, bindparam, case, func, select
 
@@ -63,22 +63,31 @@ class _Rated:
     coached: set[int | None] = field(default_factory=set)
 
 
-def record(tx: Connection, ended: Sequence[Ended], tz: str) -> list[Draft]:
+class Recorded(NamedTuple):
+    """The outcome of `record`.
+
+    Attributes:
+        questions: ask each newly ranked player whether the leaderboard may show their name.
+        ratings: the new ``rating`` and how far it ``moved``, by game and player. Unrated games are left out.
+    """
+
+    questions: list[Draft]
+    ratings: dict[tuple[int | None, int], dict[str, int]]
+
+
+def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
     """Write down how each player ended these games, and what that makes of their ratings, seasons and points.
 
     Somebody who was forgotten gets none of these.
 
     Args:
         tz: DAILY_TZ, a name of the tz database.
-
-    Returns:
-        A question to each who has a place among everybody from now on: whether their name may stand there.
     """
     alone = [each for each in ended if each.game.kind not in SHARED]
     known = _ratings(tx, alone)
     finished: list[dict[str, Any]] = []
     sums: dict[tuple[int, str, int], dict[str, Any]] = {}
-    asked: list[Draft] = []
+    recorded = Recorded([], {})
     for each in sorted(ended, key=lambda each: each.over_at):
         month = month_of(each.game.day or local_day(each.over_at, tz))
         for place in _present(each):
@@ -89,15 +98,16 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> list[Draft]:
                 _add(sums, each.game.chat_id, month, place, won=place.player_id == each.winner_id)
             elif rated is not None and moved is not None:
                 _add(sums, EVERYBODY, month, place, won=place.cracked, moved=moved, rated=rated)
+                recorded.ratings[each.game.id, place.player_id] = {"rating": rated.rating, "moved": moved}
                 if rated.games == PROVISIONAL and not rated.named:
-                    asked.append(Draft(place.player_id, "ranked", {"rating": rated.rating}))
+                    recorded.questions.append(Draft(place.player_id, "ranked", {"rating": rated.rating}))
     if finished:
         tx.execute(_FINISH, finished)
     if sums:
         # In one order for all transactions, so that none waits for another's rows.
         tx.execute(_sum(tx.dialect.name), [sums[key] for key in sorted(sums)])
     points.record(tx, (_result(each, place) for each in ended for place in _present(each)), tz)
-    return asked
+    return recorded
 
 
 def _present(each: Ended) -> list[Place]:

@@ -21,9 +21,9 @@ from codemojex.store.schema import (
     AnySelect,
     cards,
     drafts,
-    finishes,
     games,
     guesses,
+    hints,
     notices,
     pins,
     rooms,
@@ -49,10 +49,12 @@ class CardView(NamedTuple):
         code: of the room that friends have joined, if it is played in one.
         day: of the puzzle that the game is, YYYY-MM-DD.
         vote: to give up; None where nobody wants to.
-        page, pages: from 1, the last has the newest guesses.
+        page, pages: from 1. A group's first page has the newest guesses; a player's second has the More menu.
         far: so much was said below it that it is out of sight.
         topic: where it stands.
-        learning: it is the first game that its player plays alone, and they have not skipped the tips.
+        learning: its player has guessed in no other game in private, and has not turned tips off.
+        hints: how many its player has received.
+        challenge: a friend's challenge led to this game.
     """
 
     game: GameView
@@ -73,6 +75,8 @@ class CardView(NamedTuple):
     far: bool = False
     topic: int = 0
     learning: bool = False
+    hints: int = 0
+    challenge: bool = False
 
     @property
     def shared(self) -> bool:
@@ -112,6 +116,8 @@ def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
             far=row.heard + row.said >= FAR,
             topic=row.topic,
             learning=row.learning,
+            hints=row.hints,
+            challenge=row.challenge,
         )
     return views
 
@@ -122,14 +128,18 @@ def _about() -> AnySelect:
     mine = guesses.c.game_id == game, guesses.c.player_id == player
     solved = exists().where(*mine, is_crack())
     pinning = exists().where(pins.c.game_id == game, pins.c.player_id == player)
-    before = exists().where(finishes.c.player_id == player)
+    before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
+    hinted = select(func.count()).where(hints.c.game_id == game, hints.c.player_id == player)
     skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS)
     beside = notices.c.message_id.is_not(None) & notices.c.guess_id.is_(None) & notices.c.card_id.is_(None)
     return (
         select(*COLUMNS, cards.c.id.label("card"), player, cards.c.topic)
         .add_columns(rooms.c.kind, rooms.c.code, rooms.c.day)
         .add_columns(drafts.c.symbols, drafts.c.version, solved.label("solved"), pinning.label("pins"))
-        .add_columns(and_(rooms.c.kind == RoomKind.PRIVATE, ~before, ~skipped).label("learning"))
+        .add_columns(and_(player.is_not(None), ~before, ~skipped).label("learning"))
+        .add_columns(
+            hinted.scalar_subquery().label("hints"), games.c.challenge_id.is_not(None).label("challenge")
+        )
         .add_columns(select(func.count()).where(*mine).scalar_subquery().label("used"))
         .add_columns(_below(updates).label("heard"), _below(notices, beside).label("said"))
         .select_from(cards)

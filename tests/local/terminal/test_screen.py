@@ -283,7 +283,7 @@ async def test_a_link_to_the_bot_is_opened_when_it_is_pasted(echo: EchoBot, you:
 async def test_it_speaks_the_language_of_the_player(echo: EchoBot, you: Person) -> None:
     context = ChatContext(words=lambda: console("ru"), names=vocabulary().names)
     async with seated(echo, you, context=context, ready="Enter – отправить") as (terminal, _):
-        assert "Взломай код" in terminal.text
+        assert "Разгадай код" in terminal.text
         assert "6 букв или эмодзи, или команда" in terminal.text
         terminal.press("/ne")
         await terminal.shows("начать игру")

@@ -72,7 +72,7 @@ async def _play(browser: Browser, url: str) -> None:
     bo = tabs["Bo"]
     await bo.says(_SECRET)
     await bo.sees("Bo cracked the code!")
-    await expect(bo.page.get_by_role("button", name="Again")).to_be_visible()
+    await expect(bo.page.get_by_role("button", name="Play again")).to_be_visible()
     more = await bo.log.evaluate(_MORE)
     await bo.page.set_viewport_size({"width": _WIDTH, "height": _HEIGHT + round(more)})
     await bo.log.evaluate("log => (log.scrollTop = log.scrollHeight)")
@@ -83,7 +83,7 @@ async def _play(browser: Browser, url: str) -> None:
 # How much higher the window is to be so that the board is the first thing seen: nothing above it, all below it.
 _MORE = """
 (log) => {
-  const board = [...log.querySelectorAll("[data-id]")].find((each) => each.textContent.includes("The game is over"));
+  const board = [...log.querySelectorAll("[data-id]")].find((each) => each.textContent.includes("cracked!"));
   const above = board.getBoundingClientRect().top - log.getBoundingClientRect().top + log.scrollTop;
   return log.scrollHeight - above - log.clientHeight + 6;
 }

@@ -22,8 +22,8 @@ async def test_ada_types_guesses_and_cracks_it(desk):
     await ada.says(SECRET)
 
     # then
-    await ada.sees("The game is over")
-    await expect(ada.message("The game is over").get_by_role("group", name="Buttons")).to_have_count(0)
+    await ada.sees("cracked!")
+    await expect(ada.message("cracked!").get_by_role("group", name="Buttons")).to_have_count(0)
 
 
 async def test_ada_puts_a_guess_together_with_buttons_and_cracks_it(desk, game):
@@ -37,7 +37,7 @@ async def test_ada_puts_a_guess_together_with_buttons_and_cracks_it(desk, game):
     await ada.presses(*SECRET, "✅")
 
     # then
-    await ada.sees("The game is over")
+    await ada.sees("cracked!")
     await expect(ada.log.locator("[aria-busy]")).to_have_count(0)
     assert len(await game.app.store.read(_guesses)) == 1
 
@@ -96,7 +96,7 @@ async def test_the_keyboard_is_enough_to_play(desk):
     await key.press("Enter")
 
     # then
-    await ada.sees("The game is over")
+    await ada.sees("cracked!")
 
 
 async def test_the_palette_writes_the_symbols_of_the_running_game(desk):

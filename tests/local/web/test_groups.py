@@ -28,7 +28,7 @@ async def test_ada_and_bo_share_a_board_and_bo_cracks_it(desk):
     # then: both see who it was, and a board without buttons
     for each in (ada, bo):
         await each.sees("Bo cracked")
-        board = await each.sees("The game is over")
+        board = await each.sees("cracked!")
         await expect(board.get_by_role("group", name="Buttons")).to_have_count(0)
     await expect(ada.log.locator(".row.mine")).to_have_count(2)
     await expect(bo.log.locator(".row.mine")).to_have_count(1)

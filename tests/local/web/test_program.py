@@ -86,7 +86,7 @@ def test_a_page_is_announced_in_one_line_and_everything_is_there_the_next_time(s
         again = _get(f"{url}state")
         assert "/new" in [message["text"] for message in again["chats"][0]["messages"]]
         _do(url, "say", person=ada, chat=ada, text=SECRET)
-        _wait_for(url, "The game is over")
+        _wait_for(url, "cracked!")
         _ended(second)
 
 

@@ -14,7 +14,8 @@ TAPS = st.builds(
     st.integers(1, 2**63 - 1),
     st.one_of(st.integers(0, 17), st.sampled_from(Action)),
     st.one_of(st.none(), st.integers(0, 10_000)),
-)
+    st.booleans(),
+).filter(lambda tap: isinstance(tap.key, int) or not tap.removes)
 
 
 @given(TAPS)

@@ -87,7 +87,7 @@ async def test_more_chats_than_fit_come_with_the_next_look(table):
 @pytest.mark.parametrize(
     ("language", "one", "more"),
     [
-        ("en", "Your guess is safe, the score follows", "Your guesses are safe, the scores follow"),
+        ("en", "Your guess is saved", "Your guesses are saved"),
         ("ru", "Твоя попытка сохранена", "Твои попытки сохранены"),
     ],
 )

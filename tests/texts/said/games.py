@@ -62,6 +62,7 @@ def _cards(game: GameView, name: str) -> list[CardView]:
     return [
         makers.card(game, pins=PINS, draft="🍇🍓", code="K7QP3M"),
         makers.card(game, day="2026-11-29"),
+        *(makers.card(game, *told[:n], learning=True, challenge=True) for n in range(3)),
         *(
             makers.card(game, *told[:n], players=crowd, day=day)
             for n in (1, 12)

@@ -8,7 +8,5 @@ from tests.texts import makers
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    return [
-        *(texts.verify(makers.game(closed=True), playing=playing) for playing in (False, True)),
-        *(texts.nothing_to_verify(playing=playing) for playing in (False, True)),
-    ]
+    finished, running = makers.game(closed=True), makers.game()
+    return [texts.verify(last, current) for last in (finished, None) for current in (running, None)]

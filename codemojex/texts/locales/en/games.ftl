@@ -1,66 +1,67 @@
-### A game from its first message to its last.
+### A game, from its first message to its last.
 
 ## A new game
 
-new-title = 🔐 <b>A new code is hidden:</b> { $places } different emojis, in order.
-new-room = 👥 Room { $code }: everybody in it cracks the same code.
-new-guesses =
-    { $n ->
-        [1] You have one guess.
-       *[other] You have { $n } guesses.
-    }
-new-minutes =
-    { $n ->
-        [1] The game ends in a minute.
-       *[other] The game ends in { $n } minutes.
-    }
-new-classic = After each guess I tell you your points.
-new-pegs = After each guess I tell you how many are in place, and how many belong elsewhere, but not which.
-new-blind = This game is blind: I don't say a word about your guesses until it ends.
-new-keyboard =
-    { $n ->
-       *[other] <b>Send { $places } of these { $n }, in the order you guess:</b>
-    }
-new-instead = 🔄 Another code, then.
-new-next = ⏭ <b>Next: { $level }.</b> It begins a minute after this game.
-levels = 🪜 <b>Which level?</b>
-level = <b>{ $name }</b>: { $places } of { $size } emojis
-new-seal =
-    🔒 Sealed with <code>{ $commitment }</code>
-    I can't change the code any more; /verify proves it afterwards.
+new-title = Crack the code: { $places } different emojis, in the right order.
+new-classic = Each guess earns points. The closer you are, the more you score.
+new-pegs = After each guess you see how many emojis are right, but not which ones.
+new-blind = You won't see any results until the game ends.
+new-keyboard = <b>Pick { $places } of these { $n } emojis, in order:</b>
+new-instead = 🔄 Here's a new code.
+new-next = ⏭ <b>Next level: { $level }.</b> It starts a minute after this game ends.
+levels = 🪜 <b>Choose a level</b>
+level = <b>{ $name }</b>: pick { $places } out of { $size } emojis
 
-## The card of a game
+## The board
 
-card-title = 🔐 <b>Crack the code</b>
-card-day = 📅 <b>{ $day }</b>
-card-room = 👥 <b>Room { $code }</b>
-card-over = 🔓 <b>The code:</b> { $symbols }
+card-title = 🔐 <b>{ $level } level</b>
+card-cracked = cracked!
+card-ended = game over
+card-day = 📅 <b>{ $day }</b> · { $level }
+card-room = 👥 <b>Room { $code }</b> · { $level }
+card-challenge = ⚔️ <b>Challenge</b> · { $level }
+card-over = The code was { $symbols }
 card-minutes = ⏳ { $n } min
-card-classic = { $total }/{ $most } · { $percent } %
-card-pegs = { $exact } in place · { $misplaced } elsewhere
-card-blind = noted
+card-fingerprint = 🔒 Code fingerprint: { $fingerprint }
+card-classic = { $total }/{ $most } · { $percent }%
+card-pegs = { $exact } in the right spot, { $misplaced } in the wrong spot
+card-blind = Guess saved.
 card-late = too late
-card-legend-classic = An emoji in its place earns 100 points, and 20 less for each place it is off.
+card-legend-classic = An emoji scores 100 in the right spot, and 20 less for each spot it's off.
 card-legend-pegs = 🟢 right spot · 🔶 wrong spot
-card-legend-blind = This game is blind: what your guesses earned shows at its end.
+card-legend-blind = 🙈 Blind mode: scores are revealed at the end.
 card-earlier = ◀ Earlier
 card-later = Later ▶
+card-last = ↩️ Last guess
+card-hint = 💡 Hint
+card-more = ⋯ More
+card-help = ❓ How to play
+card-names = 📖 Emoji names
+card-level = 🪜 Change level
+card-give-up = 🏳️ Give up
+card-back = ◀ Back to the game
 
-## Guesses
+## The board, for a screen reader
 
-result-classic = { $symbols }  { $total }/{ $most } · { $percent } %
-result-pegs = { $symbols }  { $exact } in place · { $misplaced } elsewhere
-result-blind = { $symbols }  noted
+aloud-newest = Guess { $n }: { $result }
+aloud-earlier = Earlier guesses:
+aloud-used = { $name }, selected
+
+## Results
+
+result-classic = { $symbols }  { $total }/{ $most } · { $percent }%
+result-pegs = { $symbols } 🟢{ $exact } 🔶{ $misplaced }
+result-blind = { $symbols }  saved
 result-crack = 🎉 <b>That's the code!</b>
 result-best = best { $best }
 result-best-now = ✨ best so far
 result-left =
     { $n ->
-        [1] one guess left
+        [one] { $n } guess left
        *[other] { $n } guesses left
     }
 result-none-left = no guesses left
-result-late = { $symbols }  came too late: the code was already cracked, so this one doesn't count.
+result-late = { $symbols } came too late: the code was already cracked.
 rank =
     { ORDINAL($n) ->
         [one] { $n }st of { $of }
@@ -70,27 +71,35 @@ rank =
     }
 guess-safe =
     { $n ->
-        [1] 🛟 Your guess is safe, the score follows.
-       *[other] 🛟 Your guesses are safe, the scores follow.
+        [1] 🛟 Your guess is saved. The result is on its way.
+       *[other] 🛟 Your guesses are saved. The results are on their way.
     }
 
-## Pins, hints, votes, buttons
+## Drafts and pins
 
 composer = Your guess: { $slots }
+composer-copied = { $slots } Tap a highlighted emoji to take it out.
 composer-pins = 📌 { $places }
-composer-pin = { $symbol } at { $position }
+composer-pin = { $symbol } in spot { $position }
 pins = 📌 Pinned: { $slots }
 pins-rest =
     { $n ->
-        [0] All places are pinned. Send any guess of { $places } emojis to send them as they are, or /unpin one.
-        [1] Send the one emoji that is missing, or { $places } as always.
-       *[other] Send the { $n } emojis that are missing, or { $places } as always.
+        [0] Every spot is pinned. Tap ✅ to submit this guess, or send /unpin to change it.
+        [1] Send just the missing emoji, or all { $places } as usual.
+       *[other] Send just the { $n } missing emojis, or all { $places } as usual.
     }
-pins-none = Nothing is pinned. /pin 3 🍌 keeps an emoji in a place.
+pins-none = Nothing is pinned. To keep 🍌 in spot 3 of every guess, send /pin 3 🍌.
+perhaps = Is that a guess? Tap it to submit it.
+accepted = Guess submitted: { $symbols }
+not-your-game = You're not in that game. Send /new to start your own.
+button-failed = That didn't work. Please try again.
+
+## Hints
+
 hint = 💡 { $symbol } ({ $name }) is in the code.
-hint-cost = It costs { $cost } points of your best.
-hint-cost-rating = For your rating it counts as a guess.
-hint-cost-board = On the board it counts against you.
+hint-cost = This hint costs { $cost } points.
+hint-cost-rating = A hint counts as one guess toward your rating.
+hint-cost-board = Hints lower your score in this game.
 hint-left =
     { $n ->
         [0] That was your last hint in this game.
@@ -98,83 +107,65 @@ hint-left =
        *[other] You have { $n } more hints.
     }
 hint-private = 💡 I've sent you the hint in our private chat.
-hint-start-first = 💡 A hint is for you alone. Write to { $bot } once and send /start, then ask again here. It cost you nothing.
-hint-start-first-nameless = 💡 A hint is for you alone. Write to me in private once and send /start, then ask again here. It cost you nothing.
-vote =
-    { $n ->
-        [1] One vote of { $needed } to give up.
-       *[other] { $n } of { $needed } votes to give up.
-    }
+hint-start-first = 💡 I send hints privately. Open { $bot } and tap Start, then ask again here. You haven't used a hint.
+hint-start-first-nameless = 💡 I send hints privately. Open a chat with me and tap Start, then ask again here. You haven't used a hint.
+
+## Giving up
+
+vote = { $n } of { $needed } votes to give up.
 vote-button = 🏳️ Give up { $votes }/{ $needed }
-vote-how = /giveup adds yours.
+vote-how = Send /giveup to add yours.
 vote-named = 🏳️ <b>{ $name }</b> wants to give up.
 giveup-ask = 🏳️ Give up and see the code?
 giveup-yes = Give up
-giveup-no = Play on
+giveup-no = Keep playing
 giveup-done = 🏳️ All right.
-giveup-kept = 💪 On it goes.
-perhaps = Is that a guess? Then press it.
-not-your-game = That's not your game. /new starts one.
-button-failed = That didn't work. Please try again.
-accepted = { $symbols } is on its way.
+giveup-kept = 💪 Keep going!
 
-## The end
+## The ending
 
 ended-you-won =
     { $n ->
-        [1] 🏆 <b>Cracked with your very first guess!</b> I'm speechless.
+        [1] 🏆 <b>You cracked it on your first guess!</b> Incredible!
        *[other] 🏆 <b>You cracked it in { $n } guesses!</b>
     }
-ended-other-won = 🏁 <b>{ $winner } cracked the code!</b>
-ended-gave-up = 🏳️ <b>You gave up.</b> This one goes to me!
-ended-gave-up-together = 🏳️ <b>The game was given up.</b> This one goes to me!
+ended-other-won = 🏆 <b>{ $winner } cracked the code!</b>
+ended-gave-up = 🏳️ <b>You gave up.</b> Better luck next time!
+ended-gave-up-together = 🏳️ <b>You all gave up.</b> Better luck next time!
 ended-clock = ⏰ <b>Time's up!</b>
-ended-out-of-guesses = 🏁 <b>That was your last guess.</b>
-ended-out-of-guesses-together = 🏁 <b>All guesses are used up.</b>
-ended-moved = 🔀 <b>This chat and another became one.</b> The other one's game goes on, this one is over.
-ended-over = 🏁 <b>The game is over.</b>
-ended-daily = 📅 <b>The puzzle of { $day } is over.</b>
+ended-out-of-guesses = 🏁 <b>Out of guesses.</b> Better luck next time!
+ended-out-of-guesses-together = 🏁 <b>Everyone is out of guesses.</b>
+ended-moved = 🔀 <b>This game has ended.</b> The group was upgraded and already has another game in progress.
+ended-over = 🏁 <b>Game over.</b>
+ended-daily = 📅 <b>The daily puzzle for { $day } has ended.</b>
 ended-daily-first = { $winner } cracked it first.
-ended-daily-you = 🏆 Nobody cracked it before you!
+ended-daily-you = 🏆 You were the first to crack it!
 ended-best = Your best: { $best }/{ $most }.
-ended-best-pegs = Your best: { $exact } in place, { $misplaced } elsewhere.
-ended-rank = You were { $rank }.
+ended-best-pegs = Your best: 🟢{ $exact } 🔶{ $misplaced }.
+ended-rank = You finished { $rank }.
 ended-code = 🔓 The code: { $symbols }
-ended-proof =
-    /verify checks that the code never changed.
-    It was sealed together with a random number:
-    <code>{ $nonce }</code>
-ended-next = ▶️ The next round begins in a minute.
+ended-rating = Rating: <b>{ $rating }</b> (no change)
+ended-rating-up = 📈 Rating: <b>{ $rating }</b> (+{ $change })
+ended-rating-down = 📉 Rating: <b>{ $rating }</b> (−{ $change })
+ended-next = ▶️ The next round starts in a minute.
+step-again = 🔁 Play again
+step-level-down = ⬇️ { $level } level
+step-level-up = ⬆️ { $level } level
+step-coach = 🧠 Review my game
+step-top = 🏆 Leaderboard
 
-## The first game, led by the hand
+## Tips in a player's first game. Of the last guess, $keep emojis are in the right spot, $move are in the wrong
+## spot ($found in all), and $replace are not in the code.
 
-guide-begin = 💡 Begin with any { $n }: the answer says how many are right.
-guide-none = 💡 None of these is in the code: leave them all out.
-guide-order = 💡 All of these are in the code, and each belongs elsewhere: change their order.
-guide-swap =
-    { $n ->
-        [1] 💡 All of these are in the code, and one is in the right place: keep one where it is and swap the others.
-       *[other] 💡 All of these are in the code, and { $n } are in the right place: keep { $n } where they are and swap the others.
-    }
-guide-rest = 💡 So few of these are in the code that { $symbols } must be: bring them in.
-guide-in = 💡 Your answers together leave no doubt that { $symbols } is in the code: keep it.
-guide-out = 💡 Your answers together leave no doubt that { $symbols } isn't in the code: leave it out.
-guide-keep =
-    { $n ->
-        [1] 💡 One is in the right place, so keep one where it is and change the others.
-       *[other] 💡 { $n } are in the right place, so keep { $n } where they are and change the others.
-    }
-guide-move =
-    { $n ->
-        [1] 💡 One is in the code but belongs elsewhere, so try one of them in another place.
-       *[other] 💡 { $n } are in the code but belong elsewhere, so keep { $n } and give them other places.
-    }
-guide-skipped = 👍 No more tips.
-guide-skip = Skip the tips
-
-## What to do next
-
-step-again = 🔁 Again
-step-level-up = ⬆️ One level up
-step-coach = 💡 What could I have known?
-step-top = 🏆 The best
+guide-begin = 👉 Pick any { $n } of the emojis below. Tap them, then ✅, or type them.
+guide-none = 👉 None of these emojis is in the code. Try different ones.
+guide-order = 👉 Right emojis, wrong order! Move every one of them.
+guide-swap = 👉 Right emojis! Keep { $keep } in place and rearrange the other { $move }.
+guide-rest = 👉 Only { $found } of these are in the code, so it must also include { $symbols }.
+guide-in = 👉 Your results show that { $symbols } is in the code. Keep using it.
+guide-out = 👉 Your results show that { $symbols } isn't in the code. Leave it out.
+guide-keep = 👉 Next, keep { $keep } in place and replace { $replace }.
+guide-move = 👉 Next, move { $move } of them and replace { $replace }.
+guide-mix = 👉 Next, keep { $keep } in place, move { $move } and replace { $replace }.
+guide-skipped = 👍 Tips are off.
+guide-skip = Turn off tips

@@ -1,14 +1,15 @@
 ### The proof that the code never changed.
 
-verify-last = This is about your last finished game. The one that is on stays sealed until it ends; /verify it then.
-verify-kept = ✅ <b>The code never changed.</b> Code and nonce give exactly the seal I showed you at the start:
-verify-broken = ❌ <b>Code and nonce don't give the seal I showed you.</b> This must not happen; please report it.
-verify-seal = <code>{ $commitment }</code>
+verify-kept = ✅ <b>The code in your last game never changed.</b> It matches the fingerprint from the start of that game.
+verify-broken = ❌ <b>The code in your last game doesn't match its fingerprint.</b> This should never happen. Please report it.
 verify-code =
     Code: { $symbols }
-    Nonce: <code>{ $nonce }</code>
+    Random number: <code>{ $nonce }</code>
+    Full fingerprint: <code>{ $commitment }</code>
 verify-hand =
-    Don't take my word for it. In a terminal, this prints the same:
+    To check it yourself, run this in a terminal. It prints the same fingerprint:
     <pre>{ $command }</pre>
-verify-nothing = There's nothing to check yet: finish a game first. /new starts one.
-verify-not-yet = There's nothing to check yet: the game that is on stays sealed until it ends, and none was finished before.
+verify-running =
+    🔒 The full fingerprint of your current game is <code>{ $commitment }</code>
+    Send /verify again when the game ends to check that the code didn't change.
+verify-nothing = There's nothing to check yet. Send /new to play a game first.

@@ -193,7 +193,7 @@ function keyboard(message, view, act) {
 function key(message, button, place, view, act) {
   const attributes = {
     class: `key ${clusters(button.label).length === 1 ? "picture" : ""}`.trim(),
-    data: { place },
+    data: { place, ...(button.style && { style: button.style }) },
   };
   if (button.url) {
     const follow = (event) => act.link(new URL(button.url), event.currentTarget) && event.preventDefault();

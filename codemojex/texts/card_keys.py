@@ -1,0 +1,69 @@
+"""The buttons under a game's card. A button is shown only while it can do what it says."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from codemojex.play.admission import hints
+from codemojex.play.admission.drafts import GAP
+from codemojex.play.outbox.buttons import Action, Tap, button, key_rows, page_row
+from codemojex.play.rooms.rooms import RoomKind
+from codemojex.play.views.cards import CardView
+from codemojex.texts.buttons import menu
+from codemojex.texts.language import Language
+from codemojex.texts.markup import plain
+
+Rows = list[Any]
+
+_KEYS_PAGE, _MENU_PAGE = 1, 2  # of a player's own card
+
+
+def keys(language: Language, view: CardView) -> dict[str, Any] | None:
+    """Return the card's ``reply_markup``, or None if it has no buttons."""
+    if view.shared:
+        rows = _shared(language, view)
+    elif not view.playing:
+        rows = []
+    else:
+        rows = _own(language, view) if view.page == _KEYS_PAGE else _more(language, view)
+    return {"inline_keyboard": rows} if rows else None
+
+
+def _shared(language: Language, view: CardView) -> Rows:
+    """Return the emoji keys of a group, and the buttons that page through its guesses."""
+    game = view.game
+    rows: Rows = key_rows(game.id, game.keyboard, None)["inline_keyboard"] if view.playing else []
+    pages = [(plain(language.say("card-earlier")), view.page + 1)] if view.page < view.pages else []
+    pages += [(plain(language.say("card-later")), view.page - 1)] if view.page > 1 else []
+    return [*rows, page_row(game.id, *pages)] if pages else rows
+
+
+def _own(language: Language, view: CardView) -> Rows:
+    """Return a player's emoji keys, and under them Last guess, Hint and More."""
+    game, pinned = view.game, [pin for pin in view.pins if pin]
+    full = len(view.draft) + len(pinned) >= game.places
+    markup = key_rows(
+        game.id,
+        game.keyboard,
+        view.version,
+        used=[*view.draft, *pinned],
+        removable=view.draft if full else (),
+        complete=full and GAP not in view.draft,
+    )
+    taps = {"card-last": Tap(game.id, Action.LAST, view.version)} if view.guesses else {}
+    if view.hints < hints.EACH:
+        taps["card-hint"] = Tap(game.id, Action.HINT, None)
+    taps["card-more"] = Tap(game.id, Action.PAGE, _MENU_PAGE)
+    return [*markup["inline_keyboard"], [button(plain(language.say(key)), tap) for key, tap in taps.items()]]
+
+
+def _more(language: Language, view: CardView) -> Rows:
+    """Return the menu that More shows in place of the keys. It disappears with them when the game ends."""
+    say, solo = language.say, view.kind is RoomKind.PRIVATE
+    choices = [(say("guide-skip"), "/skip")] if view.learning else []
+    if solo and not view.used and not view.challenge:
+        choices.append((say("card-level"), "/new ?"))
+    elif solo or (view.used and view.kind is RoomKind.LINK):
+        choices.append((say("card-give-up"), f"/giveup {view.game.id}"))
+    markup = menu([(say("card-help"), "/help"), (say("card-names"), "/rules")], choices)
+    return [*markup["inline_keyboard"], page_row(view.game.id, (plain(say("card-back")), _KEYS_PAGE))]
