@@ -79,7 +79,7 @@ class Router:
     """Finds the handler for an update, without any I/O."""
 
     def __init__(self, bot: Bot) -> None:
-        self.menu = command_table().menu()
+        self.menu = command_table().listed()
         self._bot = bot
         self._handlers = handlers()
 

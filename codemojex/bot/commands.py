@@ -26,10 +26,14 @@ Completions = Mapping[str, Sequence[Sequence[str]]]
 
 
 class Menu(Enum):
-    """The menus that list a command. ``/help commands`` lists the private menu."""
+    """Where a command is listed. ``/help commands`` lists all but the hidden ones; Telegram's menus are kept short."""
 
     HIDDEN = auto()
+    HELP = auto()
     PRIVATE = auto()
+    """Also in the menu of private chats."""
+    GROUPS = auto()
+    """Also in the menu of groups."""
     EVERYWHERE = auto()
 
 
@@ -89,7 +93,7 @@ def command(
     name: str,
     *,
     aliases: Sequence[str] = (),
-    menu: Menu = Menu.PRIVATE,
+    menu: Menu = Menu.HELP,
     order: int = 1_000,
     senders: BaseFilter | None = None,
     in_groups: Callback | None = None,
@@ -160,8 +164,12 @@ class CommandTable:
 
     def menu(self, *, group: bool = False) -> list[str]:
         """Return the names in the menu of private chats, or of groups."""
-        listed = (Menu.EVERYWHERE,) if group else (Menu.EVERYWHERE, Menu.PRIVATE)
+        listed = (Menu.EVERYWHERE, Menu.GROUPS if group else Menu.PRIVATE)
         return [each.name for each in self._commands if each.menu in listed]
+
+    def listed(self) -> list[str]:
+        """Return the names that ``/help commands`` lists."""
+        return [each.name for each in self._commands if each.menu is not Menu.HIDDEN]
 
     def completions(self) -> Completions:
         """Return the words for the terminal to offer, keyed by the command and the arguments typed so far."""

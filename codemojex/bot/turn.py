@@ -137,6 +137,8 @@ class Turn:
         if text is None:
             return
         buttons = self.texts.ways_out(refusal)
+        if self.update.message is not None and (suggestion := self.texts.suggest_fix(refusal, self.text)):
+            text, buttons = suggestion
         if self.pressed is not None and buttons is None:
             self.toast(plain(text), alert=True)
         elif self.update.callback_query is not None:

@@ -14,12 +14,18 @@ from typing import Final
 import regex
 
 from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, without_selectors
+from codemojex.game.spelling import closest
 
 _LONGEST_NAME: Final = 3
 """Words of an emoji's name."""
 _LEAST_BEGINNING: Final = 3
 """Letters that may stand for a name."""
 _TOKEN = regex.compile(r"[\p{L}\p{M}]+(?:['’]\p{L}+)*|[0-9]+|\X")
+_PHRASE_SIMILARITY: Final = 0.8
+"""How much two words must resemble a two-word name to be read as a typo of it."""
+# The "2." of a numbered guess or list: before a word or an emoji, or once before a guess made of digits.
+_NUMBERING = regex.compile(r"(?<![0-9])[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-9]{1,2}[.):](?=\s[\s0-9,]+$)")
+_PLURALS: Final = (("s", ""), ("es", ""), ("ies", "y"))
 _KEYCAPS = str.maketrans("", "", "\ufe0f\u20e3")
 # Words of as many different letters as a guess has, all of them on a keyboard of 18: somebody may just say them.
 _SPELLED = """
@@ -62,11 +68,13 @@ class Reading:
     Attributes:
         symbols: what it names, in its order; also what is not on the keyboard.
         strange: words that name nothing.
+        suggestion: the whole guess that results if ``strange`` are taken for typos; to be confirmed by the player.
     """
 
     sense: Sense
     symbols: tuple[str, ...] = ()
     strange: tuple[str, ...] = ()
+    suggestion: tuple[str, ...] = ()
 
 
 def plainly(name: str) -> str:
@@ -88,7 +96,17 @@ def read(text: str, keyboard: Sequence[str], needs: Collection[int], vocabulary:
         keyboard, needs, vocabulary, joined=len(tokens) == 1 or not regex.search(r"\s", text.strip())
     )
     reader.read(tokens)
-    return reader.said(tokens)
+    reading = reader.said(tokens)
+    if (
+        reading.strange
+        and reading.sense is not Sense.PERHAPS
+        and 1 < len(tokens) <= _LONGEST_NAME * max(needs)
+    ):
+        lenient = _Reader(keyboard, needs, vocabulary, joined=False, typos=True)
+        lenient.read(tokens)
+        if not lenient.strange and lenient.whole(lenient.symbols) == tuple(lenient.symbols):
+            return Reading(Sense.GUESS, reading.symbols, reading.strange, tuple(lenient.symbols))
+    return reading
 
 
 def symbols(
@@ -119,7 +137,7 @@ def by_order(token: str, keyboard: Sequence[str]) -> str | None:
 
 def _tokens(text: str) -> list[str]:
     """Words, numbers and emojis; nothing of what stands between them."""
-    plain = text.translate(_KEYCAPS).replace("_", " ")
+    plain = _NUMBERING.sub(" ", text.translate(_KEYCAPS).replace("_", " "))
     found = (token if token[0].isalnum() else without_selectors(token) for token in _TOKEN.findall(plain))
     return [token for token in found if token and (token[0].isalnum() or is_emoji(token))]
 
@@ -135,14 +153,17 @@ class _Reader:
         *,
         joined: bool,
         alone: bool = False,
+        typos: bool = False,
     ) -> None:
         self._keyboard, self._needs, self._vocabulary = keyboard, needs, vocabulary
         self._joined = joined  # "abcd" is four letters, and no word
         self._alone = alone  # and so is "ab"
+        self._typos = typos  # a word stands for the name that it resembles
         self._names = {name: char for name, char in vocabulary.names.items() if char in keyboard}
         self.symbols: list[str] = []
         self.strange: list[str] = []
         self._named = 0
+        self._unpaired: list[tuple[str, bool]] = []
 
     def read(self, tokens: Sequence[str]) -> None:
         at = 0
@@ -154,9 +175,9 @@ class _Reader:
             char, length = self._name_at(tokens, at)
             if char is not None:
                 self._named += 1
-                self.symbols.append(char)
+                self._add(char, as_emoji=False)
             elif is_emoji(tokens[at]):
-                self.symbols.append(tokens[at])
+                self._add(tokens[at], as_emoji=True)
             elif ordered := by_order(tokens[at], self._keyboard):
                 self.symbols.append(ordered)
             elif spelled and (len(tokens) > 1 or self._alone):
@@ -165,10 +186,18 @@ class _Reader:
                 self.strange.append(tokens[at])
             at += length
 
+    def _add(self, char: str, *, as_emoji: bool) -> None:
+        """Append a symbol. One that is written both ways, as in "apple 🍎", counts once."""
+        if (char, not as_emoji) in self._unpaired:
+            self._unpaired.remove((char, not as_emoji))
+        else:
+            self._unpaired.append((char, as_emoji))
+            self.symbols.append(char)
+
     def said(self, tokens: Sequence[str]) -> Reading:
         """What all of it comes to."""
         emojis = [token for token in tokens if is_emoji(token)]
-        whole = self._whole(emojis if self.strange else self.symbols)
+        whole = (() if self.strange else self.whole(self.symbols)) or self.whole(emojis)
         likely = bool(emojis) or self._named > 1 or self._is_near(len(self.symbols))
         sense = Sense.TALK
         if self.strange:
@@ -181,7 +210,7 @@ class _Reader:
             return Reading(Sense.PERHAPS, whole, tuple(self.strange))
         return Reading(sense, tuple(self.symbols), tuple(self.strange))
 
-    def _whole(self, symbols: Sequence[str]) -> tuple[str, ...]:
+    def whole(self, symbols: Sequence[str]) -> tuple[str, ...]:
         """Those on the keyboard, if they are a guess that could count."""
         known = tuple(char for char in symbols if char in self._keyboard)
         return known if len(known) in self._needs and len(set(known)) == len(known) else ()
@@ -195,14 +224,26 @@ class _Reader:
         """The emoji of the longest name that begins at a token, and how many tokens that has; else of a beginning."""
         for length in range(min(_LONGEST_NAME, len(tokens) - at), 0, -1):
             words = plainly(" ".join(tokens[at : at + length]))
-            char = self._called(words) or self._called(words.removesuffix("s"))
+            singulars = [words.removesuffix(end) + stem for end, stem in _PLURALS if words.endswith(end)]
+            char = next(filter(None, map(self._called, [words, *singulars])), None)
             if char is not None:
                 return char, length
+        if self._typos and (char := self._misspelled_phrase(tokens[at : at + 2])):
+            return char, 2
         begun = plainly(tokens[at])
         if len(begun) < _LEAST_BEGINNING or not begun[0].isalpha():
             return None, 1
         found = {char for name, char in self._names.items() if name.startswith(begun)}
-        return (found.pop() if len(found) == 1 else None), 1
+        if len(found) == 1:
+            return found.pop(), 1
+        return (closest(begun, self._names) if self._typos and not found else None), 1
+
+    def _misspelled_phrase(self, pair: Sequence[str]) -> str | None:
+        """Return the emoji whose two-word name two tokens resemble, as "ice craem" does."""
+        if len(pair) < 2 or not all(token.isalpha() for token in pair):
+            return None
+        phrases = {name: char for name, char in self._names.items() if " " in name}
+        return closest(plainly(" ".join(pair)), phrases, _PHRASE_SIMILARITY)
 
     def _spelled(self, token: str) -> list[str] | None:
         """The symbols of letters or digits written together."""

@@ -12,7 +12,7 @@ from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html, fits
 
 _DOT = " · "
-_GOOD = 90  # skill: nothing is said of a better guess
+_GOOD = 90  # a guess with at least this skill is not criticized
 
 
 class CoachTexts(Topic):
@@ -45,8 +45,7 @@ class CoachTexts(Topic):
 
 def helps(language: Language, data: Mapping[str, Any]) -> Html:
     """Within a game: how many codes are left, and one thing that follows."""
-    left = data["left"]
-    return rows(language.say("coach-left", left, count=language.number(left)), _fact(language, data["fact"]))
+    return rows(language.say("coach-left", data["left"]), _fact(language, data["fact"]))
 
 
 def _fact(language: Language, fact: Mapping[str, Any] | None) -> Html:
@@ -62,7 +61,7 @@ def _fact(language: Language, fact: Mapping[str, Any] | None) -> Html:
 
 
 def reviews(language: Language, data: Mapping[str, Any]) -> Html:
-    """After a game: what was left after each guess, and in a quote to be opened what each was worth."""
+    """Render a review: the main lesson, the codes left after each guess, and details in a collapsed quote."""
     guesses = data["guesses"]
     skills = [guess["skill"] for guess in guesses if guess["skill"] is not None]
     luck = _mean([guess["luck"] for guess in guesses])
@@ -74,36 +73,65 @@ def reviews(language: Language, data: Mapping[str, Any]) -> Html:
     counts = [language.number(guess["after"]) for guess in guesses]
     widest = max(map(len, counts))
     table = [f"{guess['symbols']} {count:>{widest}}" for guess, count in zip(guesses, counts, strict=True)]
-    head = rows(language.say("coach-title"), marks)
+    lesson = _lesson(language, guesses)
     left = rows(language.say("coach-after-each"), f"<pre>{rows(*table)}</pre>")
     about = [language.say("coach-about-skill")] if skills else []
     about.append(language.say("coach-about-luck"))
     judged = [_judged(language, number, guess) for number, guess in enumerate(guesses, 1)]
     while True:
-        said = rows(blocks(head, left), f"<blockquote expandable>{rows(*about, *judged)}</blockquote>")
+        said = rows(
+            blocks(lesson, marks, left),
+            f"<blockquote expandable>{rows(*about, *judged)}</blockquote>",
+        )
         if fits(said) or len(judged) == 1:
             return said
         judged = judged[1:]  # the last ones teach most
 
 
+def _lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
+    """Return the most useful true statement about a game: a missed win, the weakest guess, or praise."""
+    numbered, last = list(enumerate(guesses, 1)), guesses[-1]
+    for number, guess in numbered:
+        if guess["before"] == 1 and not guess["cracked"]:
+            return language.say("coach-lesson-solvable", number=number)
+    cracked = any(guess["cracked"] for guess in guesses)
+    if last["after"] == 1 and not cracked:
+        return language.say("coach-lesson-almost")
+    if weak := [(number, guess) for number, guess in numbered if _is_weak(guess)]:
+        number, guess = min(weak, key=lambda each: each[1]["skill"])
+        better = language.say("coach-best", symbols=guess["best"])
+        if guess["against"] is None:
+            return rows(language.say("coach-lesson-weak", number=number), better)
+        return rows(language.say("coach-lesson-impossible", number=number), _reason(language, guess), better)
+    if guesses[0]["cracked"]:
+        return language.say("coach-lesson-lucky", before=guesses[0]["before"])
+    if len(guesses) > 1 and all(guess["against"] is None for guess in guesses):
+        return language.say("coach-lesson-consistent")
+    return language.say("coach-lesson-narrowed", before=guesses[0]["before"], after=last["after"])
+
+
+def _is_weak(guess: Mapping[str, Any]) -> bool:
+    return guess["best"] is not None and guess["skill"] < _GOOD and not guess["cracked"]
+
+
 def _judged(language: Language, number: int, guess: Mapping[str, Any]) -> Html:
-    """What a guess was worth, and why."""
-    before, after = language.number(guess["before"]), language.number(guess["after"])
+    """Render the rating of one guess, and the reason for it."""
+    before, after = guess["before"], guess["after"]
     head = [language.say("coach-guess", number=number, symbols=guess["symbols"], before=before, after=after)]
     if guess["skill"] is not None:
         head.append(language.say("coach-skill", skill=guess["skill"]))
     head.append(language.say("coach-luck", luck=guess["luck"]))
-    why = [_reason(language, guess, before)]
-    if guess["best"] is not None and guess["skill"] < _GOOD and not guess["cracked"]:
+    why = [_reason(language, guess)]
+    if _is_weak(guess):
         why.append(language.say("coach-best", symbols=guess["best"]))
     return rows(_DOT.join(head), " ".join(why))
 
 
-def _reason(language: Language, guess: Mapping[str, Any], before: str) -> Html:
+def _reason(language: Language, guess: Mapping[str, Any]) -> Html:
     if guess["before"] == 1 and guess["cracked"]:
         return language.say("coach-only")
     if guess["cracked"]:
-        return language.say("coach-hit", count=before)
+        return language.say("coach-hit", guess["before"])
     if guess["skill"] is None:
         return language.say("coach-first")
     if guess["out"]:

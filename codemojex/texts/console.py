@@ -81,14 +81,11 @@ class ConsoleTexts:
         """Keys, buttons and links."""
         return f"{self._say('terminal-help-keys')}\n{self._say('terminal-help-buttons')}"
 
-    def commands(self, names: Sequence[str]) -> Mapping[str, str]:
-        """Return descriptions of the terminal's own commands, and of those ``names`` that the catalog has."""
-        own = {
-            "help": self._say("terminal-command-help"),
-            "press": self._say("terminal-command-press"),
-        }
-        known = [name for name in names if self._language.knows(f"command-{name}")]
-        return own | dict(commands_in(self._language, known))
+    def commands(self) -> Mapping[str, str]:
+        """Return the description of each command of the bot and of the terminal, by name."""
+        keys = language(DEFAULT).catalog.entries
+        names = [key.removeprefix("command-") for key in keys if key.startswith("command-")]
+        return dict(commands_in(self._language, names)) | {"press": self._say("terminal-command-press")}
 
     def symbol(self, char: str) -> str:
         """What an emoji is called."""

@@ -10,14 +10,11 @@ from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard
 from codemojex.game.rating import PROVISIONAL, START
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, GameView
-from codemojex.texts import options, symbols
+from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import menu
 from codemojex.texts.commands import commands_in
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html, looks_blank, plain, typed
-
-_EXAMPLE = "🐶🐱🐸🦊"
-_HINTED = "🐶🐸🐼🦊"  # two of them in place, one elsewhere
 
 
 class HelpTab(StrEnum):
@@ -81,10 +78,17 @@ class GreetingTexts(Topic):
             return self._say("help-commands", commands=listed)
         return _TABS[tab](self._language)
 
-    def help_buttons(self, shown: HelpTab) -> dict[str, Any]:
-        """The way to the other pages, and into a game."""
+    def help_buttons(self, shown: HelpTab, *, private: bool = True) -> dict[str, Any]:
+        """Return buttons for the other pages, for playing, and for trying what the page describes."""
         tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not shown]
-        return menu(tabs[:2], tabs[2:4], tabs[4:], [self._step("new")])
+        steps = [self._step("new")]
+        if shown in (HelpTab.LEVELS, HelpTab.SCORE):
+            steps.append((self._say("step-levels"), "/new ?"))
+        elif shown is HelpTab.DAILY:
+            steps.append(self._step("daily"))
+        elif shown is HelpTab.GROUPS and private:
+            steps.append(self._step("invite"))
+        return menu(tabs[:2], tabs[2:4], tabs[4:], steps)
 
     def rules(self, keyboard: Keyboard | None = None, theme: str = DEFAULT_THEME) -> Html:
         """The rules, and emojis by name: those of ``keyboard``, or else of ``theme``."""
@@ -151,9 +155,16 @@ class GreetingTexts(Topic):
 
 
 def _start(language: Language) -> Html:
-    right, moved, wrong = _HINTED[0] + _HINTED[3], _HINTED[1], _HINTED[2]
-    about = {"code": _EXAMPLE, "guess": _HINTED, "right": right, "moved": moved, "wrong": wrong}
-    return language.say("help-start", **about)
+    return language.say(
+        "help-start",
+        code="🐶🐱🐸🦊",
+        guess="🐶🐸🐼🦊",
+        result=marks.counts(2, 1),
+        exact=marks.EXACT,
+        right="🐶🦊",
+        misplaced=marks.MISPLACED,
+        moved="🐸",
+    )
 
 
 def _levels(language: Language) -> Html:
@@ -170,7 +181,7 @@ _TABS: Mapping[HelpTab, Callable[[Language], Html]] = {
     HelpTab.START: _start,
     HelpTab.PLAYING: lambda language: language.say("help-playing"),
     HelpTab.LEVELS: _levels,
-    HelpTab.SCORE: lambda language: language.say("help-score", cost=HINT_COST),
+    HelpTab.SCORE: lambda language: language.say("help-score", modes=options.modes(language), cost=HINT_COST),
     HelpTab.DAILY: lambda language: language.say("help-daily"),
     HelpTab.GROUPS: lambda language: language.say("help-groups"),
 }

@@ -8,6 +8,7 @@ from types import MappingProxyType
 
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
+from codemojex.game.spelling import closest
 from codemojex.texts.language import Language, language, languages, rows
 from codemojex.texts.markup import Html, plain
 
@@ -26,6 +27,11 @@ def option(word: str) -> Option | None:
     return meant.pop() if len(meant) == 1 else None
 
 
+def closest_name(word: str) -> str | None:
+    """Return the option name, in any language, that ``word`` is probably a misspelling of."""
+    return closest(_folded(word), {known: known for known in _known()})
+
+
 def name(spoken: Language, value: str) -> str:
     """What an option is called in a language, as it may be typed."""
     return _names(spoken, value)[0]
@@ -42,6 +48,16 @@ def levels(spoken: Language) -> Html:
         *(
             spoken.say("level", name=name(spoken, level), places=level.places, size=level.size)
             for level in Level
+        )
+    )
+
+
+def modes(spoken: Language) -> Html:
+    """List the modes, one per line, each with what it shows after a guess."""
+    return rows(
+        *(
+            spoken.say("mode-is", name=name(spoken, mode), about=spoken.say(f"mode-{mode}.about"))
+            for mode in Mode
         )
     )
 

@@ -8,13 +8,14 @@ from types import MappingProxyType
 from typing import Any
 
 from codemojex.game.keyboards import LENGTHS, Keyboard
+from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, Repeated, TooLong, Unknown
 from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT
 from codemojex.texts import marks
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language
-from codemojex.texts.markup import Html, typed
-from codemojex.texts.options import named
+from codemojex.texts.markup import Html, as_html, typed
+from codemojex.texts.options import name, named
 
 # A sentence is made of a language and the refusal's own data; None is silence.
 Sentence = Callable[[Language, Any], Html | None]
@@ -79,17 +80,23 @@ def _bad_option(language: Language, refusal: Any) -> Html:
 
 def _one_of_a_kind(language: Language, refusal: Any) -> Html:
     two = {"first": typed(refusal.first), "option": typed(refusal.option)}
-    if refusal.kind == "minutes":
-        return language.say("refused-one-clock", **two)
-    if refusal.kind == "theme":
-        return language.say("refused-one-theme", **two)
-    words = _listed(language, named(language, refusal.kind))
-    return language.say("refused-one-of-a-kind", words=words, **two)
+    keys = {
+        "level": "refused-one-level",
+        "mode": "refused-one-mode",
+        "theme": "refused-one-theme",
+        "minutes": "refused-one-clock",
+    }
+    return language.say(keys[refusal.kind], **two)
+
+
+def _mode_not_coached(language: Language, _: Any) -> Html:
+    coached = [name(language, mode) for mode in Mode if mode.spec.coach is not None]
+    return language.say("refused-mode-not-coached", modes=_listed(language, coached))
 
 
 def _listed(language: Language, words: Sequence[str]) -> Html:
     *others, last = words
-    return language.say("refused-words", others=", ".join(others), last=last)
+    return language.say("refused-words", others=", ".join(others), last=last) if others else as_html(last)
 
 
 def _bad_minutes(language: Language, refusal: Any) -> Html:
@@ -165,7 +172,7 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
         ),
         "nothing_to_review": _simple("refused-nothing-to-review"),
         "not_coached": lambda language, refusal: language.say(f"refused-not-coached-{refusal.where}"),
-        "blind_to_coach": _simple("refused-blind-to-coach"),
+        "blind_to_coach": _mode_not_coached,
         "admins_only": _simple("refused-admins-only"),
         "opened_by_admins": _simple("refused-opened-by-admins"),
         "room_not_yours": _simple("refused-room-not-yours"),

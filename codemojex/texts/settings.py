@@ -25,7 +25,7 @@ class SettingTexts(Topic):
 
     def setting(self, name: str, clock: str) -> Html:
         """Above the buttons with what a setting can be; ``clock`` shows the time by which hours go."""
-        about = self._say(f"setting-{name}-about", clock=clock)
+        about = self._say(f"setting-{name}-about", clock=clock, modes=options.modes(self._language))
         return rows(self._say("setting", name=self._say(f"setting-{name}")), about)
 
     def setting_button(self, name: str, word: str) -> str:

@@ -27,6 +27,7 @@ from codemojex.texts.rooms import RoomTexts
 from codemojex.texts.screen_reader import aloud
 from codemojex.texts.settings import SettingTexts
 from codemojex.texts.sharing import SharingTexts
+from codemojex.texts.suggestions import SuggestionTexts
 
 DEFAULT = "en"
 
@@ -44,6 +45,7 @@ class Texts(
     ChallengeTexts,
     PeopleTexts,
     SettingTexts,
+    SuggestionTexts,
 ):
     """Every sentence in one language, as Telegram HTML within the limits of one message."""
 

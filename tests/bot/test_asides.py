@@ -28,7 +28,7 @@ async def test_everybody_in_a_group_is_told_once_that_edits_do_not_count(desk):
     await desk.take(*(edited(desk, who, SECRET, FRUIT) for who in (ADA, ADA, BO)))
 
     # then
-    assert ["edited" in said for said in (await desk.hears(FRUIT))[1:]] == [True, True]
+    assert ["Edited" in said for said in (await desk.hears(FRUIT))[1:]] == [True, True]
     assert await desk.guesses() == []
 
 
@@ -43,7 +43,7 @@ async def test_an_edited_command_is_not_run(desk):
 
     # then
     assert await desk.games() == []
-    assert "edited" in await desk.last(ADA)
+    assert "Edited" in await desk.last(ADA)
 
 
 async def test_an_anonymous_admin_who_chats_is_told_nothing(desk):
@@ -61,7 +61,7 @@ async def test_an_anonymous_admin_cannot_open_a_game_and_may_look(desk):
     # then
     assert len(await desk.games()) == 1
     said = (await desk.hears(FRUIT))[1:]
-    assert "anonymous admins" in said[0]
+    assert "Anonymous admins" in said[0]
     assert "Fruit" in said[1]
     assert "apple" in said[2]
     assert {row.id for row in await rows(desk.store, schema.players)} == {ADA}

@@ -95,7 +95,7 @@ async def test_a_flood_costs_no_statement_a_message_once_it_was_told(desk, said)
     # then: seen twice, and the marks; SQLite begins with a statement
     assert one == many <= 4
     assert len(await desk.notices(ADA)) == told
-    assert "a lot at once" in "".join(await desk.hears(ADA))
+    assert "Wait a moment" in "".join(await desk.hears(ADA))
 
 
 async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_of_a_batch(desk, monkeypatch):

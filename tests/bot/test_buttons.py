@@ -67,7 +67,7 @@ async def test_the_next_guess_needs_the_buttons_of_the_next_version(desk):
     new = await chosen(desk, ADA, game.id, "1", keys=(3,))
 
     # then
-    assert "old" in old
+    assert "already sent" in old
     assert new[0] == "🍓"
 
 
@@ -211,7 +211,7 @@ async def test_taps_count_for_the_pace_of_a_player(store):
         said.append(await desk.tap(ADA, f"g:{game.id}:submit:{version}"))
 
     # then: the third is refused, and its draft is kept
-    assert ["Easy" in each for each in said] == [False, False, True]
+    assert ["Not so fast" in each for each in said] == [False, False, True]
     drafts = await rows(store, schema.drafts)
     assert [(draft.version, draft.symbols) for draft in drafts] == [(2, SECRET)]
 

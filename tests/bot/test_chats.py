@@ -27,7 +27,7 @@ async def test_who_blocks_the_bot_is_unreachable_until_they_are_back(desk):
 
 
 @pytest.mark.parametrize(
-    ("status", "said"), [("member", "privacy mode"), ("administrator", "just send emojis")]
+    ("status", "said"), [("member", "Make me an admin"), ("administrator", "or just send emojis")]
 )
 async def test_a_group_that_adds_the_bot_is_greeted_and_told_how_to_guess(desk, status, said):
     await desk.take(desk.member(FRUIT, ADA, "left", status))

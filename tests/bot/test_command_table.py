@@ -26,13 +26,15 @@ def test_menus_list_commands_by_order_without_aliases_or_hidden_ones():
         [
             declare("last"),
             declare("second", order=2, menu=Menu.EVERYWHERE, aliases=["2nd"]),
-            declare("first", order=1),
+            declare("first", order=1, menu=Menu.PRIVATE),
+            declare("third", order=3, menu=Menu.GROUPS),
             declare("secret", menu=Menu.HIDDEN),
         ]
     )
 
-    assert table.menu() == ["first", "second", "last"]
-    assert table.menu(group=True) == ["second"]
+    assert table.menu() == ["first", "second"]
+    assert table.menu(group=True) == ["second", "third"]
+    assert table.listed() == ["first", "second", "third", "last"]
 
 
 def test_an_alias_shares_the_row_of_its_command():
@@ -81,8 +83,8 @@ def test_the_cost_of_a_command_comes_from_its_row(desk_free, text, cost):
     assert list(cost_of(*matching(handlers(), desk_free, text))) == cost
 
 
-def test_the_group_menu_is_part_of_the_private_one():
+def test_the_menus_are_short_and_lead_to_the_other_commands():
     table = command_table()
 
-    assert table.menu()[0] == table.menu(group=True)[0] == "new"
-    assert set(table.menu(group=True)) < set(table.menu())
+    assert table.menu() == ["new", "daily", "top", "stats", "settings", "help"]
+    assert table.menu(group=True) == ["new", "daily", "board", "top", "settings", "help"]

@@ -18,7 +18,7 @@ async def test_new_sends_the_game_with_its_buttons(desk):
 
 async def test_new_with_a_game_on_is_refused(desk):
     await desk.private(ADA, "/new", "/new")
-    assert "A game is on already" in await desk.last(ADA)
+    assert "in progress" in await desk.last(ADA)
 
 
 async def test_a_game_in_a_group_has_one_board_which_board_brings_to_the_bottom(desk):
@@ -37,7 +37,7 @@ async def test_board_shows_the_game_that_is_on_or_the_last_one(desk):
 
     # then
     said = await desk.hears(ADA)
-    assert "No game is on" in said[0]
+    assert "No game in progress" in said[0]
     assert "[card]" in said
     assert "The last game" in said[-1]
     assert SECRET in said[-1]
@@ -51,7 +51,7 @@ async def test_board_shows_the_game_that_is_on_or_the_last_one(desk):
         ("/pin three 🍌", "three"),
         ("/pin 3", "one emoji"),
         ("/pin 3 🍌🍎", "one emoji"),
-        ("/pin 3 🐶", "keyboard"),
+        ("/pin 3 🐶", "doesn't use 🐶"),
         ("/unpin 9", "9"),
     ],
 )
@@ -81,7 +81,7 @@ async def test_pins_are_shown_and_let_go_one_by_one_or_all(desk):
 @pytest.mark.parametrize("words", ["/pin 3 🍌", "/unpin", "/hint", "/giveup", "/board"])
 async def test_without_a_game_there_is_nothing_to_help_with(desk, words):
     await desk.private(ADA, words)
-    assert "No game is on" in await desk.last(ADA)
+    assert "Start one with /new" in await desk.last(ADA)
 
 
 async def test_a_hint_in_a_group_goes_to_the_chat_of_who_asked(desk):
@@ -220,7 +220,7 @@ async def test_what_is_private_is_not_done_in_a_group(desk, words):
 
 async def test_start_in_a_group_greets_it(desk):
     await desk.group(ADA, "/start@codemojex_bot")
-    assert "Hello, everybody" in await desk.last(FRUIT)
+    assert "Hi, everyone" in await desk.last(FRUIT)
 
 
 @pytest.mark.parametrize(
@@ -228,9 +228,9 @@ async def test_start_in_a_group_greets_it(desk):
     [
         ("/top foo", "month, last, all, chat, global"),
         ("/stats @ada", "first, easy, normal, hard, expert, games"),
-        ("/board all", "/board alone"),
-        ("/hint now", "/hint alone"),
-        ("/giveup@codemojex_bot maybe", "/giveup alone"),
+        ("/board all", "Just send /board"),
+        ("/hint now", "Just send /hint"),
+        ("/giveup@codemojex_bot maybe", "Just send /giveup"),
     ],
 )
 async def test_a_word_that_a_command_does_not_know_is_named_and_nothing_done(desk, words, known):
@@ -244,7 +244,7 @@ async def test_a_word_that_a_command_does_not_know_is_named_and_nothing_done(des
 
 async def test_six_letters_that_are_no_code_are_words(desk):
     await desk.private(ADA, "banana", "ABCDEF")
-    assert [said.startswith("No game is on") for said in await desk.hears(ADA)] == [True, True]
+    assert [said.startswith("No game in progress") for said in await desk.hears(ADA)] == [True, True]
 
 
 STICKER = {"file_id": "a", "file_unique_id": "b", "type": "regular", "width": 9, "height": 9}
@@ -273,5 +273,5 @@ async def test_what_has_no_text_is_answered_in_private_and_passed_over_in_groups
     await desk.take(*updates)
 
     # then
-    assert ["I read only text" in said for said in await desk.hears(ADA)] == [True] * answers
+    assert ["I can only read text" in said for said in await desk.hears(ADA)] == [True] * answers
     assert await desk.hears(FRUIT) == []

@@ -155,7 +155,7 @@ async def test_days_on_which_clocks_change_are_days(store, day, hours):
 async def test_the_daily_cannot_be_given_up(desk):
     await desk.private(ADA, "/daily", "/giveup")
     assert [game.state for game in await desk.games()] == ["open"]
-    assert "by itself" in await desk.last(ADA)
+    assert "can't give up" in await desk.last(ADA)
 
 
 async def test_a_group_is_told_where_the_daily_is_played(desk):

@@ -27,15 +27,15 @@ async def test_six_emojis_in_private_are_a_guess(desk):
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("🍎🍌", "I count 2"),
-        ("🍎", "I count 1"),
-        ("Apple", "I count 1"),
-        ("/guess", "nothing in your guess"),
-        ("/guess hello", "no emoji called “hello”"),
-        ("🍎🍎🍇🍓🍒🍍", "twice"),
-        ("🐶🍌🍇🍓🍒🍍", "not on this game's keyboard"),
-        ("hello", "no guess"),
-        ("/gues", "I don't know /gues"),
+        ("🍎🍌", "you sent 2"),
+        ("🍎", "you sent 1"),
+        ("Apple", "you sent 1"),
+        ("/guess", "To guess, send 6"),
+        ("/guess hello", "an emoji called “hello”"),
+        ("🍎🍎🍇🍓🍒🍍", "can't repeat"),
+        ("🐶🍌🍇🍓🍒🍍", "This game doesn't use"),
+        ("hello", "To guess, send"),
+        ("/gues", "Did you mean /guess"),
     ],
 )
 async def test_what_is_no_guess_is_answered_in_private_and_costs_nothing(desk, text, said):
@@ -110,11 +110,12 @@ async def test_six_emojis_in_a_group_are_a_guess_and_a_wrong_one_is_answered(des
 
     # then
     assert await desk.guesses() == [NEAR]
-    assert "not on this game's keyboard" in await desk.last(FRUIT)
+    assert "This game doesn't use" in await desk.last(FRUIT)
 
 
 @pytest.mark.parametrize(
-    ("text", "said"), [("🍎🍌", "I count 2"), ("hello", "no guess"), ("😂😂😂😂😂😂", "Not on this game's")]
+    ("text", "said"),
+    [("🍎🍌", "you sent 2"), ("hello", "To guess, send"), ("😂😂😂😂😂😂", "This game doesn't use")],
 )
 async def test_a_reply_to_the_bot_is_always_answered(desk, text, said):
     # given

@@ -113,12 +113,12 @@ async def test_a_token_that_is_refused_ends_the_start(telegram):
 
 
 @pytest.mark.parametrize("code", ["en", "ru"])
-def test_the_menu_lists_what_there_is_a_handler_for(code):
+def test_the_help_lists_what_there_is_a_handler_for(code):
     # given
     handled = {name for handler in handlers() for name in getattr(handler, "commands", ())}
 
     # then: each in Telegram's limits
-    listed = commands(code)
+    listed = texts_in(code).commands(command_table().listed())
     assert {name for name, _ in listed} <= handled
     unlisted = {name: command_table().find(name) for name in handled - {name for name, _ in listed}}
     assert unlisted.keys() >= {"start", "leaderboard", "skip", "again"}

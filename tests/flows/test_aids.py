@@ -33,7 +33,7 @@ async def test_a_merged_guess_is_checked(game):
     await ada.guesses("🍎🍇🍓🍒🍍")
 
     # then
-    assert "twice" in ada.last
+    assert "can't repeat" in ada.last
     assert await ada.chat.guessed() == []
 
 

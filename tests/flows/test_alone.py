@@ -128,7 +128,7 @@ async def test_there_is_one_game_at_a_time(game):
     await ada.says("/new hard")
 
     # then
-    assert "A game is on already" in ada.last
+    assert "in progress" in ada.last
     assert len(ada.chat.games) == 1
 
 
@@ -183,12 +183,12 @@ async def test_an_open_game_cannot_be_verified(game):
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        ("🍎🍌🍇🍓🍒", "I count 5"),
-        ("🍎🍌🍇🍓🍒🍍🍋", "I count 7"),
-        ("🍎🍌🍇🍓🍒🍎", "twice, at positions 1 and 6"),
-        ("🍎🍌🍇🍓🍒🥦", "🥦 (position 6)"),
-        ("🍎🍌🍇🍓🍒🏴‍☠️", "(position 6)"),
-        ("👍🏽🍌🍇🍓🍒🍍", "(position 1)"),
+        ("🍎🍌🍇🍓🍒", "you sent 5"),
+        ("🍎🍌🍇🍓🍒🍍🍋", "you sent 7"),
+        ("🍎🍌🍇🍓🍒🍎", "in spots 1 and 6"),
+        ("🍎🍌🍇🍓🍒🥦", "🥦 (spot 6)"),
+        ("🍎🍌🍇🍓🍒🏴‍☠️", "(spot 6)"),
+        ("👍🏽🍌🍇🍓🍒🍍", "(spot 1)"),
     ],
 )
 async def test_what_is_no_guess_is_refused_with_the_reason_and_costs_nothing(game, text, reason):
@@ -202,7 +202,7 @@ async def test_what_is_no_guess_is_refused_with_the_reason_and_costs_nothing(gam
 
     # then
     assert reason in ada.last
-    assert "cost you nothing" in ada.last
+    assert "didn't use up a guess" in ada.last
     assert await ada.chat.guessed() == []
 
 
@@ -235,4 +235,4 @@ async def test_a_flood_is_slowed_down_and_told_once(game):
 
     # then
     assert len(await ada.chat.guessed()) == 3
-    assert sum("Easy!" in text for text in ada.chat.texts) == 1
+    assert sum("Not so fast!" in text for text in ada.chat.texts) == 1

@@ -52,7 +52,7 @@ async def test_the_card_comes_back_when_it_is_asked_for(game):
 
     # then: and there is one
     assert f"{NEAR} ▰▰▰▰▱ 560" in back
-    assert "A game is on already" in refused
+    assert "in progress" in refused
     assert cards(ada.chat) == [ada.last] == [back]
 
     # when

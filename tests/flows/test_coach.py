@@ -20,14 +20,14 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     # when: she is asked whether it is worth her rating, and the answer takes the question's place
     await ada.says("/coach")
     asked = len(ada.chat.messages)
-    await ada.presses("I'll manage")
+    await ada.presses("No, thanks")
     declined = ada.last
     await ada.says("/coach")
-    await ada.presses("Tell me")
+    await ada.presses("Get a tip")
 
     # then
     assert "got this" in declined
-    assert "still possible" in ada.last
+    assert "your results." in ada.last
     assert len(ada.chat.messages) == asked + 1
 
     # when: she has agreed, and is not asked again
@@ -38,15 +38,15 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     await ada.says("/coach")
 
     # then
-    assert "still possible" in again
-    assert "What you could have known" in ada.last
+    assert "your results." in again
+    assert "Possible codes left" in ada.last
     assert all(guess in ada.last for guess in (FAR, NEAR, ada.chat.secret))
     over = ada.chat.played.id
     await ada.says("/new")
     for ask in (ada.says(f"/coach {over}"), ada.forges("/coach")):  # as the button under an end does
         said = len(ada.chat.messages)
         await ask
-        assert "What you could have known" in ada.last
+        assert "Possible codes left" in ada.last
         assert len(ada.chat.messages) == said + 1
     await ada.says(f"/coach {ada.chat.played.id}", "/coach please")
     assert "no finished game" in ada.chat.texts[-2]
@@ -66,7 +66,7 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
     await ada.presses("▶️ Play on")
 
     # then
-    assert "Your game on level hard is still on." in asked
+    assert "(level: hard)" in asked
     assert ada.last.startswith("🔐 Hard level · 11 guesses left")
     assert FAR in ada.last
 
@@ -76,7 +76,7 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
     await ada.presses("🔁 Play again")
 
     # then
-    assert "What you could have known" in ada.chat.texts[-2]
+    assert "Possible codes left" in ada.chat.texts[-2]
     assert ada.chat.games[-1].open
 
 
@@ -94,14 +94,14 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
     await ada.says("/coach")
 
     # then
-    assert "before the game is over" in group.last
-    assert "yours alone to crack" in ada.last
+    assert "only coach after the game" in group.last
+    assert "No coaching during the daily" in ada.last
 
     # when: an admin allows it in the group, where it costs nobody anything
     await group.olga.says("/settings coach on")
     await group.ada.says("/coach")
-    assert "in private" in group.last
-    assert "still possible" in ada.last
+    assert "privately" in group.last
+    assert "your results." in ada.last
 
     # when: both are over for her; the group hears nothing of it, and Bo has never written to the bot
     daily = next(each for each in game.games if each.kind == "daily")
@@ -114,12 +114,12 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
     await bo.says("/coach")
 
     # then
-    assert "What you could have known" in puzzle
+    assert "Possible codes left" in puzzle
     assert daily.secret in puzzle
-    assert "in private" in private
+    assert "privately" in private
     assert FAR in ada.last
     assert NEAR not in ada.last
-    assert "Send me /start there once" in group.last
+    assert "send /start" in group.last
 
 
 async def test_a_blind_game_leaves_nothing_to_know(game):
@@ -133,7 +133,7 @@ async def test_a_blind_game_leaves_nothing_to_know(game):
     await group.ada.says("/coach")
 
     # then
-    assert "blind" in group.last
+    assert "marks or points" in group.last
 
 
 async def test_a_question_that_the_queue_has_lost_is_answered_and_only_once(game):
@@ -158,4 +158,4 @@ async def test_a_question_that_the_queue_has_lost_is_answered_and_only_once(game
         await queue.admin.resume()
 
     # then
-    assert [("could have known" in text) for text in ada.chat.texts].count(True) == 1
+    assert [("Possible codes left" in text) for text in ada.chat.texts].count(True) == 1

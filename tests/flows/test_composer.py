@@ -102,7 +102,7 @@ async def test_buttons_of_an_earlier_guess_are_old(game):
     answer = await ada.presses("🍎", on=old)
 
     # then
-    assert "buttons are old" in answer
+    assert "already sent" in answer
     assert "560/600" in "\n".join(ada.chat.texts)
     assert "Your guess: ⬜" in ada.last  # the composer came again below the result
 

@@ -144,7 +144,7 @@ async def test_after_that_it_is_told_that_the_day_is_over(game):
     await ada.guesses(played.secret, at=NOON + timedelta(hours=11, minutes=59))
 
     # then
-    assert "The puzzle of December 1 is over" in ada.last
+    assert "The puzzle for December 1 has ended" in ada.last
     assert await game.guesses_of(played) == []
 
 
@@ -159,7 +159,7 @@ async def test_a_message_of_today_is_not_for_the_puzzle_of_yesterday(game):
 
     # then
     assert await game.guesses_of(played) == []
-    assert "The puzzle of December 1 is over" in ada.last
+    assert "The puzzle for December 1 has ended" in ada.last
 
 
 async def test_who_was_through_with_it_is_not_told_the_next_day_that_it_is_over(game):
@@ -172,7 +172,7 @@ async def test_who_was_through_with_it_is_not_told_the_next_day_that_it_is_over(
     await ada.guesses(game.games[0].secret)
 
     # then
-    assert "No game is on" in ada.last
+    assert "No game in progress" in ada.last
 
 
 async def test_a_game_that_is_refused_leaves_guesses_with_the_puzzle(game):
@@ -186,7 +186,7 @@ async def test_a_game_that_is_refused_leaves_guesses_with_the_puzzle(game):
     await ada.guesses(missing(game.games[1]))
 
     # then
-    assert "A game is on already" in refused
+    assert "in progress" in refused
     own, daily = game.games
     assert (len(await game.guesses_of(own)), len(await game.guesses_of(daily))) == (0, 1)
 

@@ -9,7 +9,7 @@ import pytest
 from tests.flows.test_links import friends
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
-FLOOD = "That's a lot at once"
+FLOOD = "Wait a moment"
 
 # So slow that no flow outlasts it: what is left after the first few is refused.
 pytestmark = pytest.mark.game(acts_per_second=0.01)
@@ -80,7 +80,7 @@ async def test_codes_of_rooms_cannot_be_tried_one_after_the_other(game):
     await mallory.starts(f"r_{code}")
 
     # then
-    assert sum("no room" in text for text in mallory.chat.texts) == 5
+    assert sum("can't find room" in text for text in mallory.chat.texts) == 5
     assert told(mallory) == 1
     assert not (await game.person("Ada")).saw("joined your room")
 

@@ -35,11 +35,12 @@ async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
     # then
     [played] = await game.played()
     assert [guess.player_id for guess in await game.guesses_of(played)] == [bo.id]
-    assert ada.alone.chat.texts == ["You can't play here any more. /privacy still works."]
+    [told] = ada.alone.chat.texts
+    assert "banned" in told
 
     # and: to be forgotten is no way back, to be unbanned is
     await ada.alone.says("/privacy forget yes")
-    assert "forget" in ada.alone.last.lower() or "forgot" in ada.alone.last.lower()
+    assert "deleted" in ada.alone.last
     await ada.guesses(NEAR)
     assert len(await game.guesses_of(played)) == 1
     await _change(game, lambda tx, _: access.unban(tx, ada.id, mark))
@@ -56,11 +57,11 @@ async def test_what_is_sent_during_maintenance_is_dealt_with_afterwards(game):
     await _change(game, set_maintenance)
     async with game.hurry():
         await ada.guesses(NEAR, FAR)
-        await ada.sees("скоро вернусь")
+        await ada.sees("техработы")
         [played] = await game.played()
         assert await game.guesses_of(played) == []
         await _change(game, lambda tx, _: set_maintenance(tx, None))
 
     # then
     assert [guess.symbols for guess in await game.guesses_of(played)] == [NEAR, FAR]
-    assert sum("скоро вернусь" in text for text in ada.chat.texts) == 1
+    assert sum("техработы" in text for text in ada.chat.texts) == 1

@@ -34,9 +34,9 @@ async def test_the_bot_greets_a_group_and_says_how_to_guess(game):
     group = await game.group("Fruit", "Ada")
 
     # then
-    assert "just send emojis to guess" in group.last
+    assert "or just send emojis" in group.last
     assert group.last.count("\n") == 1
-    assert group.buttons == ["▶️ Play", "⚙️ Settings", "❓ How it works"]
+    assert group.buttons == ["▶️ Play", "⚙️ Settings", "❓ How to play"]
 
 
 @pytest.mark.game(privacy=True)
@@ -46,7 +46,7 @@ async def test_with_privacy_mode_on_the_greeting_says_how_to_switch_it_off(game)
 
     # then
     assert "/guess" in group.last
-    assert "privacy mode off with @BotFather" in group.last
+    assert "Make me an admin" in group.last
 
 
 async def test_one_board_message_shows_every_guess_and_nobody_is_answered_one_by_one(game):
@@ -83,7 +83,7 @@ async def test_a_group_has_fifteen_minutes_and_thirty_guesses_each(game):
     played = group.played
     assert (played.closes_at - played.opened_at).total_seconds() == 15 * 60
     assert [each.player_id for each in await group.guessed()].count(group.ada.id) == 30
-    assert group.saw("You've had all 30 guesses")
+    assert group.saw("You've used all 30 guesses")
     assert played.open
 
 
@@ -278,7 +278,7 @@ async def test_the_same_guess_again_is_refused_to_whoever_made_it_alone(game):
     await group.bo.guesses(NEAR)
 
     # then
-    assert told == "You've tried that already: 560 points. This one cost you nothing."
+    assert told == "You already tried that and got 560 points. That didn't use up a guess."
     assert [each.number for each in await group.guessed()] == [1, 1]
 
 
@@ -384,7 +384,7 @@ async def test_who_was_typing_when_the_game_ended_is_told_that_it_came_too_late(
     await group.bo.guesses(NEAR)
 
     # then
-    assert "That game has ended" in group.last
+    assert "That game is over" in group.last
 
 
 @pytest.mark.parametrize("words", ["🍌🍎🍇", "😂😂😂😂😂😂", "well played"])

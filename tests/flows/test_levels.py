@@ -67,10 +67,10 @@ async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
     # when
     await ada.says("/new easy animals")
     refused = ada.last
-    await ada.presses("Give it up, start anew")
+    await ada.presses("Give up and start over")
 
     # then
-    assert "A game is on already" in refused
+    assert "in progress" in refused
     assert refused not in ada.chat.texts
     before, now = ada.chat.games
     assert (before.closed_reason, now.open) == ("gave_up", True)
@@ -101,7 +101,7 @@ async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(gam
     await game.pass_time(seconds=61)
 
     # then
-    assert offered == ["Show it", "⏭ Play it next"]
+    assert offered == ["📋 Show board", "⏭ Play it next"]
     assert during == ["first"]
     assert group.saw("Next level: hard")
     assert [played.level for played in group.games] == ["first", "hard"]

@@ -214,7 +214,7 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     assert "Here: Ada, Bo (at the daily)" in here
     assert "as soon as you are 3" in waits
     assert "✓ 3 of us" in chosen
-    assert "the longest" in refused
+    assert "host" in refused
     assert ada.saw("Cy joined your room. That's") is False  # it has begun
     assert cy.saw("You're in room")
     assert not cy.saw("/new starts a game")
@@ -240,7 +240,7 @@ async def test_who_has_been_there_the_longest_puts_somebody_out_and_the_old_code
     await ada.presses(f"/invite out {bo.id}")
 
     # then
-    assert "the longest" in refused
+    assert "host" in refused
     assert "You were put out" in bo.last
     assert old not in ada.last
     await bo.says(f"/join {old}")

@@ -54,7 +54,11 @@ async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
 
 @pytest.mark.parametrize(
     ("mode", "told"),
-    [("classic", "560 points"), ("pegs", "4 in place, 2 elsewhere"), ("blind", "it was your guess number 1")],
+    [
+        ("classic", "560 points"),
+        ("pegs", "4 in the right spot, 2 in the wrong spot"),
+        ("blind", "on guess 1"),
+    ],
 )
 async def test_the_same_guess_again_costs_nothing_and_tells_what_its_mode_tells(game, mode, told):
     """A repeated guess is refused at no cost, with the feedback that it received the first time."""
@@ -67,7 +71,7 @@ async def test_the_same_guess_again_costs_nothing_and_tells_what_its_mode_tells(
     await ada.guesses(NEAR)
 
     # then
-    assert ada.last.startswith("You've tried that already")
+    assert ada.last.startswith("You already tried that")
     assert told in ada.last
     assert len(await game.guesses_of(game.games[-1])) == 1
 
@@ -82,7 +86,7 @@ async def test_the_same_guess_again_before_its_score_is_known_is_refused_too(gam
         await ada.guesses(NEAR, NEAR)
 
     # then
-    assert ada.saw("You've tried that already: it was your guess number 1.")
+    assert ada.saw("You already tried that on guess 1.")
     assert len(await ada.chat.guessed()) == 1
 
 
@@ -160,7 +164,7 @@ async def test_options_come_in_any_order_and_what_is_none_is_explained(game):
     # then
     assert (played.level, played.mode, played.theme) == ("hard", "pegs", "animals")
     assert played.closes_at is not None
-    assert "I can't make sense of “chess”" in ada.last
+    assert "I don't know the option “chess”" in ada.last
     assert len(ada.chat.games) == 1
 
 

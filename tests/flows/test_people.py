@@ -132,8 +132,8 @@ async def test_a_group_that_becomes_a_supergroup_is_not_greeted_again(game):
     became = await group.upgrades()
 
     # then
-    assert group.saw("Hello, everybody!")
-    assert not became.saw("Hello, everybody!")
+    assert group.saw("Hi, everyone!")
+    assert not became.saw("Hi, everyone!")
 
 
 async def test_a_migration_that_is_learnt_of_while_sending_keeps_the_game_too(game):

@@ -36,7 +36,7 @@ async def test_everything_is_handed_over_as_a_file(game):
     await ada.says("/privacy export")
 
     # then
-    assert ada.saw("I'm putting together what I store about you")
+    assert ada.saw("I'm preparing your data")
     stored = json.loads(game.document(ada.chat.messages[-1]))
     text = json.dumps(stored, ensure_ascii=False)
     for known in (str(ada.id), "Ada", "lovelace", NEAR):
@@ -53,10 +53,10 @@ async def test_forgetting_asks_first(game):
     # when
     await ada.says("/privacy forget")
     asked = ada.last
-    await ada.presses("Keep everything")
+    await ada.presses("Keep my data")
 
     # then
-    assert "Shall I forget you?" in asked
+    assert "Delete your data?" in asked
     assert ada.chat.played.open
 
 
@@ -72,7 +72,7 @@ async def test_who_is_forgotten_leaves_their_guesses_behind_without_a_name(game)
     await bo.says("/privacy forget yes")
 
     # then
-    assert "You are forgotten" in bo.last
+    assert "has been deleted" in bo.last
     assert [each.symbols for each in await group.guessed()] == [NEAR, FAR]
     assert bo.id not in {each.player_id for each in await group.guessed()}
     await group.ada.says("/board")
@@ -89,7 +89,7 @@ async def test_a_game_alone_is_given_up_and_the_button_does_it(game):
     await ada.says("/privacy forget")
 
     # when
-    await ada.presses("Forget me")
+    await ada.presses("Delete my data")
 
     # then
     assert not game.games[0].open

@@ -40,14 +40,14 @@ async def test_a_menu_shows_what_is_set_and_each_button_leads_to_what_it_can_be(
     messages = len(ada.chat.messages)
 
     # when
-    await ada.presses("Language: as in Telegram")
+    await ada.presses("Language: same as Telegram")
     choices = ada.chat.buttons
     await ada.presses("Русский")
     await ada.presses("/settings mode")
     toast = await ada.presses("/settings mode pegs")
 
     # then: all of it in one message, which ends where it began
-    assert choices == ["English", "Русский", "✓ as in Telegram", "◀ Back"]
+    assert choices == ["English", "Русский", "✓ same as Telegram", "◀ Back"]
     assert toast == "✅ Режим: метки"
     assert ada.chat.buttons[:2] == ["Язык: Русский", "Режим: метки"]
     assert len(ada.chat.messages) == messages
@@ -94,7 +94,7 @@ async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game
 
     # then
     assert "Level: hard\n" in topic.last
-    assert "Clock: 45 min\n" in topic.last
+    assert "Time limit: 45 min\n" in topic.last
 
 
 async def test_a_group_may_leave_it_to_its_admins_to_begin_games(game):
@@ -108,7 +108,7 @@ async def test_a_group_may_leave_it_to_its_admins_to_begin_games(game):
     await group.ada.says("/new")
 
     # then
-    assert "admins start the games" in refused
+    assert "Only admins can start games" in refused
     assert (games, len(group.games)) == (0, 1)
 
 
@@ -168,7 +168,7 @@ async def test_ping_rules_and_help_answer(game):
     # then
     assert "🏓" in said[0]
     assert "🐶 dog" in said[1]  # the names of the symbols that are played with
-    assert "2 in place, 1 elsewhere" in said[2]
+    assert "How to play" in said[2]
     assert "/nonsense" in said[3]
 
 

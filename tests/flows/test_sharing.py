@@ -48,7 +48,7 @@ async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went
     for same in ("secret", "nonce", "commitment", "level", "mode", "theme", "keyboard"):
         assert getattr(second, same) == getattr(first, same)
     assert "Ada" in bo.chat.texts[0]
-    assert bo.saw("Пока друзья соревнуются, я молчу")
+    assert bo.saw("В игре с друзьями – без советов")
     assert bo.saw("Ada позади")
     assert ada.saw("Bo was better")
     assert ada.last.splitlines()[1:] == ["You: 2 guesses", "Bo: one guess"]

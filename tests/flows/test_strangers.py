@@ -20,7 +20,7 @@ async def test_an_edited_message_never_counts_and_is_told_once(game):
 
     # then
     assert await ada.chat.guessed() == []
-    assert sum("edited message doesn't count" in text for text in ada.chat.texts) == 1
+    assert sum("Edited messages don't count" in text for text in ada.chat.texts) == 1
 
 
 async def test_an_edited_guess_is_not_guessed_again(game):
@@ -50,7 +50,7 @@ async def test_a_forwarded_guess_does_not_count(game, hidden):
     await bo.forwards(ada.said, hidden=hidden)
 
     # then
-    assert "Forwarded guesses don't count" in bo.last
+    assert "Forwarded messages don't count" in bo.last
     assert await bo.chat.guessed() == []
 
 
@@ -64,7 +64,7 @@ async def test_an_anonymous_admin_cannot_score_and_is_told_once(game):
 
     # then
     assert await group.guessed() == []
-    assert sum("anonymous admins and channels can't play" in text for text in group.texts) == 1
+    assert sum("Anonymous admins and channels can't play" in text for text in group.texts) == 1
 
 
 async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
@@ -82,7 +82,7 @@ async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
     # then: nobody knows whose vote it would be
     assert ended == "gave_up"
     assert group.played.open
-    assert "writing as themselves" in group.last
+    assert "your own account" in group.last
 
 
 async def test_who_writes_as_a_channel_cannot_score(game):

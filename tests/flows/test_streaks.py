@@ -50,7 +50,7 @@ async def test_who_finishes_hears_how_it_went_and_when_the_next_one_comes(game):
     await plays(ira)
     told = ada.chat.messages[-1]
     await ada.presses("🧠 Review my game")
-    reviewed = ada.saw("What you could have known") and ada.saw("50 is usual")
+    reviewed = ada.saw("Possible codes left") and ada.saw("50 is average")
     await ada.presses("💌 Share")
 
     # then

@@ -18,9 +18,9 @@ async def test_the_greeting_is_short_and_its_buttons_lead_on(game):
     await ada.presses("▶️ Play")
 
     # then
-    assert "Hello, Ada" in hello
+    assert "Hi, Ada" in hello
     assert hello.count("\n") < 3
-    assert buttons == ["▶️ Play", "📅 Daily", "❓ How it works", "👥 Add to a group"]
+    assert buttons == ["▶️ Play", "📅 Daily", "❓ How to play", "👥 Add to a group"]
     assert last.keyboard[1][1]["url"] == "https://t.me/codemojex_bot?startgroup=hello"
     assert ada.chat.played.open
 
@@ -33,20 +33,20 @@ async def test_help_is_one_message_with_a_page_for_each_button(game):
     await ada.says("/help")
     first = ada.last
     pages = {}
-    for tab in ("Guessing", "Levels", "Score", "Daily", "Groups & friends", "Commands"):
+    for tab in ("Guessing", "Levels", "Modes", "Daily puzzle", "Friends & groups", "All commands"):
         await ada.presses(tab)
         pages[tab] = ada.last
     await ada.presses("How to play")
 
     # then
     assert len(ada.chat.messages) == 1
-    assert "2 in place, 1 elsewhere" in first
+    assert "🟢2 🔶1" in first
     assert ada.last == first
-    assert "/giveup" in pages["Commands"]
+    assert "/giveup" in pages["All commands"]
     assert "abcd or 1234" in pages["Guessing"]
     assert len(set(pages.values())) == 6
     await ada.says("/help daily")
-    assert ada.last == pages["Daily"]
+    assert ada.last == pages["Daily puzzle"]
 
 
 async def test_who_is_refused_is_shown_the_next_step(game):
@@ -61,7 +61,7 @@ async def test_who_is_refused_is_shown_the_next_step(game):
 
     # then
     assert idle == ["▶️ Play", "📅 Daily"]
-    assert "Show it" in ada.chat.buttons
+    assert "📋 Show board" in ada.chat.buttons
 
 
 @pytest.mark.parametrize(
@@ -124,7 +124,7 @@ async def test_an_unknown_name_is_told_and_costs_nothing(game):
     await ada.says("cat")
 
     # then
-    assert "🐱 isn't on this game's keyboard" in ada.last
+    assert "This game doesn't use 🐱" in ada.last
 
 
 async def test_in_a_group_words_are_guesses_only_where_they_are_meant_for_the_game(game):

@@ -50,6 +50,17 @@ def hear(text: str, places: int = 4, free: int | None = None, chars: tuple[str, 
         "моя попытка: 🍎🍌🍇🍓",
         "может быть, яблоко, банан, виноград и клубника?",
         "Ну давай 1234",
+        "2. 🍎🍌🍇🍓",
+        "12) abcd",
+        "3. 1234",
+        "guess #2: 🍎🍌🍇🍓",
+        "1. apple 2. banana 3. grapes 4. strawberry",
+        "1. 2. 3. 4.",
+        "apple 🍎 banana 🍌 grapes 🍇 strawberry 🍓",
+        "🍎 apple · 🍌 banana · 🍇 · strawberry",
+        "apple banana grapes strawberry 🍎🍌🍇🍓",
+        "apples, bananas, grapes, strawberries",
+        "попытка 2: яблоко 🍎 банан 🍌 виноград 🍇 клубника 🍓",
     ],
 )
 def test_a_guess_may_be_said_in_many_ways(text: str) -> None:
@@ -66,6 +77,8 @@ def test_a_guess_may_be_said_in_many_ways(text: str) -> None:
         "🍎🍌🍇🍓 не подходит",
         "почему 🍎🍌🍇🍓 неверно?",
         "my guess: 🍎🍌🍇🍓 🤞",
+        "2 🍎🍌🍇🍓",
+        "2. 🍎🍌🍇🍓 🟢2 🔶1",
     ],
 )
 def test_a_whole_guess_among_other_words_is_asked_about(text: str) -> None:
@@ -122,6 +135,8 @@ def test_talk_is_no_guess(text: str, places: int, level: Level) -> None:
     [
         ("apple banana", "🍎🍌", ()),
         ("abc", "🍎🍌🍇", ()),
+        ("2. 🍎🍇🍓", "🍎🍇🍓", ()),
+        ("apple 🍎 apple 🍎 banana grapes", "🍎🍎🍌🍇", ()),
         ("abcde", "🍎🍌🍇🍓🍒", ()),
         ("apple apple banana grapes", "🍎🍎🍌🍇", ()),
         ("dog cat fox cow", "🐶🐱🦊🐮", ()),
@@ -138,6 +153,22 @@ def test_a_guess_that_cannot_count_is_still_one_and_can_be_explained(
 @pytest.mark.parametrize("text", ["c d", "grapes strawberry", "34", "🍇🍓", "my guess: grapes strawberry"])
 def test_with_pins_the_rest_is_enough(text: str) -> None:
     assert hear(text, free=2) == Reading(Sense.GUESS, ("🍇", "🍓"))
+
+
+@pytest.mark.parametrize(
+    ("text", "theme", "meant"),
+    [
+        ("appel banana grapes strawberry", "fruit", "🍎🍌🍇🍓"),
+        ("aple bananna graeps strawbery", "fruit", "🍎🍌🍇🍓"),
+        ("🍎 🍌 🍇 stawberry", "fruit", "🍎🍌🍇🍓"),
+        ("яблако банан виногард клубнику", "fruit", "🍎🍌🍇🍓"),
+        ("pizza ice craem burger cake", "food", "🍕🍦🍔🎂"),
+    ],
+)
+def test_typos_are_corrected_only_as_a_suggestion(text: str, theme: str, meant: str) -> None:
+    said = hear(text, chars=keyboard(theme, Level.EXPERT).chars)
+    assert (said.sense, "".join(said.suggestion)) == (Sense.GUESS, meant)
+    assert said.strange
 
 
 def test_a_beginning_that_fits_two_names_is_none() -> None:

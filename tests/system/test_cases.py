@@ -108,7 +108,7 @@ async def test_an_edited_message_is_no_guess_and_its_writer_is_told_so_once(desk
     # then
     assert await desk.guesses() == []
     [said] = (await desk.hears(ADA))[before:]
-    assert "edited message" in said
+    assert "Edited messages" in said
 
 
 async def test_variation_selectors_and_invisible_characters_change_no_guess(desk):
@@ -181,7 +181,7 @@ async def test_a_chain_of_joiners_that_just_fits_is_not_six_symbols(desk):
 
     # then
     assert await desk.guesses() == []
-    assert "I count 1" in await desk.last(ADA)
+    assert "you sent 1" in await desk.last(ADA)
 
 
 async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
@@ -215,7 +215,7 @@ async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
     # then
     assert await desk.guesses() == [SECRET]
     assert "submitted:" in said[0]
-    assert "old" in said[1]
+    assert "already sent" in said[1]
 
 
 async def test_taps_on_a_game_that_never_was_are_answered_and_change_nothing(in_group):
@@ -319,7 +319,7 @@ async def test_privacy_mode_is_told_at_the_start_by_doctor_and_in_the_greeting(d
     assert any(line["event_key"] == "bot.privacy_mode" and "/setprivacy" in line["event"] for line in logged)
     assert "/setprivacy" in finding.cure
     greeting = await desk.last(FRUIT)
-    assert "privacy mode" in greeting
+    assert "Make me an admin" in greeting
     assert "/guess" in greeting
 
 

@@ -73,7 +73,7 @@ def test_letters_are_those_of_the_game_that_guesses_go_to(short_folder):
 
     # then: letters are symbols of the one, which has five places or on some days six, then of the other
     assert run.returncode == 0, run.stderr
-    assert "Not on this game's keyboard" not in run.stdout
+    assert "This game doesn't use" not in run.stdout
     assert run.stdout.count(" guesses left") == 2
 
 
@@ -134,8 +134,8 @@ def test_the_language_is_that_of_the_machine_until_another_is_chosen(short_folde
     # then
     assert (first.returncode, second.returncode) == (0, 0), first.stderr + second.stderr
     assert greeting in first.stdout
-    assert ("Пустая строка" in first.stdout) == locale.startswith("ru")
-    assert "An empty line is not a message" in second.stdout
+    assert ("Введи попытку" in first.stdout) == locale.startswith("ru")
+    assert "Type a guess or a command" in second.stdout
 
 
 def test_who_comes_back_is_told_how_the_game_stands(short_folder):
@@ -171,11 +171,11 @@ def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
     # given
     bad = {
         "/dance": "I don't know /dance.",
-        f"{SECRET}🍉": "I count 7.",
-        "🍎🍎🍇🍓🍒🍍": "🍎 is in there twice",
-        "🐶🍌🍇🍓🍒🍍": "🐶 (position 1) is not on this game's keyboard.",
-        "🍎" * 4000: "That's far too long for a guess.",
-        "hello there": "That's no guess.",
+        f"{SECRET}🍉": "you sent 7.",
+        "🍎🍎🍇🍓🍒🍍": "🍎 is in spots",
+        "🐶🍌🍇🍓🍒🍍": "This game doesn't use 🐶 (spot 1).",
+        "🍎" * 4000: "That's too long for a guess.",
+        "hello there": "To guess, send emojis or their names.",
     }
 
     # when

@@ -79,12 +79,12 @@ def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):
 @pytest.mark.parametrize(
     ("secret", "said"),
     [
-        ("🍎🍌🍇", "codemojex: --secret: a secret has 4 to 6 different emojis; I count 3.\n"),
+        ("🍎🍌🍇", "codemojex: --secret: the code must have 4 to 6 different emojis, got 3.\n"),
         (
             "🐶🍌🍇🍓🍒🍍",
-            "codemojex: --secret: 🐶 (position 1) is not on the expert fruit keyboard, which has ",
+            "codemojex: --secret: 🐶 (spot 1) is not in the fruit theme at level expert; choose from ",
         ),
-        ("🍎🍎🍇🍓🍒🍍", "codemojex: --secret: 🍎 is in there twice, at positions 1 and 2; "),
+        ("🍎🍎🍇🍓🍒🍍", "codemojex: --secret: emojis must not repeat, but 🍎 is in spots 1 and 2."),
     ],
 )
 def test_a_secret_that_cannot_be_one_is_refused_in_plain_words(short_folder, secret, said):
@@ -113,8 +113,8 @@ def test_commands_while_a_game_is_on_say_which_game_and_how_much_time(short_fold
 
     # then
     assert run.returncode == 0, run.stderr
-    assert "Only one of first, easy, normal, hard or expert fits a game: easy or hard?" in run.stdout
-    assert "You've tried that already" in run.stdout
+    assert "Pick one level: easy or hard?" in run.stdout
+    assert "You already tried that" in run.stdout
     assert "🍎🍌🍇🍓🍒🍍 🎉" in run.stdout
     assert "\n🐶🐱🐸🦊🐼🐷 " in run.stdout  # the letters of the game just opened
     assert " · ⏳ 90 min\n" in run.stdout

@@ -37,6 +37,17 @@ def variables(code: str) -> Mapping[str, frozenset[str]]:
     return {key: used(key) for key in own}
 
 
+@cache
+def inspected(code: str) -> frozenset[str]:
+    """Return the variables that a language selects on or passes to a function anywhere."""
+    entries = list(language(code).catalog.entries.values())
+    uses = [
+        *nodes(entries, ast.FunctionReference),
+        *(each.selector for each in nodes(entries, ast.SelectExpression)),
+    ]
+    return frozenset(node.id.name for node in nodes(uses, ast.VariableReference))
+
+
 def referenced(code: str) -> set[str]:
     """Return the keys that other messages of the language refer to."""
     return {_key(node) for node in nodes(list(language(code).catalog.entries.values()), ast.MessageReference)}

@@ -18,6 +18,7 @@ REFUSED: list[GuessRefused | GameRefused] = [
     *_WITHOUT_ARGUMENTS,
     refusals.NotSix(7, 6),
     refusals.Empty(4),
+    refusals.NotASetting("<b>", ("level",)),
     refusals.TooLong(4_000, 256, 5),
     refusals.Unknown(((3, "🥝"),)),
     refusals.Unknown(tuple((n, "<" * 8 + "…") for n in range(1, 7))),

@@ -20,7 +20,7 @@ ENGLISH, RUSSIAN = aloud(language("en")), aloud(language("ru"))
         ("🍎🍌🍇🍓 🟢2 🔶1", "2 in the right spot, 1 in the wrong spot: apple, banana, grapes, strawberry"),
         ("🍎🍌  420/600 · 70%\n▰▰▰▱▱\n10 left", "apple, banana  420/600 · 70%\n10 left"),
         ("🍎 apple · 🍌 banana", "apple · banana"),
-        ("🎯 Your guess: 🍎🍌⬜⬜", "🎯 Your guess: apple, banana, 2 free places"),
+        ("🎯 Your guess: 🍎🍌⬜⬜", "🎯 Your guess: apple, banana, 2 empty spots"),
         ("printf <pre>🍎🍌</pre>", "printf <pre>🍎🍌</pre>"),
         (
             "2 days in a row.\n⬜⬜⬜⬜⬜✅⬜\n✅🔲⬜⬜⬜⬜⬜\n\nThe next",

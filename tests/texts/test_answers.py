@@ -78,16 +78,16 @@ def test_a_board_speaks_of_no_clock_where_none_runs() -> None:
 @pytest.mark.parametrize(
     ("secret", "said"),
     [
-        ("🍎🍌🍇", "a secret of this keyboard has 6 different emojis; I count 3."),
-        ("abcdef<", "a secret of this keyboard has 6 different emojis; I count 7."),
-        (" ", "a secret of this keyboard has 6 different emojis; I count 0."),
-        ("🍎" * 300, "that's far too long for a secret; a few different emojis will do."),
-        ("🍎🍎🍇🍓🍒🍍", "🍎 is in there twice, at positions 1 and 2; all emojis must differ."),
+        ("🍎🍌🍇", "the code must have 6 different emojis at this level, got 3."),
+        ("abcdef<", "the code must have 6 different emojis at this level, got 7."),
+        (" ", "the code must have 6 different emojis at this level, got 0."),
+        ("🍎" * 300, "the code is too long"),
+        ("🍎🍎🍇🍓🍒🍍", "emojis must not repeat, but 🍎 is in spots 1 and 2."),
         (
             "🐶🍌🍇🍓🍒🍍",
-            "🐶 (position 1) is not on the normal fruit keyboard, which has 🍎 🍌 🍇 🍓 🍒 🍍 🍋 🍉.",
+            "🐶 (spot 1) is not in the fruit theme at level normal; choose from 🍎 🍌 🍇 🍓 🍒 🍍 🍋 🍉.",
         ),
-        ("🐶🍌🍇🍓🍒&", "🐶 (position 1), & (position 6) are not on the normal fruit keyboard, which has"),
+        ("🐶🍌🍇🍓🍒&", "🐶 (spot 1), & (spot 6) are not in the fruit theme at level normal; choose from"),
     ],
 )
 def test_a_secret_that_cannot_be_one_is_refused_in_one_plain_sentence(secret: str, said: str) -> None:
@@ -108,7 +108,7 @@ def test_help_names_every_theme_and_the_minutes_a_game_may_take() -> None:
 
     # then
     assert f"Themes: {', '.join(THEMES)}\n" in said
-    assert "Minutes: 1 to 1440" in said
+    assert "Time limit: 1 to 1440 minutes" in said
 
 
 @pytest.mark.parametrize(

@@ -39,10 +39,10 @@ def test_who_joins_is_told_who_is_there_and_what_is_on() -> None:
     assert "A game is on" in TEXTS.joined(ROOM, [], playing=True)
 
 
-def test_a_group_is_told_how_privacy_mode_is_switched() -> None:
-    assert "@BotFather" in TEXTS.greet_group("bot", sees_all=False)
+def test_a_group_is_told_how_to_guess_in_privacy_mode() -> None:
+    assert "admin" in TEXTS.greet_group("bot", sees_all=False)
     assert "/guess" in TEXTS.greet_group("bot", sees_all=False)
-    assert "@BotFather" not in TEXTS.greet_group("bot", sees_all=True)
+    assert "admin" not in TEXTS.greet_group("bot", sees_all=True)
 
 
 def test_a_vote_names_who_wants_to_give_up_and_what_it_takes() -> None:
@@ -157,11 +157,11 @@ def test_the_puzzle_of_a_day_is_introduced_as_one() -> None:
 
 
 def test_a_setting_is_said_by_its_name_and_by_what_it_is() -> None:
-    assert TEXTS.setting_button("language", "auto") == "Language: as in Telegram"
-    assert TEXTS.setting_button("clock", "45") == "Clock: 45 min"
+    assert TEXTS.setting_button("language", "auto") == "Language: same as Telegram"
+    assert TEXTS.setting_button("clock", "45") == "Time limit: 45 min"
     assert TEXTS.setting_word("theme", "food", chosen=True) == "✓ food"
     assert RUSSIAN.setting_button("level", "hard") == "Уровень: сложный"
-    assert "Level: hard\nClock: 5 min" in TEXTS.settings_read({"level": "hard", "clock": "5"})
+    assert "Level: hard\nTime limit: 5 min" in TEXTS.settings_read({"level": "hard", "clock": "5"})
 
 
 @pytest.mark.parametrize("texts", [TEXTS, RUSSIAN])

@@ -14,7 +14,7 @@ from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.markup import fits, plain
 from tests.texts import makers
-from tests.texts.catalogs import variables
+from tests.texts.catalogs import inspected, variables
 from tests.texts.refused import REFUSED
 from tests.texts.said import everything
 from tests.texts.said.games import PINS
@@ -63,11 +63,13 @@ def test_a_value_stands_in_every_sentence_literally(value: str, n: int) -> None:
         spoken = language(code)
         for key, names in variables(code).items():
             # given
-            others = names - {"n"}
-            places = spoken.say(key, n, **dict.fromkeys(others, MARK)).count(MARK)
+            numbers = dict.fromkeys(names & inspected(code), n)
+            if not (others := names - numbers.keys()):
+                continue
+            places = spoken.say(key, **numbers, **dict.fromkeys(others, MARK)).count(MARK)
 
             # when
-            said = seen(spoken.say(key, n, **dict.fromkeys(others, value)))
+            said = seen(spoken.say(key, **numbers, **dict.fromkeys(others, value)))
 
             # then
             assert said.count(value) >= places, key
@@ -102,7 +104,7 @@ def test_answers_to_taps_are_short_enough_to_be_shown_whole(texts: Texts) -> Non
 
 
 def test_the_menu_of_commands_is_the_same_in_each_language_and_within_telegrams_limits() -> None:
-    names = command_table().menu()
+    names = command_table().listed()
     menus = {code: texts_in(code).commands(names) for code in LANGUAGES}
     assert len({tuple(name for name, _ in menu) for menu in menus.values()}) == 1
     for code, menu in menus.items():

@@ -55,9 +55,10 @@ MADE = {
         for cause in set(EndReason) - {EndReason.CRACKED, EndReason.DAY_OVER, EndReason.REPLACED}
     ),
     *(f"ended-{cause}-together".replace("_", "-") for cause in _TOGETHER),
-    *(f"command-{name}" for name in command_table().menu()),
+    *(f"command-{name}" for name in command_table().listed()),
+    *(key for name in command_table().listed() if ENGLISH.knows(key := f"command-{name}.synonyms")),
     *(f"theme-{theme}" for theme in THEMES),
-    *(f"mode-{mode}" for mode in Mode),
+    *(f"mode-{mode}{part}" for mode in Mode for part in ("", ".about")),
     *(f"setting-{name}" for name, _ in SETTINGS),
     *(f"setting-{name}-about" for name, _ in SETTINGS),
     *(key for name, setting in SETTINGS for key in words_of(name, setting)),

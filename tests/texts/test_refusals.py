@@ -42,30 +42,30 @@ def test_a_refusal_nobody_has_a_sentence_for_is_answered_all_the_same() -> None:
         reason = "novel"
 
     # then
-    assert TEXTS.refused(Novel()) == "That can't be done just now. /help lists what I understand."
+    assert TEXTS.refused(Novel()) == "You can't do that right now. Try /help."
 
 
 @pytest.mark.parametrize(
     ("refusal", "said"),
     [
-        (refusals.NotSix(7, 6), "I count 7"),
-        (refusals.Repeated(4, 1, "🍎"), "🍎 is in there twice, at positions 1 and 4."),
-        (refusals.Unknown(((3, "🥝"),)), "🥝 (position 3) is not on this game's keyboard."),
-        (refusals.Unknown(((1, "🐶"), (6, "<"))), "🐶 (position 1), < (position 6)."),
+        (refusals.NotSix(7, 6), "you sent 7"),
+        (refusals.Repeated(4, 1, "🍎"), "🍎 is in spots 1 and 4."),
+        (refusals.Unknown(((3, "🥝"),)), "This game doesn't use 🥝 (spot 3)."),
+        (refusals.Unknown(((1, "🐶"), (6, "<"))), "🐶 (spot 1), < (spot 6)."),
         (refusals.OutOfGuesses(12), "all 12 guesses"),
-        (refusals.TooFast(1.0, tell=True), "one guess a second"),
-        (refusals.TooFast(4.0, tell=True), "4 guesses a second"),
-        (refusals.TooFast(0.2, tell=True), "one guess in 5 seconds"),
+        (refusals.TooFast(1.0, tell=True), "one guess per second"),
+        (refusals.TooFast(4.0, tell=True), "4 guesses per second"),
+        (refusals.TooFast(0.2, tell=True), "one guess every 5 seconds"),
         (refusals.BadOption("fruits"), "“fruits”"),
-        (refusals.BadOption("fruits"), "its minutes, 1 to 1440."),
+        (refusals.BadOption("fruits"), "1 to 1440 minutes"),
         (
             refusals.OneOfAKind("level", "easy", "hard"),
-            "Only one of first, easy, normal, hard or expert fits",
+            "Pick one level: easy or hard?",
         ),
-        (refusals.OneOfAKind("mode", "pegs", "blind"), "fits a game: pegs or blind?"),
-        (refusals.OneOfAKind("theme", "fruit", "food"), "Only one theme fits a game: fruit or food?"),
-        (refusals.OneOfAKind("minutes", "10", "20"), "only one clock: 10 or 20 minutes?"),
-        (refusals.BadMinutes("0", 1, 1_440), "“0” is no time for a game. Give it 1 to 1440 minutes"),
+        (refusals.OneOfAKind("mode", "pegs", "blind"), "Pick one mode: pegs or blind?"),
+        (refusals.OneOfAKind("theme", "fruit", "food"), "Pick one theme: fruit or food?"),
+        (refusals.OneOfAKind("minutes", "10", "20"), "one time limit: 10 or 20 minutes?"),
+        (refusals.BadMinutes("0", 1, 1_440), "“0” isn't a valid time limit. Choose 1 to 1440 minutes"),
     ],
 )
 def test_a_refusal_names_what_was_wrong(refusal: GuessRefused | GameRefused, said: str) -> None:

@@ -271,7 +271,7 @@ def test_the_board_of_a_closed_game_names_winner_and_code() -> None:
 
 
 def test_the_menu_of_commands_is_plain_words_within_telegrams_limits() -> None:
-    names = command_table().menu()
+    names = command_table().listed()
     for name, what in TEXTS.commands(names):
         assert re.fullmatch(r"[a-z]{1,32}", name)
         assert 1 <= len(what) <= 256

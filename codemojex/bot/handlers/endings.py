@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from codemojex.bot.commands import AdminLookup, Menu, command
+from codemojex.bot.commands import AdminLookup, command
 from codemojex.bot.filters import ANONYMOUS, ANYONE, PERSON
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
@@ -13,7 +13,6 @@ from codemojex.texts.buttons import menu
 
 @command(
     "giveup",
-    menu=Menu.EVERYWHERE,
     order=90,
     senders=PERSON | ANONYMOUS,
     players_only=True,

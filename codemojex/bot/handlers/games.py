@@ -35,7 +35,7 @@ _WHOLE = re.compile(r"0*([0-9]{1,4})")
 
 @command(
     "new",
-    aliases=["again"],
+    aliases=["again", "play"],
     menu=Menu.EVERYWHERE,
     order=10,
     players_only=True,
@@ -62,7 +62,7 @@ def new(turn: Turn) -> None:
                 turn.reply(turn.texts.daily_left())
 
 
-@command("board", menu=Menu.EVERYWHERE, order=40, senders=ANYONE, takes_arguments=False)
+@command("board", menu=Menu.GROUPS, order=40, senders=ANYONE, takes_arguments=False)
 def board(turn: Turn) -> None:
     """Move the open game's card to the bottom of the chat, or show how the last game ended."""
     finished = games.show_board(turn.ctx)

@@ -56,10 +56,10 @@ def help_(turn: Turn) -> None:
     """Show a page of the help, by default how to play."""
     word = turn.words[0] if turn.args else ""
     tab = HelpTab(word) if word in set(HelpTab) else HelpTab.START
-    turn.show(turn.texts.help(tab, turn.menu), turn.texts.help_buttons(tab))
+    turn.show(turn.texts.help(tab, turn.menu), turn.texts.help_buttons(tab, private=turn.private))
 
 
-@command("rules", menu=Menu.EVERYWHERE, order=170, senders=ANYONE)
+@command("rules", order=170, senders=ANYONE)
 def rules(turn: Turn) -> None:
     """Show the rules, with the names of the symbols in the given theme or the current game."""
     if turn.args and turn.words[0] in THEMES:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from telegram.ext import filters
 
-from codemojex.bot.commands import Menu, command
+from codemojex.bot.commands import command
 from codemojex.bot.deep_links import pasted_code, pasted_payload
 from codemojex.bot.filters import GROUP, PRIVATE, Handler, MessageHandler, is_reply_to_bot
 from codemojex.bot.handlers import friend_rooms, greetings
@@ -16,7 +16,7 @@ from codemojex.play.actions.guesses import NotAGuess, Typed
 from codemojex.texts.symbols import vocabulary
 
 
-@command("guess", menu=Menu.EVERYWHERE, order=30, players_only=True, cost=guesses.submit.cost)
+@command("guess", order=30, players_only=True, cost=guesses.submit.cost)
 def guess(turn: Turn) -> None:
     """Submit the text after the command. This reaches the bot even in groups with privacy mode on."""
     # The command is ASCII and starts the message, so its length in UTF-16 units equals its length here.
@@ -28,7 +28,7 @@ def guess(turn: Turn) -> None:
 def private_text(turn: Turn) -> None:
     """Handle text in private: a guess, a pasted link, a room code, or words."""
     if turn.text.startswith("/"):
-        turn.reply(turn.texts.unknown_command(turn.text.split()[0]))
+        _unknown_command(turn)
     elif looks_like_guess(turn.text):
         guesses.submit(turn.ctx, _typed(turn))
     elif (payload := pasted_payload(turn.text)) is not None:
@@ -63,6 +63,14 @@ def _typed(turn: Turn, skip: int = 0) -> Typed:
     return Typed(turn.text[skip:], message.message_id, turn.update.update_id, forwarded, vocabulary())
 
 
+def _unknown_command(turn: Turn) -> None:
+    texts = turn.texts
+    if suggestion := texts.suggest_command(turn.text, turn.menu):
+        turn.reply(*suggestion)
+    else:
+        turn.reply(texts.unknown_command(turn.text.split()[0]), texts.steps("new", "help"))
+
+
 def _enter_room(turn: Turn) -> bool:
     """Join the room whose code is the whole message, and return whether there is one."""
     code = pasted_code(turn.text)
@@ -78,6 +86,8 @@ def _enter_room(turn: Turn) -> bool:
 def _submit_words(turn: Turn) -> None:
     texts = turn.texts
     match guesses.submit_words(turn.ctx, _typed(turn)):
+        case NotAGuess(suggestion=None) if offer := texts.suggest_command(turn.text, turn.menu):
+            turn.reply(*offer)
         case NotAGuess(game=None):
             turn.reply(texts.not_a_guess(None), texts.steps("new", "daily", "help"))
         case NotAGuess(suggestion=suggestion) if suggestion is not None:

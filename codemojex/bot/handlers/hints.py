@@ -8,7 +8,7 @@ from codemojex.bot.turn import Turn
 from codemojex.play.actions import hints
 
 
-@command("hint", menu=Menu.EVERYWHERE, order=70, players_only=True, takes_arguments=False)
+@command("hint", order=70, players_only=True, takes_arguments=False)
 def hint(turn: Turn) -> None:
     """Ask for a hint, which is always sent in private."""
     if hints.ask(turn.ctx) is None:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from codemojex.bot.commands import Menu, command
+from codemojex.bot.commands import command
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import pins
 from codemojex.texts.symbols import vocabulary
 
 
-@command("pin", menu=Menu.EVERYWHERE, order=50, players_only=True)
+@command("pin", order=50, players_only=True)
 def pin(turn: Turn) -> None:
     """Pin a symbol to a position. Without arguments, show the pins."""
     if turn.args:
@@ -18,7 +18,7 @@ def pin(turn: Turn) -> None:
     turn.reply(turn.texts.pinned(slots) if any(slots) else turn.texts.unpinned(slots))
 
 
-@command("unpin", menu=Menu.EVERYWHERE, order=60, players_only=True)
+@command("unpin", order=60, players_only=True)
 def unpin(turn: Turn) -> None:
     """Free one position, or all of them."""
     position = None if not turn.args or turn.words[0] == "all" else turn.args[0]

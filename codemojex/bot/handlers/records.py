@@ -18,7 +18,7 @@ _CHAT, _GLOBAL = "chat", "global"
 _NUMBER = re.compile(r"[1-9][0-9]{0,17}")
 
 
-@command("stats", order=140, players_only=True)
+@command("stats", menu=Menu.PRIVATE, order=140, players_only=True)
 def stats(turn: Turn) -> None:
     """Show the player's statistics, a page of their ``games``, or one ``game``."""
     texts = turn.texts

@@ -17,6 +17,10 @@ from codemojex.texts.buttons import grid, menu
 from codemojex.texts.markup import plain
 from codemojex.texts.options import option
 
+_MORE = "more"
+_MAIN = ("level", "clock", "daily", "language")
+"""The group settings on the first page. The others are under ``/settings more``."""
+
 
 @command(
     "settings",
@@ -29,6 +33,9 @@ from codemojex.texts.options import option
 )
 def settings_(turn: Turn) -> None:
     """Show all settings, the choices for one (``level``), or change one (``level hard``)."""
+    if turn.words == [_MORE]:
+        _show_all(turn, turn.texts, settings.show(turn.ctx), more=True)
+        return
     setting, word = read_setting(turn.args, settings_of(turn.ctx.actor.chat.id))
     if setting is None:
         _show_all(turn, turn.texts, settings.show(turn.ctx))
@@ -38,7 +45,7 @@ def settings_(turn: Turn) -> None:
         changed = settings.change(turn.ctx, setting.name, word)
         texts = texts_in(changed.language)
         turn.toast(plain(texts.setting_changed(setting.name, word)))
-        _show_all(turn, texts, changed.current)
+        _show_all(turn, texts, changed.current, more=_is_under_more(turn, setting.name))
 
 
 def read_setting(words: Sequence[str], known: Mapping[str, Setting]) -> tuple[Setting | None, str | None]:
@@ -50,9 +57,11 @@ def read_setting(words: Sequence[str], known: Mapping[str, Setting]) -> tuple[Se
     if not words:
         return None, None
     setting = known.get(words[0].lower())
-    word = None if setting is None or not words[1:] else _read_value(setting, " ".join(words[1:]))
-    if setting is None or (words[1:] and word is None):
-        raise NotASetting
+    if setting is None:
+        raise NotASetting(words[0], tuple(known))
+    word = _read_value(setting, " ".join(words[1:])) if words[1:] else None
+    if words[1:] and word is None:
+        raise NotASetting(words[1], tuple(setting.words))
     return setting, word
 
 
@@ -62,15 +71,24 @@ def _read_value(setting: Setting, typed: str) -> str | None:
     return setting.word(value if kind == setting.name else typed)
 
 
-def _show_all(turn: Turn, texts: Texts, current: Current) -> None:
+def _is_under_more(turn: Turn, name: str) -> bool:
+    return not turn.private and name not in _MAIN
+
+
+def _show_all(turn: Turn, texts: Texts, current: Current, *, more: bool = False) -> None:
     if not current.editable:
         turn.show(texts.settings_read(current.values))
         return
     buttons = [
-        (texts.setting_button(name, word), f"/settings {name}") for name, word in current.values.items()
+        (texts.setting_button(name, word), f"/settings {name}")
+        for name, word in current.values.items()
+        if turn.private or _is_under_more(turn, name) == more
     ]
-    reminder = [texts.reminder_button()] if turn.private else []
-    turn.show(texts.settings(group=not turn.private), menu(*grid(buttons), reminder))
+    if turn.private:
+        last = texts.reminder_button()
+    else:
+        last = (texts.back(), "/settings") if more else (texts.say("menu-more"), f"/settings {_MORE}")
+    turn.show(texts.settings(group=not turn.private), menu(*grid(buttons), [last]))
 
 
 def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
@@ -80,4 +98,5 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         for word in dict.fromkeys([*setting.words, value])
     ]
     local_time = clock(minute_of(turn.ctx.now, turn.ctx.rules.tz))
-    turn.show(texts.setting(setting.name, local_time), menu(*grid(buttons), [(texts.back(), "/settings")]))
+    back = texts.back(), f"/settings {_MORE}" if _is_under_more(turn, setting.name) else "/settings"
+    turn.show(texts.setting(setting.name, local_time), menu(*grid(buttons), [back]))

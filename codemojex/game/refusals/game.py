@@ -127,7 +127,7 @@ class NotCoached(GameRefused):
 
 
 class BlindToCoach(GameRefused):
-    """In a blind game no answer is told, so nothing follows from any."""
+    """The coach does not support the game's mode."""
 
     reason = "blind_to_coach"
 
@@ -322,9 +322,19 @@ class RoomNotYours(GameRefused):
 
 
 class NotASetting(GameRefused):
-    """Words after ``/settings`` that set nothing."""
+    """The words after ``/settings`` name no setting, or no value of it.
+
+    Attributes:
+        word: the unknown word, shortened; typed by the player, so escape it.
+        known: the words that are valid in its place.
+    """
 
     reason = "not_a_setting"
+
+    def __init__(self, word: str = "", known: Sequence[str] = ()) -> None:
+        super().__init__("not a setting")
+        self.word = word[:32]
+        self.known = tuple(known)
 
 
 class NoSuchGame(GameRefused):

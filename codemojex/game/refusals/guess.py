@@ -64,12 +64,14 @@ class NotAName(GuessRefused):
 
     Attributes:
         words: it, shortened; whatever the player typed, so escape it.
+        suggestion: the guess that results if the words are taken for typos, if any.
     """
 
     reason = "not_a_name"
 
-    def __init__(self, words: Sequence[str]) -> None:
+    def __init__(self, words: Sequence[str], suggestion: Sequence[str] = ()) -> None:
         super().__init__(f"{len(words)} words")
+        self.suggestion = tuple(suggestion)
         self.words = tuple(word[:32] for word in words[:6])
 
 

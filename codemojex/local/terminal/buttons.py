@@ -138,7 +138,7 @@ def slip(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> st
 
     The name of a command without its slash is for the bot, which knows what to say of it.
     """
-    if len(line) > LONGEST or line.strip().lower() in {name for name, _ in commands}:
+    if len(line) > LONGEST or line.strip().lower() in {*dict(commands), *letters.words().commands()}:
         return None
     return letters.slip(line)
 

@@ -138,7 +138,7 @@ class Letters:
 
     def _strange_name(self, text: str) -> str | None:
         said = read(text, self._chars_now(), self._needs(), self._vocabulary())
-        listed = said.sense is Sense.GUESS and not text.startswith("/")
+        listed = said.sense is Sense.GUESS and not said.suggestion and not text.startswith("/")
         return self.words().no_name(said.strange) if listed and said.strange else None
 
     def _is_near(self, symbols: int) -> bool:

@@ -251,12 +251,8 @@ class Screen:
         return session
 
     def _commands(self) -> list[tuple[str, str]]:
-        """The bot's menu in the language of the moment, and what the terminal itself understands."""
-        names = [name for name, _ in self._person.commands]
-        described = self._letters.words().commands(names)
-        own = [name for name in ("press", "help") if name not in names]
-        known = {**dict(self._person.commands), **described}
-        return [(name, known[name]) for name in [*names, *own]]
+        """Return the commands to complete: the bot's menu first, then the other commands."""
+        return list((dict(self._person.commands) | dict(self._letters.words().commands())).items())
 
     def _keys(self) -> KeyBindings:
         keys = KeyBindings()

@@ -143,7 +143,7 @@ def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
         return typed.text
     reading = _read(typed, game, pins)
     if reading.strange and reading.sense is not Sense.PERHAPS:
-        raise NotAName(reading.strange)
+        raise NotAName(reading.strange, reading.suggestion)
     return "".join(reading.symbols)
 
 

@@ -82,7 +82,7 @@ def test_no_number_is_used_that_the_file_does_not_guard(tmp_path: Path) -> None:
 async def test_a_person_is_told_why_nothing_can_be_sent(ada: Person, kept: Path, full_disk: None) -> None:
     note = await send(ada, "/new", Letters(()))
     assert note is not None
-    assert note.startswith("That cannot be sent: ")
+    assert note.startswith("Couldn't send that: ")
     assert note.endswith("telegram.json cannot be written: No space left on device.")
 
 

@@ -40,7 +40,7 @@ async def test_a_button_that_is_not_there_is_named_with_those_that_are(
     echo: EchoBot, you: Person, tmp_path: Path, typed: str
 ) -> None:
     printed = await lines(echo, you, tmp_path, "offer go no", typed)
-    assert printed[1] == f"(There is no button {typed.split()[1]}. There are: 1 go, 2 no.)"
+    assert printed[1] == f"(There's no button {typed.split()[1]}. Choose from: 1 go, 2 no.)"
     assert echo.heard == ["offer go no"]
 
 

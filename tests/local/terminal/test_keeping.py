@@ -33,7 +33,7 @@ async def test_a_file_is_kept_and_its_place_is_said(echo: EchoBot, you: Person, 
 
     # then
     kept = folder / "you.json"
-    assert f"[you.json, 10 bytes]\n(Saved as {kept}, which only you can read.)" in printed
+    assert f"[you.json, 10 bytes]\n(Saved to {kept}. Only you can read it.)" in printed
     assert kept.read_bytes() == b'{"you": 1}'
     assert stat.S_IMODE(kept.stat().st_mode) == 0o600
     assert stat.S_IMODE(folder.stat().st_mode) == 0o700

@@ -51,16 +51,16 @@ def test_the_keyboard_of_the_moment_counts() -> None:
 @pytest.mark.parametrize(
     ("typed", "said"),
     [
-        ("abcdez", "z is no letter of this keyboard: a-h."),
-        ("abxdez", "x and z are no letters of this keyboard: a-h."),
+        ("abcdez", "This game has no letter z. Use a-h."),
+        ("abxdez", "This game has no letters x and z. Use a-h."),
         ("ABXZ", None),
-        ("xabyczde", "x, y and z are no letters of this keyboard: a-h, and a guess needs 6."),
-        ("abz", "z is no letter of this keyboard: a-h, and a guess needs 6."),
+        ("xabyczde", "This game has no letters x, y and z. Use a-h. Also, a guess needs 6."),
+        ("abz", "This game has no letter z. Use a-h. Also, a guess needs 6."),
         ("abzz", None),
-        ("bad", "“bad” has 3 letters; a guess needs 6."),
-        ("ABCD", "“ABCD” has 4 letters; a guess needs 6."),
-        ("abcdefgh", "“abcdefgh” has 8 letters; a guess needs 6."),
-        (" a b c d e z ", "z is no letter of this keyboard: a-h."),
+        ("bad", "“bad” has 3 letters, but a guess needs 6."),
+        ("ABCD", "“ABCD” has 4 letters, but a guess needs 6."),
+        ("abcdefgh", "“abcdefgh” has 8 letters, but a guess needs 6."),
+        (" a b c d e z ", "This game has no letter z. Use a-h."),
         ("abcde", None),
         ("abcdef", None),
         ("abcdefg", None),
@@ -131,9 +131,9 @@ def pinned(*slots: str | None) -> Letters:
         ("grapes d e f", "🍇🍓🍒🍍", None),
         ("abcdef", "🍎🍌🍇🍓🍒🍍", None),
         ("hi", "hi", None),
-        ("cdz", "cdz", "z is no letter of this keyboard: a-h, and 4 are needed beside your pins."),
-        ("cdez", "cdez", "z is no letter of this keyboard: a-h."),
-        ("abcdefgh", "abcdefgh", "“abcdefgh” has 8 letters; 4 are needed beside your pins."),
+        ("cdz", "cdz", "This game has no letter z. Use a-h. Also, you need 4 for the unpinned spots."),
+        ("cdez", "cdez", "This game has no letter z. Use a-h."),
+        ("abcdefgh", "abcdefgh", "“abcdefgh” has 8 letters, but you need 4 for the unpinned spots."),
     ],
 )
 def test_with_pins_a_guess_has_fewer_letters(typed: str, sent: str, said: str | None) -> None:
@@ -167,19 +167,19 @@ def test_a_guess_has_as_many_letters_as_the_code() -> None:
         "🍎🍌🍇🍓",
         "abcdef",
     )
-    assert letters.slip("abcdef") == "“abcdef” has 6 letters; a guess needs 4."
+    assert letters.slip("abcdef") == "“abcdef” has 6 letters, but a guess needs 4."
     assert "".join(part[1] for part in preview(letters, "ab")) == "   🍎🍌 · ·"
 
 
 def test_a_word_among_names_that_is_none_is_named() -> None:
     letters = Letters(KEYS, names=vocabulary().names)
     said = letters.slip("apple banana orange strawberry cherries pineapple")
-    assert said == "orange is no emoji that I know. /rules names them all."
+    assert said == "I don't know an emoji called orange. See /rules for the names."
     assert letters.slip("apple banana grapes strawberry cherries pineapple") is None
     assert letters.slip("I had an apple and a banana for lunch") is None
 
 
 def test_slips_are_explained_in_the_language_of_the_moment() -> None:
     letters = Letters(KEYS, words=lambda: console("ru"))
-    assert letters.slip("abz") == "Буквы z нет на этой клавиатуре: a-h, и для попытки нужно 6."
-    assert letters.slip("bad") == "В «bad» 3 буквы; для попытки нужно 6."
+    assert letters.slip("abz") == "В этой игре нет буквы z. Используй a-h. Кроме того, для попытки нужно 6."
+    assert letters.slip("bad") == "В «bad» 3 буквы, а для попытки нужно 6."

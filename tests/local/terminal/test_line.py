@@ -58,7 +58,7 @@ async def test_each_line_is_answered_below_it_without_a_single_escape(echo: Echo
         assert await asyncio.wait_for(chatting, 60) == 0
         await terminal.shows("Bye!")
         assert "\x1b" not in terminal.drawn
-        assert terminal.drawn.startswith("codemojex: crack a hidden code")
+        assert terminal.drawn.startswith("codemojex: crack the secret emoji code")
 
 
 async def test_the_letters_are_shown_at_first_and_with_help(echo: EchoBot, you: Person) -> None:
@@ -73,6 +73,6 @@ async def test_the_letters_are_shown_at_first_and_with_help(echo: EchoBot, you: 
 async def test_a_slip_is_explained_and_an_empty_line_sends_nothing(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         terminal.press("abz\n\nhi\n")
-        await terminal.shows("(z is no letter of this keyboard: a-h, and a guess needs 6.)")
+        await terminal.shows("(z is no letter of this keyboard: a-h. Also, a guess needs 6.)")
         await terminal.shows("you said hi")
         assert echo.heard == ["hi"]

@@ -80,7 +80,7 @@ async def test_an_answer_is_printed_before_the_next_line_is_sent(
 async def test_a_very_long_line_is_cut_to_one_message(echo: EchoBot, you: Person, tmp_path: Path) -> None:
     code, printed = await talk(echo, you, "🍎".encode() * 200_000 + b"\nnext\n", tmp_path)
     assert code == 0
-    assert "(That line was cut to 4,096 characters, the most a message holds.)" in printed
+    assert "(Your message was shortened to the limit of 4,096 characters.)" in printed
     assert printed.endswith("you said next\n")
     assert [len(text) for text in echo.heard] == [4096, 4]
 

@@ -117,7 +117,7 @@ def _plain_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 async def test_it_opens_with_what_this_is_and_what_to_do_first(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
-        assert "Crack a hidden code of emojis" in terminal.text
+        assert "Crack the secret emoji code" in terminal.text
         assert "/new starts a game" in terminal.text
         assert "like abcdef" in terminal.text
         assert "a🍎 b🍌 c🍇 d🍓 e🍒 f🍍 g🥝 h🍋" in terminal.text
@@ -146,9 +146,9 @@ async def test_edits_appear_as_updates(echo: EchoBot, you: Person) -> None:
 async def test_help_adds_the_letters(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         terminal.press("/help\r")
-        await terminal.shows("On this terminal")
+        await terminal.shows("Playing in the terminal")
         await terminal.shows("d 🍓 strawberry")
-        assert terminal.text.index("you said /help") < terminal.text.index("On this terminal")
+        assert terminal.text.index("you said /help") < terminal.text.index("Playing in the terminal")
 
 
 async def test_tab_completes_commands_and_names(echo: EchoBot, you: Person) -> None:
@@ -183,9 +183,9 @@ async def test_letters_that_are_no_guess_are_explained_here_and_not_sent(echo: E
     async with seated(echo, you) as (terminal, _):
         # when
         terminal.press("abxdez\r")
-        await terminal.shows("x and z are no letters of this keyboard: a-h.")
+        await terminal.shows("This game has no letters x and z. Use a-h.")
         terminal.press("bad\r")
-        await terminal.shows("“bad” has 3 letters; a guess needs 6.")
+        await terminal.shows("“bad” has 3 letters, but a guess needs 6.")
         terminal.press("abcdef\r")
         await terminal.shows("you said 🍎🍌🍇🍓🍒🍍")
 
@@ -213,7 +213,7 @@ async def test_control_c_clears_the_line_and_twice_leaves(echo: EchoBot, you: Pe
     async with seated(echo, you) as (terminal, chatting):
         # when
         terminal.press("never sent\x03")
-        await terminal.shows("Ctrl-C once more leaves")
+        await terminal.shows("Press Ctrl-C again to quit")
         terminal.press("hi\r")
         await terminal.shows("you said hi")
         assert not chatting.done()
@@ -230,14 +230,14 @@ async def test_the_hint_of_control_c_goes_when_something_is_typed_or_time_passes
     async with seated(echo, you) as (terminal, chatting):
         # when
         terminal.press("\x03")
-        await terminal.shows("Ctrl-C once more leaves")
+        await terminal.shows("Press Ctrl-C again to quit")
         terminal.forget()
         terminal.press("h")
 
         # then: the next Ctrl-C is a first one again
         await terminal.shows("Enter sends")
         terminal.press("\x7f\x03")
-        await terminal.shows("Ctrl-C once more leaves")
+        await terminal.shows("Press Ctrl-C again to quit")
         assert not chatting.done()
 
     # given
@@ -246,7 +246,7 @@ async def test_the_hint_of_control_c_goes_when_something_is_typed_or_time_passes
     async with seated(echo, you) as (terminal, _):
         # when
         terminal.press("\x03")
-        await terminal.shows("Ctrl-C once more leaves")
+        await terminal.shows("Press Ctrl-C again to quit")
         terminal.forget()
 
         # then
@@ -288,10 +288,10 @@ async def test_it_speaks_the_language_of_the_player(echo: EchoBot, you: Person) 
         terminal.press("/ne")
         await terminal.shows("начать игру")
         terminal.press("\x15/help\r")
-        await terminal.shows("В этом терминале")
+        await terminal.shows("Игра в терминале")
         terminal.press("\x03\x03")
         await terminal.shows("Пока!")
-        for english in ("Enter sends", "Type", "On this terminal", "Bye"):
+        for english in ("Enter sends", "Type", "Playing in the terminal", "Bye"):
             assert english not in terminal.text
 
 
@@ -301,7 +301,7 @@ async def test_who_comes_back_sees_how_the_game_stands(echo: EchoBot, you: Perso
         pins=lambda: ("🍎", None, "🍌", None, None, None),
     )
     async with seated(echo, you, context=context) as (terminal, _):
-        assert "Your game goes on" in terminal.text
+        assert "You have a game in progress" in terminal.text
         assert "/new starts a game" not in terminal.text
         assert "│ 1. 🍎🍌🍇🍓🍒🍍  420/600" in terminal.text
         assert "4 letters or emojis, or a command" in terminal.text

@@ -12,7 +12,7 @@ async def test_ada_types_guesses_and_cracks_it(desk):
     # given
     ada = await desk.window("Ada")
     await ada.starts()
-    await ada.sees("Hello, Ada!")
+    await ada.sees("Hi, Ada!")
 
     # when
     await ada.says("/new classic")
@@ -78,7 +78,7 @@ async def test_the_keyboard_is_enough_to_play(desk):
     await expect(ada.page.locator("#skip")).to_be_focused()
     await key.press("Enter")
     await key.press("Enter")  # Start
-    await ada.sees("Hello, Ada!")
+    await ada.sees("Hi, Ada!")
     await key.press("Escape")  # to the text box, from wherever one is
     await key.type("/ne")
     await expect(ada.page.get_by_role("option", name="/new")).to_have_attribute("aria-selected", "true")

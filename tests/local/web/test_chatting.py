@@ -69,7 +69,7 @@ async def test_an_export_can_be_saved(desk):
     # given
     ada = await desk.window("Ada")
     await ada.starts()
-    await ada.sees("Hello, Ada!")
+    await ada.sees("Hi, Ada!")
 
     # when
     await ada.says("/privacy export")
@@ -86,7 +86,7 @@ async def test_a_message_looks_as_the_bot_formatted_it(desk, game, crowd):
     # given
     ada = await desk.window("Ada")
     await ada.starts()
-    await ada.sees("Hello, Ada!")
+    await ada.sees("Hi, Ada!")
     html = (
         "🦊🦊 <b>bold <i>and italic</i></b> <u>u</u> <s>s</s> <code>a &lt;b&gt; c</code>\n"
         '<a href="https://example.org/?q=1">a link</a> <tg-spoiler>the end</tg-spoiler>\n'
@@ -182,7 +182,7 @@ async def test_what_cannot_be_sent_comes_back_into_the_box_with_the_reason(desk,
     # given
     ada = await desk.window("Ada")
     await ada.starts()
-    await ada.sees("Hello, Ada!")
+    await ada.sees("Hi, Ada!")
     await next(iter(crowd.people.values())).block()
 
     # when

@@ -143,7 +143,7 @@ async def test_a_new_group_has_the_bot_and_whom_one_chose(desk):
     await ada.page.get_by_role("button", name="Create").click()
 
     # then
-    await ada.sees("Hello, everybody!")
+    await ada.sees("Hi, everyone!")
     await expect(ada.page.locator("#chat-about")).to_have_text("Ada, Bo and the bot")
     await expect(cy.entry("Two of us")).to_have_count(0)
 

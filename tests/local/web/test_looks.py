@@ -62,7 +62,7 @@ TOO_WIDE = """
 async def _play(tab):
     await tab.opens("codemojex")
     await tab.starts()
-    await tab.sees("Hello, Ada!")
+    await tab.sees("Hi, Ada!")
     await tab.says("/new classic")
     await expect(tab.keyboard()).to_be_visible()
     await tab.says(NEAR)

@@ -58,7 +58,7 @@ async def test_a_stopped_game_is_said_to_be_stopped(desk, site):
     # given
     ada = await desk.window("Ada")
     await ada.starts()
-    await ada.sees("Hello, Ada!")
+    await ada.sees("Hi, Ada!")
 
     # when
     await site.stop()

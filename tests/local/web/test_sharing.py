@@ -40,7 +40,7 @@ async def test_pins_pictures_and_folded_quotes_are_seen(desk, game):
     # given
     ada = await desk.window("Ada")
     await ada.starts()
-    await ada.sees("Hello, Ada!")
+    await ada.sees("Hi, Ada!")
     (person,) = [each for each in game.telegram.people.values() if each.name == "Ada"]
 
     # when

@@ -1,58 +1,77 @@
-## The coach
+### The coach: tips during a game, and reviews after it.
+
+## Tips
 
 coach-ask =
-    🔎 Your game on level <b>{ $level }</b> is still on.
-    I can count which codes are still possible and tell you one thing that follows from your guesses.
-    But then this game doesn't count for your rating.
-coach-yes = Tell me
-coach-no = I'll manage
+    🔎 Want a tip for your current game (level: <b>{ $level }</b>)?
+    I'll count the possible codes and point out one thing your results prove.
+    If you take it, you can't gain rating in this game, but a loss still counts.
+coach-yes = Get a tip
+coach-no = No, thanks
 coach-declined = 💪 You've got this!
-coach-counting = 🔎 Let me count…
-coach-private = 🔎 I'm sending it to you in private.
-coach-start-first = 🔎 I answer that in private. Send me /start there once, then ask again.
-coach-waits = 🔎 Make a guess first: until then every code is possible.
-coach-fails = 🔎 Sorry, I lost count. Please ask me again.
+coach-counting = 🔎 Let me think…
+coach-private = 🔎 I'll message you privately.
+coach-start-first = 🔎 I coach in private. Open a chat with me and send /start, then ask again.
+coach-waits = 🔎 Make a guess first, so I have something to work with.
+coach-fails = 🔎 Sorry, something went wrong. Please ask again.
 coach-left =
     { $n ->
-        [1] 🔎 <b>Only one code is left.</b>
-       *[other] 🔎 <b>{ $count } codes</b> are still possible.
+        [1] 🔎 <b>Only one code</b> fits your results.
+       *[other] 🔎 <b>{ NUMBER($n) } codes</b> fit your results.
     }
-coach-in = { $symbol } is in the code.
+coach-in = { $symbol } must be in the code.
 coach-out = { $symbol } can't be in the code.
 coach-some =
     { $n ->
         [1] Exactly one of { $symbols } is in the code.
        *[other] Exactly { $n } of { $symbols } are in the code.
     }
-coach-placed = { $symbol } is in place { $place }.
-coach-unplaced = { $symbol } can't be in place { $place }.
-coach-nothing = Nothing else is certain yet.
+coach-placed = { $symbol } must be in spot { $place }.
+coach-unplaced = { $symbol } can't be in spot { $place }.
+coach-nothing = I have no tip yet. Try another guess.
 
-coach-title = 🔎 <b>What you could have known</b>
-coach-marks = Skill <b>{ $skill }</b> of 99 · luck <b>{ $luck }</b>
-coach-marks-luck = Luck <b>{ $luck }</b> of 99
-coach-about-skill = Skill: how much your guesses could tell, beside the best ones there were.
-coach-about-luck = Luck: how much the answers happened to tell; 50 is usual.
+## The lesson that opens a review
+
+coach-lesson-solvable =
+    🔎 <b>You could have cracked it on guess { $number }.</b>
+    By then, only one code fit your results.
+coach-lesson-almost =
+    🔎 <b>You were one guess away!</b>
+    After your last guess, only one code fit your results.
+coach-lesson-impossible = 🔎 <b>Guess { $number } couldn't have been the code.</b>
+coach-lesson-weak = 🔎 <b>You had a better option on guess { $number }.</b>
+coach-lesson-consistent = 🔎 <b>Solid logic!</b> Every guess fit your earlier results.
+coach-lesson-lucky = 🔎 <b>Cracked on the first guess!</b> There were { NUMBER($before) } possible codes.
+coach-lesson-narrowed = 🔎 <b>You narrowed { NUMBER($before) } possible codes down to { NUMBER($after) }.</b>
+
+## The rest of a review
+
+coach-marks = Skill <b>{ $skill }</b>/99 · Luck <b>{ $luck }</b>/99
+coach-marks-luck = Luck <b>{ $luck }</b>/99
+coach-about-skill = Skill: how close you came to the best guesses.
+coach-about-luck = Luck: how helpful your results happened to be. 50 is average.
 coach-skill = skill { $skill }
 coach-luck = luck { $luck }
-coach-after-each = Codes left after each guess:
-coach-guess = <b>{ $number }.</b> { $symbols } { $before } → { $after }
-coach-first = A first guess: none tells more than another.
-coach-only = Only this code was left.
-coach-hit = One of { $count } codes, and the right one!
+coach-after-each = Possible codes left after each guess:
+coach-guess = <b>{ $number }.</b> { $symbols } { NUMBER($before) } → { NUMBER($after) }
+coach-first = All opening guesses are equally good.
+coach-only = This was the only possible code.
+coach-hit = You picked the right one out of { NUMBER($n) } possible codes!
 coach-ruled-out =
     { $n ->
         [1] { $symbols } was already ruled out.
        *[other] { $symbols } were already ruled out.
     }
 coach-and = { $others } and { $last }
-coach-not-there = { $symbol } couldn't be in place { $place } any more.
-coach-against = It couldn't be the code: guess { $number } says so.
-coach-fitted = It fitted all you knew.
-coach-best = { $symbols } would have told you more.
+coach-not-there = Your earlier results ruled out { $symbol } in spot { $place }.
+coach-against = It didn't fit the result of guess { $number }.
+coach-fitted = It fit all your earlier results.
+coach-best = { $symbols } would have been a stronger guess.
 
-refused-nothing-to-review = There's no finished game of yours to look back at yet. /new starts one.
-refused-not-coached-daily = The puzzle of the day is yours alone to crack. Ask me again when you're through with it.
-refused-not-coached-link = While friends play against each other, I keep quiet. Ask me again after the game.
-refused-not-coached-group = Nobody gets my help here before the game is over. An admin can change that: /settings
-refused-blind-to-coach = In a blind game I tell nothing until the end, so there was nothing you could have known.
+## Refusals
+
+refused-nothing-to-review = You have no finished game to review yet. Start one with /new.
+refused-not-coached-daily = No coaching during the daily puzzle! Ask me for a review when you've finished.
+refused-not-coached-link = No coaching while you're playing against friends! Ask me for a review after the game.
+refused-not-coached-group = In this group, I only coach after the game. An admin can change that in /settings.
+refused-mode-not-coached = I can't coach games in this mode. Try { $modes } mode.

@@ -1,141 +1,168 @@
-### Getting to know each other: greetings, help, the menu of commands, and what the bot cannot read.
+### Greetings, help, the list of commands, and replies to messages that the bot cannot use.
 
 player-nameless = Player { $digits }
 chat-untitled = This chat
 
 about =
-    I hide a code of emojis, and you crack it: after each guess I tell you how many are in place and how many belong elsewhere.
+    I pick a secret code of emojis, and you crack it. After each guess, I tell you how close you are.
 
-    Play alone, with friends or in your group. And every day there is one code for everybody.
-about-short = Crack the hidden code of emojis: alone, with friends, in groups, and a new one every day for everybody.
+    Play solo, with friends or in a group. There's a new puzzle every day!
+about-short = Crack the secret emoji code! Play solo, with friends or in a group. New puzzle every day.
 
-start-named = 👋 Hello, <b>{ $name }</b>!
-start-nameless = 👋 Hello!
-start = I hide a code of emojis. You guess, I tell you how many are right, and guess by guess you crack it.
+start-named = 👋 Hi, <b>{ $name }</b>!
+start-nameless = 👋 Hi!
+start = I pick a secret code of emojis, and you crack it in as few guesses as you can. Tap Play and learn as you go!
 start-add = 👥 Add to a group
 
-## What to do next, on a button
+## Buttons that suggest a next step
 
 step-new = ▶️ Play
 step-daily = 📅 Daily
-step-help = ❓ How it works
-step-board = Show it
+step-help = ❓ How to play
+step-board = 📋 Show board
 step-share = 💌 Share
 step-invite = 👥 New room
 step-settings = ⚙️ Settings
-step-rules = 📖 Names
+step-rules = 📖 Emoji names
+step-levels = 🎚 Choose a level
 
 ## Groups
 
-greet = 👋 <b>Hello, everybody!</b> I hide a code of emojis, and whoever cracks it first wins.
-greet-sees-all = I see every message here, so just send emojis to guess.
-greet-privacy = Guess with the buttons, or with /guess and your emojis. Make me an admin, or switch my privacy mode off with @BotFather and add me again, and emojis alone are enough.
+greet = 👋 <b>Hi, everyone!</b> I pick a secret code of emojis, and the first to crack it wins.
+greet-sees-all = Tap Play, then guess with the buttons or just send emojis.
+greet-privacy = Tap Play, then guess with the buttons or with /guess. Make me an admin, and you can just send emojis.
 
-## Help, a page for each button
+## Help pages
 
 help-tab-start = How to play
 help-tab-playing = Guessing
 help-tab-levels = Levels
-help-tab-score = Score
-help-tab-daily = Daily
-help-tab-groups = Groups & friends
-help-tab-commands = Commands
+help-tab-score = Modes
+help-tab-daily = Daily puzzle
+help-tab-groups = Friends & groups
+help-tab-commands = All commands
 help-start =
     <b>How to play</b>
-    I hide a code of emojis, all different. You guess, and I tell you how many are right.
+    Crack my secret code: tap emojis to build a guess, then ✅ to send it. Order matters, and no emoji repeats.
 
     Say the code is { $code }
-    You guess { $guess }
-    <b>2 in place, 1 elsewhere</b>
+    and you guess { $guess }
+    Your result is { $result }
 
-    { $right } stand where they belong, { $moved } belongs elsewhere, { $wrong } isn't in the code. Which is which you find out by guessing on.
+    { $exact } Right spot: two emojis ({ $right })
+    { $misplaced } Wrong spot: one emoji ({ $moved })
+
+    A result shows how many, not which ones. Keep guessing to find out!
 help-playing =
     <b>Guessing</b>
-    Tap the emojis and ✅, or write them. All the same:
+    Tap the emojis and then ✅, or type your guess. These all mean the same:
     🍎🍌🍇🍓
     apple banana grapes strawberry
     app ban gra str
-    abcd or 1234, as on the keyboard
+    abcd or 1234 (in the order of the buttons)
 
-    /pin 3 🍌 keeps an emoji in its place.
-    /hint names one that is in the code.
+    Stuck? /hint reveals one emoji in the code.
+    Sure of a spot? /pin 3 🍌 puts 🍌 third in your next guesses.
 help-levels =
     <b>Levels</b>
     { $levels }
 
-    /new takes what you like, in any order: <code>/new hard points animals 15</code>
+    You can also pick a mode, a theme and a time limit: <code>/new hard points animals 15</code>
     Themes: { $themes }
-    Minutes: { $least } to { $most }
+    Time limit: { $least } to { $most } minutes
 help-score =
-    <b>Score</b>
-    <b>marks</b>: after a guess I tell you how many are in place, and how many belong elsewhere.
-    <b>points</b>: I tell you points instead. In its place an emoji earns 100, elsewhere 20 less for each place it is off.
-    <b>blind</b>: not a word until the end.
+    <b>Modes</b>
+    The mode decides what you see after each guess.
+    { $modes }
 
-    For your rating a hint counts as a guess, and on a board it counts against you. Where there are points, it costs { $cost } of your best.
-    Of equal guesses, the earlier one is ahead.
+    Players are ranked by their best guess. In a tie, the earlier guess wins.
+    Each hint takes { $cost } points off your score and counts as one guess for your rating.
 help-daily =
-    <b>The daily</b>
-    One code a day, the same for everybody: /daily.
-    Days in a row are a streak, and one missed day in seven doesn't break it. /daily remind 20:00 reminds you once.
-    /share shows your friends how it went without giving anything away.
-help-groups =
-    <b>In a group</b>
-    Everybody cracks the same code, and all guesses stand on one board.
-    Guess with emojis alone, with /guess and emojis or names, or with a reply to the board. Other talk is nobody's business.
+    <b>Daily puzzle</b>
+    Everyone gets the same code, and there's a new one every day.
+    Play daily to build a streak. You can miss one day in seven without losing it.
 
+    Share your result, spoiler-free: /share
+    Get a reminder: <code>/daily remind 20:00</code>
+help-groups =
     <b>With friends</b>
-    /invite opens a room. Friends come in by its link or its code, and each plays in their own chat.
-    /share passes a code that you have played on: can they do better?
+    Finish a game and tap Share to challenge a friend to the same code.
+    Or open a room with /invite and race each other, each in your own chat.
+
+    <b>In a group</b>
+    Add me to a group, and everyone works on the same code. The first to crack it wins.
+    Guess with the buttons, with /guess, or by replying to the board. I ignore other messages.
 help-commands =
-    <b>Commands</b>
+    <b>All commands</b>
     { $commands }
 
 rules =
-    <b>The rules</b>
-    A code has different emojis of the keyboard, in order. So has a guess.
-    The first to get all of them in place wins.
-    /hint names an emoji of the code, twice a game. Where there are points, it costs { $cost }.
-    A guess that can't be one, or that you've tried before, costs nothing.
-    Edited and forwarded messages never count.
-rules-names = <b>The emojis by name</b>
+    <b>Rules</b>
+    Find the right emojis in the right order. No emoji repeats.
+    The first player to crack the code wins.
+    /hint reveals one emoji in the code. You get two hints per game, and each costs { $cost } points.
+    Typos and repeats don't use up a guess.
+    Edited and forwarded messages don't count.
+rules-names = <b>Emoji names</b>
 rules-theme = <b>{ $title }</b> (<code>/new { $theme }</code>)
 
-command-new = start a game
-command-guess = guess in a group: /guess and your emojis
-command-board = how the game stands
-command-pin = keep an emoji in a place: /pin 3 🍌
-command-unpin = free a place again: /unpin 3
-command-hint = learn an emoji of the code, at a price
-command-coach = what could be known, in a game and after it
-command-giveup = end the game and see the code
-command-daily = today's puzzle, the same for everybody
-command-share = show friends how it went, and pass the code on
-command-invite = play against friends
-command-join = join friends by their code
-command-leave = leave your friends' room
-command-stats = your rating and your games
-command-top = the best of the month
-command-verify = check that I never changed the code
-command-rules = the rules, and the emojis by name
-command-settings = language, usual mode, screen reader
-command-privacy = what I store, and how to delete it
-command-ping = see whether I'm awake
-command-help = how to play
+## Commands. The synonyms are never shown: a player who types one is offered the command.
 
-ping = 🏓 I'm here: { $ms } ms.
-unknown-command = I don't know { $command }. /help lists what I understand.
+command-new = Start a game
+    .synonyms = play, game, new game, newgame, start, begin, restart, go
+command-guess = Send a guess: /guess 🍎🍌🍇🍓
+    .synonyms = try, answer, submit
+command-board = Show the board
+    .synonyms = status, show, continue, resume
+command-pin = Keep an emoji in one spot: /pin 3 🍌
+    .synonyms = lock
+command-unpin = Unpin an emoji: /unpin 3
+    .synonyms = unlock
+command-hint = Reveal one emoji in the code
+    .synonyms = clue
+command-coach = Get a tip, or review your last game
+    .synonyms = review, tip, analyze, analysis
+command-giveup = Give up and see the code
+    .synonyms = give up, i give up, quit, stop, end, cancel, resign, surrender
+command-daily = Play the daily puzzle
+    .synonyms = today, puzzle, remind, reminder
+command-share = Share your result or challenge a friend
+    .synonyms = challenge, duel
+command-invite = Open a room for your friends
+    .synonyms = room, friends, multiplayer
+command-join = Join a friend's room
+command-leave = Leave a room or the daily puzzle
+    .synonyms = exit
+command-stats = See your stats and rating
+    .synonyms = statistics, profile, me, score, rating, streak, history
+command-top = See the leaderboard
+    .synonyms = ranking, rank, leaders, scores, best
+command-verify = Check that the code never changed
+    .synonyms = proof, fingerprint
+command-rules = See the rules and emoji names
+    .synonyms = names, emojis
+command-settings = Change settings
+    .synonyms = options, preferences, config, language, lang
+command-privacy = Export or delete your data
+    .synonyms = export, delete, forget, data
+command-ping = Check that I'm online
+command-help = Learn how to play
+    .synonyms = how to play, howto, menu, commands, info, about, tutorial
+
+ping = 🏓 I'm here! Your message took { $ms } ms.
+unknown-command = I don't know the command { $command }. Try /help.
+did-you-mean = Did you mean { $suggestion }?
 news =
     📣 { $words }
 
-    No more of this: /settings news off
-maintenance = 🛠 I'm being looked after and will be back soon. Nothing you send is lost: I answer as soon as I'm back.
-only-in-private = That works in our private chat. Write to { $bot }.
-only-in-private-nameless = That works in our private chat. Write to me there.
+    To turn off announcements: /settings news off
+maintenance = 🛠 I'm down for maintenance. I'll answer your messages as soon as I'm back.
+only-in-private = That only works in a private chat. Message me at { $bot }.
+only-in-private-nameless = That only works in a private chat with me.
 
-aside-edited = ✏️ An edited message doesn't count. Send your guess as a new one.
-aside-anonymous = 🎭 I can't tell who you are: anonymous admins and channels can't play. Write as yourself, and your guess counts.
-aside-no-text = 🙈 I read only text. Send your emojis as a message of their own.
-aside-playing = That's no guess. Emojis or their names make one.
-aside-elsewhere = { $symbols } isn't on this game's keyboard.
-aside-idle = No game is on.
+aside-edited = ✏️ Edited messages don't count. Send your guess as a new message.
+aside-anonymous = 🎭 Anonymous admins and channels can't play. Send your guess from your own account.
+aside-no-text = 🙈 I can only read text. Send your emojis as a regular message.
+aside-playing = To guess, send emojis or their names.
+aside-elsewhere = This game doesn't use { $symbols }.
+aside-idle = No game in progress. Want to play?

@@ -1,113 +1,119 @@
-### Settings, and what is stored.
+### Settings and privacy.
 
 menu-back = ◀ Back
+menu-more = More settings…
 settings = ⚙️ <b>Settings</b>
-settings-group = ⚙️ <b>Settings of this group</b>
-settings-tap = Tap what you'd like to change.
-settings-of-admins = Admins of the group can change them.
+settings-group = ⚙️ <b>Group settings</b>
+settings-tap = Tap a setting to change it.
+settings-of-admins = Only group admins can change these.
 setting = ⚙️ <b>{ $name }</b>
 setting-is = { $name }: { $word }
 setting-chosen = ✓ { $word }
 setting-changed = ✅ { $what }
 
-## Each setting: its name, what it is about, and its words where they do not speak for themselves
+## Each setting has a name, a description and labels for its values
 
 setting-language = Language
-setting-language-about = The language I speak here.
-language-auto = as in Telegram
+setting-language-about = Choose the language for this chat.
+language-auto = same as Telegram
 setting-mode = Mode
 setting-mode-about =
-    What I tell after a guess, in games that /new opens without a mode.
-    marks: how many are in place, and how many belong elsewhere
-    points: what the guess earned, and no more
-    blind: nothing until the end
+    Choose what you see after each guess in new games.
+    { $modes }
+mode-is = <b>{ $name }</b>: { $about }
 mode-classic = points
+    .about = only a score. An emoji earns 100 in the right spot, and 20 less for each spot it's off by.
 mode-pegs = marks
+    .about = how many emojis are in the right spot, and how many are in the wrong spot.
 mode-blind = blind
-setting-name = Name on /top
-setting-name-about = Whether everybody's board, /top global, shows your name to strangers.
+    .about = nothing until the game ends.
+setting-name = Name on leaderboard
+setting-name-about = Choose whether other players see your name on the global leaderboard.
 setting-name-shown = shown
 setting-name-hidden = hidden
 setting-reader = Screen reader
-setting-reader-about = With a screen reader on, everything is said in words: names for emojis, and no bars.
+setting-reader-about = Turn this on to get results in words, with names instead of emojis.
 setting-reader-off = off
 setting-reader-on = on
-setting-news = News
-setting-news-about = Now and then whoever runs me has something to tell everybody. Switched off, you don't get it.
+setting-news = Announcements
+setting-news-about = Get occasional news about the game.
 setting-news-on = on
 setting-news-off = off
 setting-level = Level
-setting-level-about = How hard games are that /new opens without a level.
-setting-clock = Clock
-setting-clock-about = How long a game lasts. For another time: <code>/settings clock 45</code>, in minutes.
+setting-level-about = Choose the default level for new games.
+setting-clock = Time limit
+setting-clock-about = Choose how long a game lasts, or type any number of minutes: <code>/settings clock 45</code>
 setting-clock-n = { $n } min
-setting-theme = Emojis
-setting-theme-about = What the codes are made of, unless /new says otherwise.
-setting-start = Who starts
-setting-start-about = Who may start a game here.
-setting-start-everybody = all
+setting-theme = Theme
+setting-theme-about = Choose the default emojis for new games.
+setting-start = Who can start
+setting-start-about = Choose who can start a game in this group.
+setting-start-everybody = anyone
 setting-start-admins = admins
-setting-next = Next round
-setting-next-about = Whether another round begins by itself, a minute after the last one. After a round that nobody played there is none.
-setting-next-off = /new
-setting-next-on = auto
-setting-daily = Daily at
+setting-next = Auto-start
+setting-next-about = Start a new game automatically, a minute after the last one ends. This pauses when a game gets no guesses.
+setting-next-off = off
+setting-next-on = on
+setting-daily = Daily post
 setting-daily-about =
-    At this hour I post the puzzle of the day here, with who has finished it, and the day after its code.
-    For another time: <code>/settings daily 19:30</code>. My clock shows { $clock } now.
-setting-daily-off = never
+    Choose when I post the daily puzzle here. The post shows who has finished it, and reveals the code the next day.
+    You can also type a time: <code>/settings daily 19:30</code>. In my time zone, it's { $clock } now.
+setting-daily-off = off
 setting-coach = Coach
-setting-coach-about = Whether /coach may help within a game, each player by their own guesses and in private. After a game it always does.
-setting-coach-off = afterwards
-setting-coach-on = any time
-setting-quiet = Quiet
-setting-quiet-about = In quiet mode I say nothing beside the card of a game and its end: no replies to guesses, no reactions, no hints. Commands are answered as ever.
-setting-quiet-off = no
-setting-quiet-on = yes
-setting-pin = Pin the game
-setting-pin-about = Whether I pin the card of a game while it is on. For that I have to be an admin who may pin messages.
-setting-pin-on = yes
-setting-pin-off = no
-setting-clean = Clean-up
-setting-clean-about = Whether I delete guesses once they stand on the card of the game. For that I have to be an admin who may delete messages.
-setting-clean-off = no
-setting-clean-on = yes
+setting-coach-about = Choose when players can use /coach. Tips are private and use only the player's own guesses.
+setting-coach-off = after games
+setting-coach-on = anytime
+setting-quiet = Quiet mode
+setting-quiet-about = In quiet mode, I don't reply or react to guesses. I still update the board, announce the winner and answer commands.
+setting-quiet-off = off
+setting-quiet-on = on
+setting-pin = Pin the board
+setting-pin-about = Pin the board during each game. I need admin permission to pin messages.
+setting-pin-on = on
+setting-pin-off = off
+setting-clean = Delete guesses
+setting-clean-about = Keep the chat tidy by deleting guesses once they're on the board. I need admin permission to delete messages.
+setting-clean-off = off
+setting-clean-on = on
+
+## Privacy
 
 privacy =
     🔏 <b>What I store about you</b>
-    your Telegram id, name, username and language
-    when you wrote to me last, and for three days which messages I have seen
-    your guesses, hints, pins and votes, and the games they belong to
-    your settings, streak, points and places on the boards
-    the rooms you were in
-    what I told you, and what waits to be sent to you
-    messages I couldn't process
+    • Your Telegram ID, name, username and language
+    • When you last wrote to me, and which messages I've received in the last three days
+    • Your games, guesses, hints, pins and votes
+    • Your settings, streak, points and rankings
+    • The rooms you've joined
+    • Messages I've sent you or am about to send
+    • Messages I couldn't process
 
-    Nothing else, and nobody else gets it. Your name stands on the boards of the games and groups you play in. On everybody's board (/top global) it stands if you say so: /settings name shown.
-    /privacy export sends you all of it as a file.
-    /privacy forget deletes it.
+    That's all, and I don't share it with anyone. Other players see your name in the games and groups you play in. It only appears on the global leaderboard if you turn that on in /settings.
+
+    Download your data: /privacy export
+    Delete your data: /privacy forget
 privacy-ask =
-    ⚠️ <b>Shall I forget you?</b>
-    Your name, settings, streak and places are deleted, and your guesses no longer say whose they were. A game you play alone is given up. It can't be undone.
+    ⚠️ <b>Delete your data?</b>
+    This deletes your name, settings, streak and rankings, makes your past guesses anonymous, and ends any solo game in progress. It can't be undone.
 
-    <code>/privacy forget yes</code> does it.
-privacy-button-forget = Forget me
-privacy-button-keep = Keep everything
+    To confirm, tap the button or send <code>/privacy forget yes</code>.
+privacy-button-forget = Delete my data
+privacy-button-keep = Keep my data
 privacy-kept = Nothing was deleted.
-privacy-forgotten = ✅ <b>You are forgotten.</b> If you ever write to me again, we start anew; only in a game of several that is still on, you go on with the guesses you had left.
-privacy-exported = 🔏 Everything I store about you.
-privacy-exported-more = 🔏 What I store about you, part { $part }. More follows.
-privacy-exported-last = 🔏 What I store about you, part { $part }. That's all of it.
-privacy-begun-export = 🔏 I'm putting together what I store about you. It comes as a file; as several, if you have played a lot.
-privacy-begun-forget = 🔏 I'm deleting what I store about you, and whatever you do until then. I'll tell you when it's done.
+privacy-forgotten = ✅ <b>Your data has been deleted.</b> If you come back, you'll start fresh, except that guesses you've used in an unfinished multiplayer game still count.
+privacy-exported = 🔏 Here's everything I store about you.
+privacy-exported-more = 🔏 Here's part { $part } of your data. More is on the way.
+privacy-exported-last = 🔏 Here's part { $part } of your data. That's everything!
+privacy-begun-export = 🔏 I'm preparing your data. You'll get one file, or several if you've played a lot.
+privacy-begun-forget = 🔏 I'm deleting your data, including anything you do before I finish. I'll let you know when it's done.
 privacy-goes-on =
     { $n ->
-        [0] ⏳ I'm at it: you are next.
-        [1] ⏳ I'm still at it: one entry so far.
-       *[other] ⏳ I'm still at it: { $n } entries so far.
+        [0] ⏳ I've got your request and will start on it shortly.
+        [1] ⏳ Still working on it: one record done so far.
+       *[other] ⏳ Still working on it: { $n } records done so far.
     }
 
-## Words after /new, in the order of preference; each is one word
+## Options that players type after /new. Each is a single word; the first one is shown, and the rest are synonyms.
 
 option-first = first
 option-easy = easy

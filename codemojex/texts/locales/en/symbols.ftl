@@ -1,4 +1,4 @@
-### The themes, and the emojis by name, for screen readers and for people who type.
+### Theme and emoji names, for screen readers and typed guesses.
 
 theme-fruit = Fruit
 symbol-apple = apple
@@ -124,14 +124,14 @@ symbol-crown = crown
 
 aloud-free =
     { $n ->
-        [1] one free place
-       *[other] { $n } free places
+        [1] one empty spot
+       *[other] { $n } empty spots
     }
 key-delete = Delete
 key-clear = Clear
-key-submit = Send the guess
+key-submit = Send guess
 
-## How people say it: other names of emojis, and words that may stand beside a guess. Neither is ever shown.
+## Input only: synonyms for emoji names, and filler words to ignore around a guess
 
 other-names = 🍒 cherry, 🍉 melon, 🍆 eggplant, 🌽 maize, 🌽 sweetcorn, 🐶 puppy, 🐱 kitty, 🐱 kitten, 🐔 hen, 🐷 piggy, 🐢 tortoise, 🍔 hamburger, 🍟 chips, 🍟 french fries, 🍩 donut, 🍪 biscuit, 🍦 icecream, 🍜 ramen, 🌲 pine, 🌲 fir, 🔥 flame, ⚡ bolt, 🌍 earth, 🌍 world, 🍁 leaf, 💎 diamond, 🍀 shamrock, 🚗 auto, 🚲 bike, 🚂 locomotive, ⛵ sailboat, ⛵ boat, 🛸 ufo, 🎡 ferris wheel, 🗿 moai, 🛶 kayak, 🎁 gift, ⏰ clock, 💡 bulb, 💡 lamp, 🎷 sax, 🎭 mask, 📚 book
 fillers = a about an and answer be code could getting go going guess here here's hey hmm how i i'm is it it's its let's lets maybe must my next now ok okay our perhaps please probably say should so that's the then think this try trying um we well what with

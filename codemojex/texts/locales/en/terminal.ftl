@@ -1,67 +1,62 @@
-### The chat in a terminal: what it says itself, beside what the bot says there.
+### The terminal client's own messages.
 
 terminal-you = You
-terminal-welcome = Crack a hidden code of emojis: guess, read how close you are, guess better.
-terminal-begin = /new starts a game. Then type letters of the row below, like { $example }, and press Enter.
-terminal-on = Your game goes on: type letters of the row below, like { $example }, and press Enter.
+terminal-welcome = Crack the secret emoji code! Each guess tells you how close you are.
+terminal-begin = Type /new to start a game. To guess, type letters from the row below, like { $example }, and press Enter.
+terminal-on = You have a game in progress. Type letters from the row below, like { $example }, and press Enter.
 terminal-past = <b>Your guesses so far</b>
-terminal-line = codemojex: crack a hidden code of emojis. /new starts a game, /help explains it. Then type letters, like { $example }. Ctrl-D leaves.
+terminal-line = codemojex: crack the secret emoji code. Type /new to play or /help for the rules. Guess with letters, like { $example }. Ctrl-D quits.
 
 terminal-placeholder =
     { $n ->
-        [0] { $places } letters send your pins as they are; or a command
-        [1] the letter or emoji of the free place, or a command
+        [0] any { $places } letters to submit your pins, or a command
+        [1] a letter or emoji for the unpinned spot, or a command
        *[other] { $n } letters or emojis, or a command
     }
-terminal-keys = Enter sends · Tab completes · /help · Ctrl-D leaves
-terminal-leave = Ctrl-C once more leaves
+terminal-keys = Enter sends · Tab completes · /help · Ctrl-D quits
+terminal-leave = Press Ctrl-C again to quit
 terminal-bye = Bye!
 terminal-edited = edited
 
 terminal-letters = Letters: { $row }
-terminal-help-title = On this terminal
-terminal-help-letters = Each emoji has a letter; letters are a guess, like { $example }. Names do as well, like { $name } or :{ $name }:. Both work after /pin and /guess, too.
-terminal-help-keys = Tab finishes a command or an emoji's name, ↑ brings earlier lines back, Ctrl-C clears the line, Ctrl-D leaves.
-terminal-help-buttons = A number presses the button that has it. A link of the bot is opened when you paste it.
-terminal-command-help = Letters, Tab and keys of this terminal, and the rules
-terminal-command-press = press a button: /press 2
+terminal-help-title = Playing in the terminal
+terminal-help-letters = Each emoji has a letter, so you can type a guess like { $example }. Names work too: { $name } or :{ $name }:. You can use either with /pin and /guess.
+terminal-help-keys = Tab completes commands and emoji names, ↑ recalls earlier lines, Ctrl-C clears the line, and Ctrl-D quits.
+terminal-help-buttons = To press a button, type its number. To open a link from the bot, paste it.
+terminal-command-press = Press a button: /press 2
 
 terminal-press = Type a number to press its button.
-terminal-no-button = There is no button { $button }. There are: { $buttons }.
-terminal-no-buttons = There is no button to press.
-terminal-link = Nobody else can open that link: this terminal seats you alone. Paste it here to see what it does. With codemojex play --web several people play on one machine, and join by the link or the code.
-terminal-saved = Saved as { $path }, which only you can read.
-terminal-unsaved = That file cannot be saved: { $why }.
+terminal-no-button = There's no button { $button }. Choose from: { $buttons }.
+terminal-no-buttons = There are no buttons to press right now.
+terminal-link = This terminal is single-player, so only you can open that link. Paste it here to try it. For several players on one machine, run codemojex play --web.
+terminal-saved = Saved to { $path }. Only you can read it.
+terminal-unsaved = Couldn't save the file: { $why }.
 
-terminal-empty = An empty line is not a message. Emojis are a guess; /help says how.
-terminal-cut = That line was cut to { $most } characters, the most a message holds.
-terminal-refused = That cannot be sent: { $why }.
+terminal-empty = Type a guess or a command. /help explains how.
+terminal-cut = Your message was shortened to the limit of { $most } characters.
+terminal-refused = Couldn't send that: { $why }.
 terminal-long = { $shown }… ({ $length } characters)
 terminal-needs =
     { $n ->
-        [0] { $places } are needed, since all places are pinned
-        [1] one is needed beside your pins
-       *[other] { $n } are needed beside your pins
+        [0] a guess needs { $places }, even with every spot pinned
+        [1] you need one for the unpinned spot
+       *[other] you need { $n } for the unpinned spots
     }
 terminal-needs-all = a guess needs { $places }
 terminal-length =
     { $n ->
-        [one] “{ $word }” has { $n } letter; { $needs }.
-       *[other] “{ $word }” has { $n } letters; { $needs }.
+        [one] “{ $word }” has { $n } letter, but { $needs }.
+       *[other] “{ $word }” has { $n } letters, but { $needs }.
     }
 terminal-strange =
     { $n ->
-        [one] { $letters } is no letter of this keyboard: { $span }.
-       *[other] { $letters } are no letters of this keyboard: { $span }.
+        [one] This game has no letter { $letters }. Use { $span }.
+       *[other] This game has no letters { $letters }. Use { $span }.
     }
-terminal-strange-needs =
-    { $n ->
-        [one] { $letters } is no letter of this keyboard: { $span }, and { $needs }.
-       *[other] { $letters } are no letters of this keyboard: { $span }, and { $needs }.
-    }
+terminal-strange-needs = { terminal-strange } Also, { $needs }.
 terminal-no-name =
     { $n ->
-        [one] { $names } is no emoji that I know. /rules names them all.
-       *[other] { $names } are no emojis that I know. /rules names them all.
+        [one] I don't know an emoji called { $names }. See /rules for the names.
+       *[other] I don't know any emojis called { $names }. See /rules for the names.
     }
 terminal-and = { $some } and { $last }

@@ -1,0 +1,27 @@
+"""Guess which known word a misspelled one was meant to be."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from difflib import get_close_matches
+from typing import TypeVar
+
+Meaning = TypeVar("Meaning")
+
+_SHORTEST, _LONGEST = 3, 32
+
+
+def closest(word: str, known: Mapping[str, Meaning], similarity: float = 0.65) -> Meaning | None:
+    """Return the meaning of the key most like ``word``, or None if no key is similar enough.
+
+    The result is only a guess: offer it to the player instead of acting on it.
+
+    Args:
+        similarity: the least share of matching letters. The default allows two swapped letters in three.
+    """
+    if word in known:
+        return known[word]
+    if not _SHORTEST <= len(word) <= _LONGEST:
+        return None
+    matches = get_close_matches(word, known, n=1, cutoff=similarity)
+    return known[matches[0]] if matches else None

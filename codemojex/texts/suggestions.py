@@ -1,0 +1,80 @@
+"""Ask "Did you mean…?" about a mistyped command, option or guess."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import cache
+from typing import Any
+
+from codemojex.game.refusals import (
+    BadOption,
+    GameRefused,
+    GuessRefused,
+    NotAName,
+    NotASetting,
+    UnknownArgument,
+)
+from codemojex.game.spelling import closest
+from codemojex.game.words import plainly
+from codemojex.texts import options
+from codemojex.texts.buttons import MOST_BYTES, menu
+from codemojex.texts.language import Topic, language, languages
+from codemojex.texts.markup import Html, as_html, plain
+
+Suggestion = tuple[Html, dict[str, Any]]
+"""A question, and the ``reply_markup`` with the button that accepts it."""
+
+
+class SuggestionTexts(Topic):
+    """Suggestions for input that the bot almost understood."""
+
+    def suggest_command(self, text: str, commands: Sequence[str]) -> Suggestion | None:
+        """Suggest one of ``commands`` for a mistyped command, or for a message that only names one."""
+        known = _command_words(tuple(commands))
+        if not text.startswith("/"):
+            name = known.get(" ".join(plainly(text[:MOST_BYTES]).strip(" .!?").split()))
+            return None if name is None else self._suggest([f"/{name}"])
+        word, *arguments = text[1:].split() or [""]
+        word = plainly(word.partition("@")[0])
+        if arguments and (name := known.get(f"{word} {plainly(arguments[0])}")):  # "/give up"
+            arguments = arguments[1:]
+        elif (name := closest(word, known)) is None:
+            return None
+        return self._suggest([f"/{name}", *arguments]) or self._suggest([f"/{name}"])
+
+    def suggest_fix(self, refusal: GuessRefused | GameRefused, text: str) -> Suggestion | None:
+        """Suggest a corrected form of the message ``text``, if it was refused for a likely typo."""
+        match refusal:
+            case NotAName(suggestion=symbols) if symbols:
+                return self._suggest(["/guess", "".join(symbols)], label="".join(symbols))
+            case BadOption(option=wrong):
+                right = options.closest_name(wrong)
+            case UnknownArgument(argument=wrong, known=known) | NotASetting(word=wrong, known=known):
+                right = closest(wrong.lower(), {word: word for word in known})
+            case _:
+                return None
+        command, *arguments = text.split() or [""]
+        fixed = [right if right and word.lower() == wrong.lower() else word for word in arguments]
+        return None if fixed == arguments else self._suggest([command.partition("@")[0].lower(), *fixed])
+
+    def _suggest(self, words: Sequence[str], label: str | None = None) -> Suggestion | None:
+        """Offer the command made of ``words``; None if it does not fit on a button."""
+        command = " ".join(words)
+        if not command.startswith("/") or not command.isprintable() or len(command.encode()) > MOST_BYTES:
+            return None
+        # In a code span, Telegram does not turn the player's words into links.
+        shown = label or Html(f"<code>{as_html(command)}</code>")
+        return self._say("did-you-mean", suggestion=shown), menu([(as_html(label or command), command)])
+
+
+@cache
+def _command_words(commands: tuple[str, ...]) -> Mapping[str, str]:
+    """Map each command's name, and its synonyms in every language, to that name."""
+    synonyms = {
+        plainly(synonym.strip()): name
+        for spoken in map(language, languages())
+        for name in commands
+        if spoken.knows(key := f"command-{name}.synonyms")
+        for synonym in plain(spoken.say(key)).split(",")
+    }
+    return synonyms | {name: name for name in commands}
