@@ -212,6 +212,7 @@ class Settings(BaseSettings):
         "https://api.telegram.org"
     )
     telegram_proxy: Annotated[str | None, AfterValidator(_is_proxy)] = None
+    telegram_max_rate: float | None = Field(None, ge=1, le=100_000)
     database_url: Annotated[str | None, AfterValidator(_has_usable_path)] = None
     redis_url: str | None = None
     codemojex_home: Annotated[Path, AfterValidator(_is_folder_name)] = Path("~/.local/share/codemojex")

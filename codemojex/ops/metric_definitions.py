@@ -117,6 +117,13 @@ NOTIFIER = {
     ),
     "codemojex_messages_repeated": _counter("Resent messages that may have arrived already."),
     "codemojex_flood_waits": _counter("Sends that Telegram rate limited."),
+    "codemojex_send_rate": _gauge("Messages per second that Telegram accepts from all processes together."),
+    "codemojex_send_rate_limit": _gauge(
+        "The current bot-wide limit in messages per second; 0 means no limit."
+    ),
+    "codemojex_send_backoffs": _counter(
+        "Times this process lowered the limit because several chats got a 429."
+    ),
     "codemojex_notices_told": _counter("Notices delivered, including results."),
     "codemojex_chats_waiting": _gauge("Chats that this process knows to have pending messages."),
     "codemojex_reactions": _counter("Reactions added to guesses."),

@@ -30,11 +30,13 @@ _WAITS = ("connect_timeout", "read_timeout", "write_timeout", "pool_timeout")
 class CallbackAnswers:
     """Answer button presses and inline queries concurrently.
 
+    Telegram does not rate limit answers. 200 at once sustain 1,300 a second at a round trip of 150 ms.
+
     Attributes:
         sent, dropped, failed: counts of answers that were accepted, displaced by newer ones, or unsuccessful.
     """
 
-    def __init__(self, bot: Bot, *, bound: int = 1_000, parallel: int = 8, limit_s: float = 5.0) -> None:
+    def __init__(self, bot: Bot, *, bound: int = 2_000, parallel: int = 200, limit_s: float = 5.0) -> None:
         self.sent = self.dropped = self.failed = 0
         self._bot = bot
         self._waiting: deque[Answer] = deque()

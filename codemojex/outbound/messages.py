@@ -126,7 +126,7 @@ class Expired:
 
 @dataclass(frozen=True, slots=True)
 class Delayed:
-    """It was never handed over: others who send with the same token have written to this chat.
+    """It was not sent, because of a limit that this process shares with others.
 
     Attributes:
         wait_s: seconds until the chat may be written to again.

@@ -38,6 +38,8 @@ from codemojex.outbound.reactions import Reactions
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.outbound.send import Sender, TokenRefused, TurnResult
 from codemojex.outbound.shared_rate_limits import SharedBudgets
+from codemojex.outbound.throttle import Throttle
+from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown, StoreLocked
 
@@ -146,6 +148,7 @@ class Notifier:
 
     Attributes:
         sending, answering: how long that takes, see `Sender`.
+        throttle: the current send rate and its limit.
     """
 
     def __init__(
@@ -165,8 +168,9 @@ class Notifier:
         self._telegram = Outage("Telegram", options.dice)
         self._database = Outage("database", options.dice)
         self._outbox = Outbox(store, texts_for, clock, options)
+        self.throttle = Throttle(self._schedule.overall, clock, shared)
         self._sender = Sender(
-            bot, self._outbox, self._telegram, self._database, clock, options.send_limit_s, shared
+            bot, self._outbox, self._telegram, self._database, clock, options.send_limit_s, self.throttle
         )
         self.sending, self.answering = self._sender.sending, self._sender.answering
         self._reactions = Reactions(bot, options.send_limit_s, self._flooded)
@@ -178,9 +182,13 @@ class Notifier:
         self._first_look = True
         self._fatal: TokenRefused | None = None
 
-    def wake(self, chat_ids: Iterable[int]) -> None:
-        """These chats have something to be told. Never waits; the database keeps what does not fit."""
-        self._schedule.wake(chat_ids)
+    def wake(self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY) -> None:
+        """Report that these chats have pending messages. Never waits; the database keeps what does not fit.
+
+        ``priority`` only decides when the chat is checked. The stored priority decides when a message is sent.
+        """
+        delay_s = self._options.budgets.draft_delay_s if priority is Priority.DRAFT else 0.0
+        self._schedule.wake(chat_ids, priority, self._clock.monotonic() + delay_s if delay_s else None)
         self._stir.set()
 
     def reread(self) -> None:
@@ -246,7 +254,8 @@ class Notifier:
             self._refill_at = self._database.over_at
         else:
             self._database.answered()
-            self._schedule.wake(found)
+            for chat_id, priority in found.items():
+                self._schedule.wake([chat_id], priority)
             # A full page means that there are more behind it; a last page, that some may have been left out
             # before it meanwhile. Both are read when there is room again.
             full = len(found) == self._options.held
@@ -288,7 +297,7 @@ class Notifier:
         """One message of one chat; whatever happens, the chat is given back to the rota."""
         told, began = TurnResult(None, None, more=True, wait_s=None), self._clock.monotonic()
         try:
-            told = await self._sender.send_next(chat_id)
+            told = await self._sender.send_next(chat_id, self._schedule.priority(chat_id))
             if told.message is not None and (traced() or not isinstance(told.outcome, Sent)):
                 bind_contextvars(
                     **told.message.named
@@ -320,7 +329,9 @@ class Notifier:
             again_at = None if told.wait_s is None else began + told.wait_s
             more = told.more or isinstance(told.outcome, Unsent | Expired | Delayed | Unknown | Vanished)
             spent = not isinstance(told.outcome, Expired | Delayed | None)
-            self._schedule.done(chat_id, now, spent=spent, more=more, again_at=again_at)
+            self._schedule.done(
+                chat_id, now, spent=spent, more=more, again_at=again_at, deferred=told.deferred
+            )
 
     def _learn(self, chat_id: int, told: TurnResult) -> None:
         """What this turn says about the chat, about Telegram and about the database."""
@@ -353,10 +364,14 @@ class Notifier:
         match answer:
             case Unsent(wait_s=float(wait_s)):
                 self._flooded(chat_id, wait_s)
+                self.throttle.refused(chat_id, wait_s)
             case Unsent():
                 self._schedule.back_off(chat_id, now)
             case Moved(chat_id=new):
                 self._schedule.move(chat_id, new, now)
+            case Sent():
+                self._schedule.well(chat_id)
+                self.throttle.accepted(chat_id)
             case _:
                 self._schedule.well(chat_id)
 
@@ -379,6 +394,5 @@ class Notifier:
             turn.cancel()
         await asyncio.gather(*left, return_exceptions=True)
         await self._reactions.close()
-        if self._shared is not None:
-            await self._shared.close()
+        await self.throttle.close()
         await self._outbox.close()

@@ -27,7 +27,7 @@ class NotifierOptions:
     """
 
     budgets: Budgets = field(default_factory=Budgets)
-    parallel: int = 32
+    parallel: int = 512
     held: int = 10_000
     send_limit_s: float = 8.0
     abandoned_s: float = 15.0

@@ -1,40 +1,64 @@
 --[[
-permits: when messages may go to Telegram, by the limits that all processes with one bot's token share.
+permits: decide when messages may be sent, under the limits that all processes with one bot token share.
 
-A budget is a key that lives for as long as what was spent on it weighs: each message makes it live longer by its
-interval, and one that is gone is as good as new. So nothing is left behind, and no clock is compared.
+A budget is a key whose time to live is its backlog: each message extends it by one interval, and a missing key is a
+full budget. Ages are read from times to live as well. Idle keys therefore expire, and no clocks are compared.
 
-KEYS   1 all        string  of all chats together
-       2.. chat     string  the chat of each message
-       last base    string  the prefix of these keys; it never exists, so no node runs this on a migrating slot
-ARGV   1 interval   ms      that a message costs of all chats together
-       2 ahead      ms      that may be spent before they have passed
-       3 horizon    ms      for how long from now messages are given their time
-       4..          ms      interval and ahead of each chat
-REPLY  two words for each message, in order
-       0, ms                it is counted, and may go after so many ms
-       1, ms                its chat has to wait so long before it asks again
-       2, ms                every chat has to
+KEYS   1 all         string  the budget of all messages; its value is the fraction of a ms added by rounding up
+       2 bulk        string  the budget of bulk messages
+       3 throughput  string  the moving average of accepted messages per second
+       4 backoff     string  the rate of the latest backoff; it expires when the limit is lifted
+       5.. chat      string  the budget of each message's chat
+       last base     string  the prefix of these keys; it never exists, so no node runs this on a migrating slot
+ARGV   1 accepted    float   messages that Telegram accepted since the caller's last call
+       2, 3          ms      the interval and burst allowance of all messages; an interval of 0 means no limit
+       4, 5          ms      the interval and burst allowance of bulk messages
+       6..                   for each message: its chat's interval and burst allowance, the longest wait to grant,
+                             and 1 if it is a bulk message
+REPLY  the throughput, the backoff's rate and its time to live (negative if there is none), then for each message:
+       0, ms                 granted; send it after this wait
+       1, ms                 refused; its chat must wait this long
+       2, ms                 refused; the bot-wide backlog is this long
 ]]
+local ALL, BULK, THROUGHPUT, BACKOFF = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
+local accepted = tonumber(ARGV[1])
+local interval, burst = tonumber(ARGV[2]), tonumber(ARGV[3])
+local bulk_interval, bulk_burst = tonumber(ARGV[4]), tonumber(ARGV[5])
+local METER_MS = 20000
+
 local function left(key)
   return math.max(redis.call('PTTL', key), 0)
 end
 
-local interval, ahead, horizon = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
-local all, reply = left(KEYS[1]), {}
-for place = 2, #KEYS - 1 do
-  local its_interval, its_ahead = tonumber(ARGV[2 * place]), tonumber(ARGV[2 * place + 1])
-  local chat = left(KEYS[place])
-  local word, wait = 0, math.max(all - ahead, 0)
+local function number(key)
+  return tonumber(redis.call('GET', key)) or 0
+end
+
+local throughput = number(THROUGHPUT) * math.exp((left(THROUGHPUT) - METER_MS) / 1000) + accepted
+redis.call('SET', THROUGHPUT, tostring(throughput), 'PX', METER_MS)
+local reply = { tostring(throughput), tostring(number(BACKOFF)), redis.call('PTTL', BACKOFF) }
+
+local all = interval > 0 and math.max(left(ALL) - number(ALL), 0) or 0
+for place = 5, #KEYS - 1 do
+  local at = 4 * place - 14
+  local chat_interval, chat_burst = tonumber(ARGV[at]), tonumber(ARGV[at + 1])
+  local horizon, is_bulk = tonumber(ARGV[at + 2]), ARGV[at + 3] == '1'
+  local chat, bulk = left(KEYS[place]), is_bulk and left(BULK) or 0
+  local verdict, wait = 0, math.max(all - burst, bulk - bulk_burst, 0)
   if wait > horizon then
-    word, wait = 2, wait - horizon
-  elseif chat > its_ahead then
-    word, wait = 1, chat - its_ahead
+    verdict = 2
+  elseif chat > chat_burst then
+    verdict, wait = 1, chat - chat_burst
   else
-    all = all + interval
-    redis.call('SET', KEYS[1], '', 'PX', all)
-    redis.call('SET', KEYS[place], '', 'PX', chat + its_interval)
+    redis.call('SET', KEYS[place], '', 'PX', chat + chat_interval)
+    if is_bulk then
+      redis.call('SET', BULK, '', 'PX', bulk + bulk_interval)
+    end
+    if interval > 0 then
+      all = all + interval
+      redis.call('SET', ALL, tostring(math.ceil(all) - all), 'PX', math.ceil(all))
+    end
   end
-  reply[#reply + 1], reply[#reply + 2] = word, wait
+  reply[#reply + 1], reply[#reply + 2] = verdict, math.ceil(wait)
 end
 return reply

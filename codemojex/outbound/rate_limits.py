@@ -6,6 +6,7 @@ messages, so a quiet chat is answered at once. Times are monotonic seconds suppl
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, field
 
 
@@ -22,32 +23,54 @@ class Rate:
     per_second: float
     burst: int = 1
 
+    @classmethod
+    def smooth(cls, per_second: float) -> Rate:
+        """Return a rate whose burst only makes up for timers that fire up to 50 ms late."""
+        return cls(per_second, burst=1 + math.ceil(per_second / 20))
+
 
 @dataclass(frozen=True, slots=True)
 class Budgets:
-    """Telegram's limits, kept with a little to spare.
+    """The fixed limits on sending. `adaptive_rate` adds one that follows Telegram's responses.
 
     Attributes:
-        overall: Telegram allows about 30 a second, of a token; there is room for some that were held up on their way.
-        private: about one a second in a chat, short bursts tolerated.
-        group: 20 a minute, edits count; 5 at once and one in 4 s stay within it for any minute.
+        overall: the operator's ceiling on all messages, if any.
+        private: Telegram allows about one message a second in a chat, and short bursts.
+        group: Telegram allows 20 a minute, including edits. Five at once and one every 4 s never exceed that.
+        bulk: Telegram allows about 30 bulk messages a second.
+        drafts: the draft edits of one process. Under a heavier load, players see their drafts in toasts only.
+        draft_delay_s: how long a draft edit waits, so that the next tap or the result can join it.
+        draft_interval_s: the time from any message in a chat to the next draft edit there.
         board_rest_s: how long a group's board is left alone after it was shown.
-        at_once: chats written to at the same time.
+        at_once: messages in flight. 500 a second need about 200 at a round trip of 150 ms, including database time.
         shared: other processes may send with the same token.
     """
 
-    overall: Rate = Rate(per_second=25.0, burst=2)
+    overall: Rate | None = None
     private: Rate = Rate(per_second=1.0, burst=3)
     group: Rate = Rate(per_second=0.25, burst=5)
+    bulk: Rate = Rate(per_second=20.0, burst=2)
+    drafts: Rate = Rate(per_second=50.0, burst=10)
+    draft_delay_s: float = 0.3
+    draft_interval_s: float = 2.0
     board_rest_s: float = 3.0
-    at_once: int = 32
+    at_once: int = 512
     shared: bool = True
 
     @classmethod
     def loopback(cls) -> Budgets:
-        """For a Telegram on this machine, which keeps no budgets: nobody waits."""
+        """Return budgets that delay nothing, for a local Telegram server without rate limits."""
         rate = Rate(per_second=10_000.0, burst=10_000)
-        return cls(rate, rate, rate, board_rest_s=0.0, at_once=512, shared=False)
+        return cls(
+            private=rate,
+            group=rate,
+            bulk=rate,
+            drafts=rate,
+            draft_delay_s=0.0,
+            draft_interval_s=0.0,
+            board_rest_s=0.0,
+            shared=False,
+        )
 
     def of(self, chat_id: int) -> Rate:
         """The rate of one chat; groups and channels have negative ids."""
@@ -61,9 +84,9 @@ class Pace:
     rate: Rate
     _due: float = field(default=float("-inf"))
 
-    def ready_at(self) -> float:
-        """The earliest time at which one more message is within the rate."""
-        return self._due - (self.rate.burst - 1) / self.rate.per_second
+    def ready_at(self, reserve: int = 0) -> float:
+        """Return the earliest time at which a message is within the rate and leaves room for ``reserve`` more."""
+        return self._due - (self.rate.burst - 1 - reserve) / self.rate.per_second
 
     def spend(self, now: float) -> None:
         """Count one message sent at ``now``."""

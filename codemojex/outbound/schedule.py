@@ -1,4 +1,4 @@
-"""Schedule the chats with pending messages in turn, each within its rate limit.
+"""Schedule the chats with pending messages by priority, each within its rate limit.
 
 Only a bounded number of chat ids is kept in memory; the others wait in the database. Times are monotonic seconds
 supplied by the caller.
@@ -7,124 +7,158 @@ supplied by the caller.
 from __future__ import annotations
 
 import heapq
+import math
 import random
 from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from codemojex.background.retry import Retry
+from codemojex.outbound.bot_budget import BotBudget
 from codemojex.outbound.outage import retry
 from codemojex.outbound.rate_limits import Budgets, Pace
+from codemojex.play.outbox.priority import Priority
 
 _PRUNE_EVERY = 1_024
+_PRIORITIES = tuple(Priority)
 
 
 @dataclass(slots=True)
 class _Chat:
-    """What has to be remembered of a chat between its turns."""
+    """The state of a chat between its turns."""
 
     pace: Pace
     retry: Retry
-    not_before: float = float("-inf")
+    not_before: float = -math.inf
+    no_draft_before: float = -math.inf
 
-    def ready_at(self) -> float:
-        return max(self.pace.ready_at(), self.not_before)
+    def ready_at(self, priority: Priority = Priority.REPLY) -> float:
+        # Other messages leave room in the budget for one reply.
+        at = max(self.pace.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
+        return max(at, self.no_draft_before) if priority is Priority.DRAFT else at
 
     def forgotten_at(self) -> float:
-        return max(self.pace.forgotten_at(), self.not_before)
+        return max(self.pace.forgotten_at(), self.not_before, self.no_draft_before)
 
 
 @dataclass(slots=True)
 class ChatSchedule:
-    """Hands out turns: first come, first served among the chats that may be written to.
+    """Hands out turns to the chats that may be written to: by priority, then first come, first served.
+
+    A chat waits with the priority of its most urgent message, and has one turn at a time.
 
     Attributes:
         budgets: the rates.
-        bound: ids held at most.
+        bound: the maximum number of chats in memory. The last quarter is reserved for replies.
         dice: 0 to 1, for pauses after failures.
         overflowed: True when an id did not fit; the database knows it. The caller reads it and clears it.
+        overall: the bot-wide budget.
     """
 
     budgets: Budgets
     bound: int = 10_000
     dice: Callable[[], float] = random.random
     overflowed: bool = False
-    _ready: OrderedDict[int, None] = field(default_factory=OrderedDict)
+    overall: BotBudget = field(init=False)
+    _queued: dict[int, Priority] = field(default_factory=dict)  # each is in a lane or in `_later`
+    _lanes: dict[Priority, OrderedDict[int, None]] = field(init=False)
     _later: dict[int, float] = field(default_factory=dict)
-    _revisits: set[int] = field(default_factory=set)  # of those later ones, whom a wake brings forward
+    _revisits: set[int] = field(default_factory=set)  # later ones that any wake brings forward
     _times: list[tuple[float, int]] = field(default_factory=list)
-    _busy: set[int] = field(default_factory=set)
-    _again: set[int] = field(default_factory=set)
+    _busy: dict[int, Priority] = field(default_factory=dict)
+    _again: dict[int, Priority] = field(default_factory=dict)
     _chats: dict[int, _Chat] = field(default_factory=dict)
-    _overall: Pace = field(init=False)
     _prune_at: int = _PRUNE_EVERY
 
     def __post_init__(self) -> None:
-        self._overall = Pace(self.budgets.overall)
+        self.overall = BotBudget(self.budgets)
+        self._lanes = {priority: OrderedDict() for priority in Priority}
 
-    def wake(self, chat_ids: Iterable[int]) -> None:
-        """These chats have something to be told. Repeating it costs nothing."""
+    def wake(
+        self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY, not_before: float | None = None
+    ) -> None:
+        """Queue chats that have pending messages. A chat that is already queued can only move up.
+
+        Args:
+            not_before: delays the turn of a chat that was idle.
+        """
+        room = self.bound if priority is Priority.REPLY else self.bound - self.bound // 4
         for chat_id in chat_ids:
+            queued = self._queued.get(chat_id)
             if chat_id in self._busy:
-                self._again.add(chat_id)
-            elif chat_id in self._revisits:
-                self._revisits.discard(chat_id)
-                del self._later[chat_id]
-                self._ready[chat_id] = None
-            elif chat_id in self._later or chat_id in self._ready:
-                continue
-            elif self.waiting() >= self.bound:
+                self._again[chat_id] = min(priority, self._again.get(chat_id, priority))
+            elif queued is not None:
+                if priority < queued or chat_id in self._revisits:
+                    self._queue(chat_id, min(priority, queued))
+            elif self.waiting() >= room:
                 self.overflowed = True
             else:
-                self._ready[chat_id] = None
+                self._queue(chat_id, priority, not_before)
 
     def waiting(self) -> int:
-        """How many chats have, or may have, something to be told."""
-        return len(self._ready) + len(self._later) + len(self._busy)
+        """Return the number of chats that have, or may have, pending messages."""
+        return len(self._queued) + len(self._busy)
 
     def next(self, now: float) -> int | None:
-        """The chat whose turn it is, its message already counted; None while nobody may be written to."""
+        """Start the next turn, count its message and return its chat. Return None if no chat may be written to."""
         self._bring_due(now)
-        while self._ready and self._overall.ready_at() <= now:
-            chat_id = next(iter(self._ready))
-            del self._ready[chat_id]
-            chat = self._chat(chat_id)
-            if chat.ready_at() > now:
-                self._postpone(chat_id, chat.ready_at())
-                continue
-            chat.pace.spend(now)
-            self._overall.spend(now)
-            self._busy.add(chat_id)
-            return chat_id
+        for priority in _PRIORITIES:
+            lane = self._lanes[priority]
+            while lane and self.overall.ready_at(priority) <= now:
+                chat_id = next(iter(lane))
+                chat = self._chat(chat_id)
+                if chat.ready_at(priority) > now:
+                    self._queue(chat_id, priority, chat.ready_at(priority))
+                    continue
+                del lane[chat_id], self._queued[chat_id]
+                chat.pace.spend(now)
+                self.overall.spend(priority, now)
+                self._busy[chat_id] = priority
+                return chat_id
         return None
 
+    def priority(self, chat_id: int) -> Priority:
+        """Return the priority of a chat's current turn."""
+        return self._busy[chat_id]
+
     def next_at(self) -> float | None:
-        """When `next` may have a chat again, or None when that takes a `wake` or a `done`."""
-        times = [self._times[0][0]] if self._times else []
-        if self._ready:
-            times.append(self._overall.ready_at())
+        """Return when `next` may have a chat again, or None if that takes a `wake` or a `done`."""
+        times = [self.overall.ready_at(priority) for priority, lane in self._lanes.items() if lane]
+        if self._times:
+            times.append(self._times[0][0])
         return min(times, default=None)
 
     def done(
-        self, chat_id: int, now: float, *, spent: bool, more: bool, again_at: float | None = None
+        self,
+        chat_id: int,
+        now: float,
+        *,
+        spent: bool,
+        more: bool,
+        again_at: float | None = None,
+        deferred: Priority | None = None,
     ) -> None:
-        """The turn of a chat is over.
+        """End a chat's turn.
 
         Args:
-            spent: whether a request went to Telegram; one that did not is given back to the budgets.
-            more: whether the chat still has something to be told.
-            again_at: when it will have something to be told although nobody wakes it, None: never.
+            spent: whether a request went to Telegram. If not, the budgets are refunded.
+            more: whether the chat has more messages of the turn's priority.
+            again_at: when to check the chat again without a wake, if ever.
+            deferred: the priority of a less urgent message that is pending.
         """
-        self._busy.discard(chat_id)
-        if not spent:
-            self._chat(chat_id).pace.refund()
-            self._overall.refund()
-        if more or chat_id in self._again:
-            self._again.discard(chat_id)
-            self._ready[chat_id] = None
-        elif again_at is not None:
-            self._postpone(chat_id, again_at)
+        priority, chat = self._busy.pop(chat_id), self._chat(chat_id)
+        if spent:
+            chat.no_draft_before = now + self.budgets.draft_interval_s
+        else:
+            chat.pace.refund()
+            self.overall.refund(priority)
+        woken = self._again.pop(chat_id, None)
+        pending = [each for each in (priority if more else None, woken, deferred) if each is not None]
+        if again_at is not None and not more and woken is None:
+            self._queue(chat_id, Priority.REPLY, again_at)
             self._revisits.add(chat_id)
+        elif pending:
+            self._queue(chat_id, min(pending))
         self._prune(now)
 
     def hold(self, chat_id: int, until: float) -> None:
@@ -160,10 +194,10 @@ class ChatSchedule:
         """Count one request more to a chat, if nobody will miss it: it is quiet there and nobody waits."""
         chat = self._chat(chat_id)
         quiet = chat.ready_at() <= now and chat.pace.used(now) <= 1.0
-        if not quiet or self._ready or self._overall.ready_at() > now:
+        if not quiet or self._lanes[Priority.REPLY] or self.overall.ready_at(Priority.REPLY) > now:
             return False
         chat.pace.spend(now)
-        self._overall.spend(now)
+        self.overall.spend(Priority.REPLY, now)
         return True
 
     def _chat(self, chat_id: int) -> _Chat:
@@ -172,17 +206,24 @@ class ChatSchedule:
             found = self._chats[chat_id] = _Chat(Pace(self.budgets.of(chat_id)), retry(self.dice))
         return found
 
-    def _postpone(self, chat_id: int, until: float) -> None:
-        self._later[chat_id] = until
-        heapq.heappush(self._times, (until, chat_id))
+    def _queue(self, chat_id: int, priority: Priority, not_before: float | None = None) -> None:
+        """Move a chat to the end of a lane, now or at ``not_before``."""
+        if chat_id in self._queued:
+            self._lanes[self._queued[chat_id]].pop(chat_id, None)
+            self._later.pop(chat_id, None)
+            self._revisits.discard(chat_id)
+        self._queued[chat_id] = priority
+        if not_before is None:
+            self._lanes[priority][chat_id] = None
+        else:
+            self._later[chat_id] = not_before
+            heapq.heappush(self._times, (not_before, chat_id))
 
     def _bring_due(self, now: float) -> None:
         while self._times and self._times[0][0] <= now:
             at, chat_id = heapq.heappop(self._times)
             if self._later.get(chat_id) == at:  # not brought forward meanwhile
-                del self._later[chat_id]
-                self._revisits.discard(chat_id)
-                self._ready[chat_id] = None
+                self._queue(chat_id, self._queued[chat_id])
 
     def _prune(self, now: float) -> None:
         """Forget chats whose budgets are as good as new, now and then."""

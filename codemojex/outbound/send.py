@@ -38,7 +38,6 @@ from telegram.request import RequestData
 from codemojex.metrics import Histogram
 from codemojex.outbound.messages import (
     Blocked,
-    Delayed,
     Document,
     Expired,
     Moved,
@@ -54,7 +53,8 @@ from codemojex.outbound.messages import (
 from codemojex.outbound.outage import Outage
 from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.pictures import ResultCard, Uploads
-from codemojex.outbound.shared_rate_limits import SharedBudgets
+from codemojex.outbound.throttle import Throttle
+from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from codemojex.telegram_http import NO_CONNECTION, NotTelegram, trouble, wait_s
@@ -317,12 +317,14 @@ class TurnResult:
             message is None when Telegram was asked whether it hears, and did not say so.
         more: whether the chat has more to be told.
         wait_s: None, or seconds after which to look again though nobody wakes the chat.
+        deferred: the priority of a message that is too low for this turn.
     """
 
     message: Outgoing | None
     outcome: Outcome | None
     more: bool
     wait_s: float | None
+    deferred: Priority | None = None
 
 
 class Sender:
@@ -341,20 +343,20 @@ class Sender:
         database: Outage,
         clock: Clock,
         send_limit_s: float,
-        shared: SharedBudgets | None = None,
+        throttle: Throttle,
     ) -> None:
         self.sending, self.answering = Histogram(), Histogram()
         self._bot = bot
         self._outbox = outbox
-        self._shared = shared
+        self._throttle = throttle
         self._telegram = telegram
         self._database = database
         self._clock = clock
         self._send_limit_s = send_limit_s
         self._uploads = Uploads()
 
-    async def send_next(self, chat_id: int) -> TurnResult:
-        """Send the next message of a chat, if it has one, and if Telegram hears.
+    async def send_next(self, chat_id: int, priority: Priority) -> TurnResult:
+        """Send a chat's next message of at least this priority, if it has one and Telegram is reachable.
 
         Raises:
             StoreDown: nothing was taken and nothing sent.
@@ -366,22 +368,21 @@ class Sender:
             if silence is not None:
                 return TurnResult(None, silence, more=True, wait_s=None)
             self._telegram.answered()
-        taken = await self._outbox.claim(chat_id)
+        taken = await self._outbox.claim(chat_id, priority)
         message = taken.message
         if message is None:
-            return TurnResult(None, None, taken.more, taken.wait_s)
+            return TurnResult(None, None, taken.more, taken.wait_s, taken.deferred)
         try:
-            outcome = await self._deliver(message, taken.send_by)
+            outcome = await self._deliver(message, priority, taken.send_by)
         except TokenRefused:
             await self._settle(message, Unsent(None, unreachable=False, reason="token refused"))
             raise
         await self._settle(message, outcome)
-        return TurnResult(message, outcome, taken.more, taken.wait_s)
+        return TurnResult(message, outcome, taken.more, taken.wait_s, taken.deferred)
 
-    async def _deliver(self, message: Outgoing, send_by: float) -> Outcome:
-        delayed = (
-            None if self._shared is None else await self._permitted(self._shared, message.chat_id, send_by)
-        )
+    async def _deliver(self, message: Outgoing, priority: Priority, send_by: float) -> Outcome:
+        # Requested after the claim, so that processes with the same backlog waste no permits.
+        delayed = await self._throttle.permit(message.chat_id, priority)
         if delayed is not None:
             return delayed
         if message.replaces is not None:
@@ -398,21 +399,6 @@ class Sender:
             for id in message.guess_ids:
                 self.answering.add(now - parse(id).unix_ms / 1_000)
         return outcome
-
-    async def _permitted(self, shared: SharedBudgets, chat_id: int, send_by: float) -> Delayed | None:
-        """Wait until this message is within the limits of all who send with the token; None when it is.
-
-        It is asked for a message in hand: what is counted is sent, also where several processes have one backlog.
-        """
-        while True:
-            permit = await shared.ask(chat_id)
-            now = self._clock.monotonic()
-            if not permit.granted and (not permit.everybody or now + permit.wait_s > send_by):
-                return Delayed(permit.wait_s)
-            if permit.wait_s:
-                await self._clock.wait(asyncio.Event(), permit.wait_s)
-            if permit.granted:
-                return None
 
     async def _settle(self, message: Outgoing, outcome: Outcome) -> None:
         """Write the outcome down, however long the database takes: only this process knows it."""

@@ -7,7 +7,6 @@ script call. While the queue server is unavailable, only the process's own limit
 from __future__ import annotations
 
 import asyncio
-import itertools
 import math
 import time
 from collections.abc import Awaitable, Sequence
@@ -18,34 +17,50 @@ from typing import Any
 import structlog
 
 import emq
-from codemojex.background.batcher import Batcher
 from codemojex.background.retry import Retry
 from codemojex.outbound.rate_limits import Budgets, Rate
+from codemojex.play.outbox.priority import Priority
 from emq.keys import Script
 
 log = structlog.get_logger(__name__)
 
 
 _PERMITS = Script.of("permits", Path(__file__).with_name("permits.lua").read_text("utf-8"))
-_PERMITS_AT_ONCE = 100
 _LIMIT_S = 1.0
-_HORIZON_MS = 500  # so that no moment is lost in which everybody who was put off is on the way to ask again
+# The longest wait with which a permit is granted. It is shorter for drafts and bulk messages, which therefore yield.
+_HORIZON_MS = {Priority.REPLY: 1_000, Priority.DRAFT: 150, Priority.BULK: 150}
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 1.0, 15.0
 
 
 @dataclass(frozen=True, slots=True)
 class Permit:
-    """Whether a message may go.
+    """Whether a message may be sent.
 
     Attributes:
-        wait_s: seconds until it may go, or where it is not granted, until it may be asked for again.
-        granted: it is counted.
-        everybody: nothing is granted to any chat before.
+        wait_s: the backlog ahead of the message. If the permit is granted, send the message after this time.
+        granted: the message has been counted.
+        bot_wide: it was refused because of a bot-wide limit, not its chat's.
     """
 
     wait_s: float = 0.0
     granted: bool = True
-    everybody: bool = False
+    bot_wide: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Grant:
+    """The answer to a request for permits, with the state that all processes share.
+
+    Attributes:
+        throughput: the messages per second that Telegram accepts from all processes.
+        backoff_rate: the rate of the latest backoff.
+        lifted_in_s: the time until that backoff's limit is lifted; negative if there is none.
+    """
+
+    permits: list[Permit]
+    throughput: float
+    backoff_rate: float
+    lifted_in_s: float
 
 
 class SharedBudgets:
@@ -58,49 +73,60 @@ class SharedBudgets:
     def __init__(self, conn: emq.Connector, bot_id: int, budgets: Budgets) -> None:
         self._conn = conn
         self._budgets = budgets
-        self._keys = f"codemojex:{{telegram.{bot_id}}}:"
-        self._asking: Batcher[int, Permit] = Batcher(self._ask_all, _PERMITS_AT_ONCE)
-        self._telling: set[asyncio.Task[None]] = set()
+        self._prefix = f"codemojex:{{telegram.{bot_id}}}:"
+        self._writes: set[asyncio.Task[Any]] = set()
         self._retry = Retry(_FIRST_PAUSE_S, _LONGEST_PAUSE_S)
         self._away_until = float("-inf")
 
-    async def ask(self, chat_id: int) -> Permit:
-        """Request a permit to send a message to a chat. It is granted at once if the queue server is down."""
+    async def request(
+        self, messages: Sequence[tuple[int, Priority]], limit: Rate | None = None, accepted: float = 0.0
+    ) -> Grant | None:
+        """Request a permit for each chat id and priority. Return None while the queue server is unavailable.
+
+        Args:
+            limit: the current limit on all messages, if any.
+            accepted: the messages that Telegram has accepted from this process since its last request.
+        """
         if time.monotonic() < self._away_until:
-            return Permit()
-        return await self._asking.ask(chat_id)
+            return None
+        names = ["all", "bulk", "throughput", "backoff", *(chat_id for chat_id, _ in messages), ""]
+        interval = 0.0 if limit is None else 1000 / limit.per_second
+        args = [accepted, interval, interval * (limit.burst - 1) if limit else 0, *_span(self._budgets.bulk)]
+        for chat_id, priority in messages:
+            args += [*_span(self._budgets.of(chat_id)), _HORIZON_MS[priority], int(priority is Priority.BULK)]
+        keys = [f"{self._prefix}{name}" for name in names]
+        reply = await self._answer(self._conn.run(_PERMITS, keys, [str(arg) for arg in args]))
+        if reply is None:
+            return None
+        throughput, backoff_rate, lifted_in_ms, *verdicts = reply
+        permits = [
+            Permit(ms / 1000, granted=verdict == 0, bot_wide=verdict == 2)
+            for verdict, ms in zip(verdicts[::2], verdicts[1::2], strict=True)
+        ]
+        return Grant(permits, float(throughput), float(backoff_rate), lifted_in_ms / 1000)
 
     def hold(self, chat_id: int, wait_s: float) -> None:
-        """Let all processes know for how long nothing may go to this chat. Never waits and never fails."""
-        telling = asyncio.create_task(self._hold(chat_id, wait_s), name="a flood wait is told")
-        self._telling.add(telling)
-        telling.add_done_callback(self._telling.discard)
+        """Make all processes observe a chat's flood wait. Never waits and never fails."""
+        _, burst_ms = _span(self._budgets.of(chat_id))
+        self._write(str(chat_id), "", math.ceil(wait_s * 1000) + burst_ms)
+
+    def back_off(self, rate: float, lifted_in_s: float) -> None:
+        """Publish a backoff to all processes. Never waits and never fails."""
+        self._write("backoff", str(rate), math.ceil(lifted_in_s * 1000))
 
     async def close(self) -> None:
-        """Ask and tell no more."""
-        if self._telling:
-            await asyncio.wait(set(self._telling), timeout=_LIMIT_S)
-        await self._asking.close()
+        """Wait briefly for unfinished writes."""
+        if self._writes:
+            await asyncio.wait(set(self._writes), timeout=_LIMIT_S)
 
-    async def _ask_all(self, chat_ids: Sequence[int]) -> list[Permit]:
-        keys = [f"{self._keys}all", *(f"{self._keys}{id}" for id in chat_ids), self._keys]
-        spans = itertools.chain.from_iterable(_span(self._budgets.of(id)) for id in chat_ids)
-        args = [*_span(self._budgets.overall), _HORIZON_MS, *spans]
-        words = await self._answer(self._conn.run(_PERMITS, keys, args))
-        if words is None:
-            return [Permit()] * len(chat_ids)
-        return [
-            Permit(ms / 1000, granted=word == 0, everybody=word == 2)
-            for word, ms in zip(words[::2], words[1::2], strict=True)
-        ]
-
-    async def _hold(self, chat_id: int, wait_s: float) -> None:
-        _, ahead = _span(self._budgets.of(chat_id))
-        lives = math.ceil(wait_s * 1000) + ahead
-        await self._answer(self._conn.command("SET", f"{self._keys}{chat_id}", "", "PX", lives))
+    def _write(self, name: str, value: str, ttl_ms: int) -> None:
+        call = self._conn.command("SET", f"{self._prefix}{name}", value, "PX", ttl_ms)
+        write = asyncio.create_task(self._answer(call), name="share a flood wait")
+        self._writes.add(write)
+        write.add_done_callback(self._writes.discard)
 
     async def _answer(self, call: Awaitable[Any]) -> Any:
-        """What the queue server says; None where it says nothing, and then it is left alone for a while."""
+        """Return the queue server's reply. On failure, return None and pause further requests."""
         try:
             async with asyncio.timeout(_LIMIT_S):
                 found = await call
@@ -120,6 +146,6 @@ class SharedBudgets:
 
 
 def _span(rate: Rate) -> tuple[int, int]:
-    """What a message costs, and how much may be spent ahead of time, in ms."""
+    """Return a rate's interval between messages and its burst allowance, in ms."""
     interval = math.ceil(1000 / rate.per_second)
     return interval, interval * (rate.burst - 1)

@@ -129,7 +129,9 @@ class NoticeIntake:
     notifier finds it after a crash.
     """
 
-    def __init__(self, conn: emq.Connector, queue: str, wake: Callable[[Sequence[int]], None]) -> None:
+    def __init__(
+        self, conn: emq.Connector, queue: str, wake: Callable[[Sequence[int], Priority], None]
+    ) -> None:
         self._wake = wake
         options = emq.WorkerOptions(batch=_BATCH, beat_ms=_BEAT_MS)
         self._worker = RestartableWorker(
@@ -150,16 +152,19 @@ class NoticeIntake:
         self._worker.stop()
 
     async def _wake_chats(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
-        chats = {job.id: chat_of(job.payload) for job in jobs}
-        self._wake([chat_id for chat_id in chats.values() if chat_id is not None])
-        return {id: emq.Dead("not a notice job") for id, chat_id in chats.items() if chat_id is None}
+        wakeups = {job.id: read_payload(job.payload) for job in jobs}
+        for chat_id, priority in filter(None, wakeups.values()):
+            self._wake([chat_id], priority)
+        return {id: emq.Dead("not a notice job") for id, wakeup in wakeups.items() if wakeup is None}
 
 
-def chat_of(payload: bytes) -> int | None:
-    """The chat a notice job names, None for anything else."""
+def read_payload(payload: bytes) -> tuple[int, Priority] | None:
+    """Return the chat and priority of a wake-up job, or None for any other payload."""
     try:
         job = json.loads(payload)
     except ValueError:
         return None
     chat_id = job.get("chat") if isinstance(job, dict) else None
-    return chat_id if isinstance(chat_id, int) and not isinstance(chat_id, bool) else None
+    if not isinstance(chat_id, int) or isinstance(chat_id, bool):
+        return None
+    return chat_id, next((each for each in Priority if each == job.get("priority")), Priority.REPLY)

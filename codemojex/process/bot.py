@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Iterable
+from dataclasses import replace
 
 import structlog
 from telegram import Bot
@@ -23,6 +24,7 @@ from codemojex.ops.parts import BotParts, OutboundParts
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
+from codemojex.outbound.rate_limits import Rate
 from codemojex.outbound.shared_rate_limits import SharedBudgets
 from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.play.actions.runner import Runner
@@ -100,6 +102,8 @@ async def _source(stack: contextlib.AsyncExitStack, settings: Settings) -> Updat
 def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     """What sends the messages of one bot."""
     settings, budgets = app.settings, app.overrides.budgets
+    if settings.telegram_max_rate is not None:
+        budgets = replace(budgets, overall=Rate.smooth(settings.telegram_max_rate))
     options = NotifierOptions(budgets, parallel=budgets.at_once, tz=settings.daily_tz)
     shared = SharedBudgets(app.queue, bot.id, budgets) if budgets.shared else None
     notifier = app.notifier = Notifier(app.store, bot, texts_in, options, Clock(app.clock), shared)

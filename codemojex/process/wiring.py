@@ -117,7 +117,8 @@ class App:
         if self.notifier is None:
             self._waker.announce(refs)
         else:
-            self.notifier.wake(ref.chat_id for ref in refs)
+            for ref in refs:
+                self.notifier.wake([ref.chat_id], ref.priority)
 
     def worker_parts(self) -> list[Part]:
         """The scoring worker, and the coach's."""

@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 NOON = datetime(2026, 11, 29, 12, 0, tzinfo=UTC)
 ANY = Rate(per_second=1e6, burst=10**6)
-UNLIMITED = Budgets(overall=ANY, private=ANY, group=ANY)
+UNLIMITED = Budgets(private=ANY, group=ANY, bulk=ANY, drafts=ANY, draft_delay_s=0.0, draft_interval_s=0.0)
 
 
 def longest() -> float:

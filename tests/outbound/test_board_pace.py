@@ -10,7 +10,7 @@ from codemojex.outbound.next_message import HEAD
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.texts.markup import MAX_CODE_POINTS
-from tests.outbound.desk import OPTIONS, Desk, until
+from tests.outbound.desk import Desk, until
 from tests.outbound.matches import EDIT, MANY, shown_match, told
 from tests.play.makers import FAR, NEAR, WRONG
 
@@ -127,7 +127,7 @@ async def test_reactions_are_left_out_where_they_would_cost_an_edit(desk: Desk) 
     # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
-    options = NotifierOptions(budgets=Budgets(OPTIONS.budgets.overall))
+    options = NotifierOptions(budgets=Budgets())
     guesses = [await ada.say(group, "/guess") for _ in range(4)]
 
     # when

@@ -96,7 +96,7 @@ async def test_what_a_group_was_sent_counts_after_it_moved(desk: Desk) -> None:
     # given
     ada = await desk.person()
     group, _ = await group_match(desk, [ada], supergroup=False)
-    options = NotifierOptions(budgets=Budgets(OPTIONS.budgets.overall))
+    options = NotifierOptions(budgets=Budgets())
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # a message each
     before = await desk.tell_all([(group.id, f"line {n}") for n in range(4)], markup=markup)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.rate_limits import Budgets, Rate
 from codemojex.texts.markup import MAX_CODE_POINTS
 from tests.outbound.desk import OPTIONS, Desk, until
 from tests.texts import makers
@@ -186,7 +186,7 @@ async def test_many_chats_share_their_transactions(desk: Desk) -> None:
 async def test_a_private_chat_is_written_to_three_times_at_once_and_then_once_a_second(desk: Desk) -> None:
     # given
     ada = await desk.person()
-    options = NotifierOptions(budgets=Budgets(overall=OPTIONS.budgets.overall))
+    options = NotifierOptions(budgets=Budgets())
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # keeps them apart
     refs = await desk.tell_all([(ada.id, f"line {n}") for n in range(5)], markup=markup)
 
@@ -206,7 +206,7 @@ async def test_a_private_chat_is_written_to_three_times_at_once_and_then_once_a_
             assert len(desk.sent_to(ada.id)) == n + 1
 
 
-async def test_all_chats_together_stay_within_the_overall_budget(desk: Desk) -> None:
+async def test_all_chats_together_stay_below_the_ceiling(desk: Desk) -> None:
     # given
     people = [await desk.person(f"P{n}") for n in range(10)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
@@ -214,8 +214,8 @@ async def test_all_chats_together_stay_within_the_overall_budget(desk: Desk) -> 
     def told() -> int:
         return sum(len(desk.sent_to(person.id)) for person in people)
 
-    options = NotifierOptions()
-    rate = options.budgets.overall
+    rate = Rate(per_second=16.0, burst=2)
+    options = NotifierOptions(Budgets(overall=rate))
 
     async with desk.running(options):
         # when

@@ -40,7 +40,7 @@ def test_a_group_never_sees_more_than_twenty_messages_in_a_minute() -> None:
 
 def test_all_chats_together_stay_within_thirty_messages_a_second() -> None:
     # given / when
-    times = greedy(Pace(Budgets().overall), 0.0, 300)
+    times = greedy(Pace(Budgets().bulk), 0.0, 300)
 
     # then
     assert most_within(times, 1.0) <= 30

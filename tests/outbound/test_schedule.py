@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+import pytest
+
 from codemojex.outbound.outage import Outage, retry
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.outbound.schedule import ChatSchedule
+from codemojex.play.outbox.priority import Priority
 from tests.outbound.desk import UNLIMITED, longest
 
 
@@ -49,6 +54,46 @@ def test_a_chat_with_more_to_say_goes_behind_those_that_wait() -> None:
 
     # then
     assert [rota.next(0.0), rota.next(0.0)] == [2, 1]
+
+
+def test_replies_go_before_drafts_and_drafts_before_bulk_messages() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1, 2], Priority.BULK)
+    schedule.wake([3], Priority.DRAFT)
+    schedule.wake([4, 2])
+    schedule.wake([4], Priority.BULK)
+
+    assert [schedule.next(0.0) for _ in range(5)] == [4, 2, 3, 1, None]
+
+
+@pytest.mark.parametrize("priority", [Priority.DRAFT, Priority.BULK])
+def test_other_messages_leave_room_for_a_reply_in_the_chats_budget(priority: Priority) -> None:
+    schedule = ChatSchedule(replace(UNLIMITED, private=Budgets().private))
+    schedule.wake([1], priority)
+    while schedule.next(0.0) is not None:
+        schedule.done(1, 0.0, spent=True, more=True)
+
+    schedule.wake([1])
+
+    assert schedule.next(0.0) == 1
+
+
+def test_a_message_too_low_for_its_turn_waits_with_its_own_priority() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1])
+    schedule.next(0.0)
+
+    schedule.done(1, 0.0, spent=False, more=False, deferred=Priority.BULK)
+
+    assert (schedule.next(0.0), schedule.priority(1)) == (1, Priority.BULK)
+
+
+def test_bulk_messages_leave_room_in_memory_for_replies() -> None:
+    schedule = ChatSchedule(UNLIMITED, bound=8)
+    schedule.wake(range(1, 100), Priority.BULK)
+    schedule.wake([500])
+
+    assert schedule.next(0.0) == 500
 
 
 def test_a_held_chat_comes_back_by_itself_when_its_time_has_come() -> None:
@@ -144,7 +189,7 @@ def test_a_wake_does_not_bring_forward_a_chat_that_may_not_be_written_to() -> No
 
 def test_a_chat_with_another_id_has_what_was_spent_and_waited_for_under_the_old_one() -> None:
     # given
-    rota = ChatSchedule(Budgets(overall=UNLIMITED.overall))
+    rota = ChatSchedule(Budgets())
     for _ in range(5):
         rota.wake([-1])
         assert rota.next(0.0) == -1

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import itertools
 import time
@@ -11,12 +10,17 @@ from collections.abc import AsyncIterator
 import pytest
 
 import emq
-from codemojex.local.telegram.world import Budgets as TelegramsOwn
+from codemojex.local.telegram.rate_limits import Budgets as TelegramBudgets
+from codemojex.outbound.adaptive_rate import SAFE_RATE
+from codemojex.outbound.bot_budget import BotBudget
+from codemojex.outbound.messages import Delayed
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.rate_limits import Budgets, Rate
 from codemojex.outbound.shared_rate_limits import Permit, SharedBudgets
+from codemojex.outbound.throttle import Throttle
+from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
-from tests.outbound.desk import Desk, at_work
+from tests.outbound.desk import Desk, SteeredClock, at_work
 from tests.proxy import FaultProxy
 
 BUDGETS = Budgets()
@@ -35,26 +39,31 @@ async def sharing(url: str, count: int, bot_id: int | None = None) -> AsyncItera
         yield found
 
 
-@pytest.mark.parametrize("count", [2, 4])
-async def test_however_many_ask_as_much_is_granted_as_to_one(real_server_url: str, count: int) -> None:
-    chats = itertools.count(1)
-    granted = 0
+async def ask(shared: SharedBudgets, chat_id: int) -> Permit:
+    grant = await shared.request([(chat_id, Priority.REPLY)])
+    assert grant is not None
+    return grant.permits[0]
 
-    async def ask_on(budgets: SharedBudgets) -> None:
-        nonlocal granted
-        while granted < 20:
-            permit = await budgets.ask(next(chats))
-            granted += permit.granted
-            await asyncio.sleep(permit.wait_s)
 
-    async with sharing(real_server_url, count) as all_of_them:
-        # when
+@pytest.mark.parametrize(
+    ("priority", "limit"),
+    [(Priority.REPLY, Rate.smooth(27)), (Priority.REPLY, Rate.smooth(450)), (Priority.BULK, None)],
+)
+async def test_processes_share_the_bot_wide_limits(
+    real_server_url: str, priority: Priority, limit: Rate | None
+) -> None:
+    chats, permits = itertools.count(1), []
+    async with sharing(real_server_url, 3) as processes:
         began = time.monotonic()
-        await asyncio.gather(*(ask_on(each) for each in all_of_them))
+        for shared in processes * 2:
+            grant = await shared.request([(next(chats), priority) for _ in range(100)], limit)
+            assert grant is not None
+            permits += [permit for permit in grant.permits if permit.granted]
         took_s = time.monotonic() - began
 
-    # then
-    assert granted <= BUDGETS.overall.burst + BUDGETS.overall.per_second * took_s
+    rate, horizon_s = limit or BUDGETS.bulk, max(permit.wait_s for permit in permits)
+    assert horizon_s * rate.per_second <= len(permits)
+    assert len(permits) <= rate.burst + rate.per_second * (took_s + horizon_s + 0.01)
 
 
 @pytest.mark.parametrize("chat_id", [7, -1007])
@@ -63,8 +72,8 @@ async def test_a_chat_gets_from_many_what_it_gets_from_one(real_server_url: str,
         # when: each asks until the chat has to wait
         began, granted = time.monotonic(), 0
         for each in all_of_them:
-            while (permit := await each.ask(chat_id)).granted or permit.everybody:
-                granted += permit.granted
+            while (await ask(each, chat_id)).granted:
+                granted += 1
         took_s = time.monotonic() - began
 
     # then
@@ -79,39 +88,51 @@ async def test_a_flood_wait_that_one_is_told_is_kept_by_all(real_server_url: str
         await told.close()
 
         # then
-        permit = await other.ask(7)
+        permit = await ask(other, 7)
         assert 0 < permit.wait_s <= 30.0
-        assert (permit.granted, permit.everybody) == (False, False)
-        assert await other.ask(8) == Permit()
+        assert (permit.granted, permit.bot_wide) == (False, False)
+        assert await ask(other, 8) == Permit()
 
 
-async def test_four_notifiers_with_one_token_are_never_told_to_wait_and_waste_no_permit(
-    desk: Desk, real_server_url: str, monkeypatch: pytest.MonkeyPatch
+async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_another(
+    real_server_url: str,
 ) -> None:
-    # given: a Telegram that keeps its limits
-    people = [await desk.person(f"P{n}") for n in range(80)]
+    async with sharing(real_server_url, 2) as processes:
+        first, second = (Throttle(BotBudget(BUDGETS), SteeredClock(), shared) for shared in processes)
+        for chat_id in range(100):
+            first.accepted(chat_id)
+        assert await first.permit(1, Priority.REPLY) is None
+        assert await second.permit(2, Priority.BULK) is None
+        assert (second.limit(), second.rate() > 0) == (None, True)
+
+        # when
+        for chat_id in range(10):
+            first.refused(chat_id, 40.0)
+        await first.close()
+
+        # then
+        assert isinstance(await second.permit(3, Priority.BULK), Delayed)
+        assert await second.permit(4, Priority.REPLY) is None
+        assert (first.backoffs, second.limit()) == (1, SAFE_RATE)
+        await second.close()
+
+
+async def test_four_notifiers_stay_below_one_ceiling(desk: Desk, real_server_url: str) -> None:
+    # given: a Telegram that refuses more than 30 messages a second
+    people = [await desk.person(f"P{n}") for n in range(50)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
-    desk.tg._api._budgets = TelegramsOwn(time.time)
-    ask, granted = SharedBudgets.ask, []
-
-    async def counted(budgets: SharedBudgets, chat_id: int) -> Permit:
-        permit = await ask(budgets, chat_id)
-        granted.append(permit.granted)
-        return permit
-
-    monkeypatch.setattr(SharedBudgets, "ask", counted)
+    desk.tg._api.budgets = TelegramBudgets(time.time, global_limit=30)
 
     # when
     async with sharing(real_server_url, 4, desk.bot.id) as all_of_them:
-        options = NotifierOptions(BUDGETS)
+        options = NotifierOptions(Budgets(overall=Rate.smooth(25)))
         notifiers = [desk.notifier(options, clock=Clock(), shared=each) for each in all_of_them]
         async with at_work(*notifiers):
             await desk.settled(*refs)
 
     # then
     assert [request for request in desk.tg.requests if request.status == 429] == []
-    assert sum(notifier.counts.messages for notifier in notifiers) == 80
-    assert sum(granted) == 80
+    assert sum(notifier.counts.messages for notifier in notifiers) == 50
 
 
 async def test_a_queue_server_that_is_away_stops_no_message(desk: Desk, real_server_url: str) -> None:

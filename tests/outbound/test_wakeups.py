@@ -9,8 +9,9 @@ from collections.abc import AsyncIterator, Iterable, Sequence
 import pytest
 
 import emq
-from codemojex.outbound.wakeups import NoticeIntake, Waker, announce, chat_of, notice_payload
+from codemojex.outbound.wakeups import NoticeIntake, Waker, announce, notice_payload, read_payload
 from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.outbox.priority import Priority
 from tests.emq.core.makers import load_scripts
 from tests.outbound.desk import Desk, until
 from tests.proxy import FaultProxy
@@ -21,7 +22,7 @@ from tests.servers import ServerProcess
 async def listening(conn: emq.Connector, queue: str) -> AsyncIterator[list[int]]:
     """An intake at work, and the chats it has woken so far."""
     woken: list[int] = []
-    intake = NoticeIntake(conn, queue, woken.extend)
+    intake = NoticeIntake(conn, queue, lambda chats, _: woken.extend(chats))
     run = asyncio.create_task(intake.run())
     try:
         yield woken
@@ -95,10 +96,12 @@ async def test_a_job_that_names_no_chat_goes_to_the_dead_and_its_neighbours_wake
 
 
 @pytest.mark.parametrize(
-    ("payload", "chat_id"),
+    ("payload", "wakeup"),
     [
-        (notice_payload(5_000_000_001), 5_000_000_001),
-        (b'{"v":1,"chat":-1001}', -1001),
+        (notice_payload(5_000_000_001), (5_000_000_001, Priority.REPLY)),
+        (notice_payload(5, Priority.BULK), (5, Priority.BULK)),
+        (b'{"v":1,"chat":5,"priority":[]}', (5, Priority.REPLY)),
+        (b'{"v":1,"chat":-1001}', (-1001, Priority.REPLY)),
         (b'{"v":1,"chat":true}', None),
         (b'{"v":1,"chat":"5"}', None),
         (b'{"v":1}', None),
@@ -106,8 +109,8 @@ async def test_a_job_that_names_no_chat_goes_to_the_dead_and_its_neighbours_wake
         (b"", None),
     ],
 )
-def test_a_payload_names_a_chat_or_none(payload: bytes, chat_id: int | None) -> None:
-    assert chat_of(payload) == chat_id
+def test_a_payload_names_a_chat_or_none(payload: bytes, wakeup: tuple[int, Priority] | None) -> None:
+    assert read_payload(payload) == wakeup
 
 
 async def test_a_storm_of_wake_ups_for_one_chat_wakes_another_with_the_next_claim(
@@ -123,7 +126,7 @@ async def test_a_storm_of_wake_ups_for_one_chat_wakes_another_with_the_next_clai
         claims = await lanes.claim_batch(2)
 
         # then
-        assert [chat_of(claim.payload) for claim in claims] == [5, -1_009_000_000_001]
+        assert [claim.payload for claim in claims] == [notice_payload(5), notice_payload(-1_009_000_000_001)]
 
 
 async def test_wake_ups_outside_of_lanes_that_an_earlier_version_left_wake_their_chats(

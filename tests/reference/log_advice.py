@@ -24,6 +24,7 @@ ADVICE = {
     "polling.webhook_conflict": _SHARED_TOKEN,
     "process.part_crashed": _BUG,
     "queue.shards_unknown": _QUEUE_OR_ACL,
+    "rate_limit.backoff": "Normal under load. If it repeats, set `TELEGRAM_MAX_RATE` just below `per_second`.",
     "rate_limit.local": f"{_QUEUE_OR_ACL} It does not matter with a single sending process.",
     "retention.deleted": "The event has a count per table. Raise the `*_KEPT_DAYS` settings to keep more.",
     "scoring.batch_split": "If it continues, look for the error with `codemojex queue dead cm`.",

@@ -344,7 +344,7 @@ async def test_a_chat_is_woken_even_where_its_wake_up_was_set_aside(bench: Bench
     # then
     assert [ref.chat_id for ref in bench.woken] == [notice.chat_id]
     woken: list[int] = []
-    intake = NoticeIntake(bench.conn, bench.settings.notify_queue, woken.extend)
+    intake = NoticeIntake(bench.conn, bench.settings.notify_queue, lambda chats, _: woken.extend(chats))
     running = asyncio.create_task(intake.run())
 
     async def heard() -> bool:

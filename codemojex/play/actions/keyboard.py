@@ -15,6 +15,7 @@ from codemojex.play.admission.guesses import Source
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.outbox import cards
+from codemojex.play.outbox.priority import Priority
 
 LAST_PAGE = 1_000_000
 
@@ -33,7 +34,7 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
     game, _ = ctx.game(game_id)
     player = ctx.player()
     draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
-    ctx.redraw(game)
+    ctx.redraw(game, Priority.DRAFT)
     return Composed(draft.symbols, drafts.pinned(ctx.tx, game, player.id))
 
 
@@ -51,7 +52,7 @@ def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int
     source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
     submitted = admit(ctx, game, symbols, source)
     drafts.bump(ctx.tx, draft)
-    ctx.redraw(game)
+    ctx.redraw(game, Priority.DRAFT)  # the result usually arrives first, and shows the new draft too
     return submitted
 
 

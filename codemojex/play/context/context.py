@@ -18,6 +18,7 @@ from codemojex.play.context.session import Session
 from codemojex.play.daily import daily
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players, pseudonyms
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, members, rooms
@@ -176,12 +177,12 @@ class Context:
             )
         )
 
-    def redraw(self, game: GameView) -> None:
+    def redraw(self, game: GameView, priority: Priority = Priority.REPLY) -> None:
         """Update the actor's card in place. In a group, where the card is shared, do nothing."""
         actor = self.actor
         if actor.private:
             self.announce(
-                cards.redraw(self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id)
+                cards.redraw(self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority)
             )
 
     def _may_play_in(self, room: Room) -> bool:

@@ -15,6 +15,7 @@ import redis
 import emq
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.outbound.shared_rate_limits import SharedBudgets
+from codemojex.play.outbox.priority import Priority
 from emq.connection import delivery, subscription
 from emq.connection.connector import open_connector
 from emq.errors import VersionMismatch
@@ -57,9 +58,9 @@ def migration(cluster: TestCluster, keys: Keyspace) -> Iterator[Migration]:
 
 async def declared_keys() -> set[tuple[str, tuple[str, ...]]]:
     """Each script, and the keys that its callers declare, without the base in front."""
-    recorder: Any = Recorder([0, 0])
+    recorder: Any = Recorder([0, 0, -2, 0, 0])
     budgets = SharedBudgets(recorder, 1, Budgets())
-    await budgets.ask(7)
+    await budgets.request([(7, Priority.REPLY)])
     await budgets.close()
     for _, _, reply, call in COROUTINES:
         recorder.reply = reply

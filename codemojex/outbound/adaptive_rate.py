@@ -1,0 +1,125 @@
+"""Find the bot-wide rate limit, which Telegram does not publish, from its 429 responses.
+
+There is no limit until several chats are refused within a few seconds. The limit then drops to just below the rate
+that Telegram was accepting, and grows again: slowly at first, to stay near that rate, then faster. After a minute
+without another backoff it is lifted.
+
+Nothing here does I/O. Times are monotonic seconds supplied by the caller.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import OrderedDict
+from dataclasses import dataclass, field
+
+SAFE_RATE = 25.0
+"""Messages per second. Telegram documents 30 even for bulk messages, so a backoff never goes below this."""
+RECOVERY_S = 60.0
+"""The time from the end of a flood wait until the limit is lifted."""
+
+_MARGIN = 0.9  # of the accepted rate
+# A flood is at least this many chats, and this share of the messages, refused within the window.
+_FLOOD_CHATS, _FLOOD_SHARE, _FLOOD_WINDOW_S = 3, 0.01, 5.0
+_MIN_WAIT_S, _MAX_WAIT_S = 1.0, 60.0
+_MAX_REFUSED_CHATS = 10_000
+
+
+@dataclass(slots=True)
+class Meter:
+    """Events per second, as an exponential moving average with a time constant of one second."""
+
+    _value: float = 0.0
+    _at: float = -math.inf
+
+    def read(self, now: float) -> float:
+        """Return the current rate."""
+        return self._value * math.exp(self._at - now)
+
+    def set(self, value: float, now: float) -> None:
+        """Replace the current rate."""
+        self._value, self._at = value, now
+
+    def add(self, now: float) -> None:
+        """Count one event."""
+        self.set(self.read(now) + 1, now)
+
+
+@dataclass(frozen=True, slots=True)
+class Backoff:
+    """The response to one flood. The limit follows from it and the time, so processes share nothing else.
+
+    Attributes:
+        rate: the limit when the flood wait ends, in messages per second.
+        until: when the flood wait ends.
+    """
+
+    rate: float
+    until: float
+
+    def limit(self, now: float) -> float:
+        """Return the limit in messages per second; infinity once it is lifted."""
+        elapsed_s = now - self.until
+        if elapsed_s < 0:
+            return SAFE_RATE
+        if elapsed_s >= RECOVERY_S:
+            return math.inf
+        # +12% after 20 s, +32% after 30 s, and 4.4 times the rate after a minute.
+        return self.rate * (1 + 0.004 * elapsed_s + (elapsed_s / 45) ** 4)
+
+
+@dataclass(slots=True)
+class AdaptiveRate:
+    """Tracks Telegram's responses and decides when to back off.
+
+    Attributes:
+        throughput: the messages that Telegram accepts. The caller may add those of other processes.
+        backoff: the latest backoff; at first, one that ended long ago.
+    """
+
+    throughput: Meter = field(default_factory=Meter)
+    backoff: Backoff = Backoff(SAFE_RATE, -math.inf)
+    _recent: OrderedDict[int, tuple[float, float]] = field(default_factory=OrderedDict)  # chat: time, wait
+    _still_refused: OrderedDict[int, None] = field(default_factory=OrderedDict)
+
+    def limit(self, now: float) -> float:
+        """Return the limit in messages per second; infinity if there is none."""
+        return self.backoff.limit(now)
+
+    def accepted(self, chat_id: int, now: float) -> None:
+        """Record that Telegram accepted a message."""
+        self.throughput.add(now)
+        self._still_refused.pop(chat_id, None)
+
+    def refused(self, chat_id: int, wait_s: float, now: float) -> bool:
+        """Record a 429 response with its ``retry_after``, and return whether it caused a backoff."""
+        # A chat that is refused twice in a row has a limit of its own. A refusal during the wait is no news either.
+        if not self._is_first_refusal(chat_id) or now < self.backoff.until:
+            return False
+        self._recent.pop(chat_id, None)
+        self._recent[chat_id] = now, wait_s
+        while next(iter(self._recent.values()))[0] < now - _FLOOD_WINDOW_S:
+            self._recent.popitem(last=False)
+        accepted = min(self.throughput.read(now), self.limit(now))
+        if len(self._recent) < max(_FLOOD_CHATS, _FLOOD_SHARE * accepted * _FLOOD_WINDOW_S):
+            return False
+        # Longer waits may be those of single chats.
+        shortest_s = min(wait for _, wait in self._recent.values())
+        until = now + min(max(shortest_s, _MIN_WAIT_S), _MAX_WAIT_S)
+        self.adopt(Backoff(max(SAFE_RATE, _MARGIN * accepted), until))
+        return True
+
+    def adopt(self, backoff: Backoff) -> None:
+        """Follow a backoff, such as another process's, unless a later one is known."""
+        if backoff.until > self.backoff.until:
+            self.backoff = backoff
+            for chat_id in [id for id, (at, _) in self._recent.items() if at < backoff.until]:
+                del self._recent[chat_id]
+
+    def _is_first_refusal(self, chat_id: int) -> bool:
+        if chat_id in self._still_refused:
+            return False
+        self._still_refused[chat_id] = None
+        if len(self._still_refused) > _MAX_REFUSED_CHATS:
+            self._still_refused.popitem(last=False)
+        return True

@@ -1,0 +1,107 @@
+"""Connect this process's bot-wide budget to Telegram's responses and to the other processes."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+
+import structlog
+
+from codemojex.background.batcher import Batcher
+from codemojex.outbound.adaptive_rate import RECOVERY_S, Backoff, Meter
+from codemojex.outbound.bot_budget import BotBudget
+from codemojex.outbound.messages import Delayed
+from codemojex.outbound.shared_rate_limits import Permit, SharedBudgets
+from codemojex.play.outbox.priority import Priority
+from codemojex.store.clock import Clock
+
+log = structlog.get_logger(__name__)
+
+_PERMITS_AT_ONCE = 100
+# Replies are claimed this far ahead of their permits, so that no permit goes unused while the database works.
+# Other messages are not, and so they yield to the replies of every process.
+_REPLY_LEAD_S = 0.3
+
+
+class Throttle:
+    """Grants permits to claimed messages, and backs off together with the other processes.
+
+    Args:
+        shared: the limits of all processes with this bot's token, or None if this is the only one.
+
+    Attributes:
+        backoffs: how many backoffs this process has started.
+    """
+
+    def __init__(self, budget: BotBudget, clock: Clock, shared: SharedBudgets | None) -> None:
+        self.backoffs = 0
+        self._budget, self._adaptive = budget, budget.adaptive
+        self._clock = clock
+        self._shared = shared
+        self._unreported = Meter()
+        self._requests: Batcher[tuple[int, Priority], Permit] = Batcher(self._request_all, _PERMITS_AT_ONCE)
+
+    def rate(self) -> float:
+        """Return the messages per second that Telegram currently accepts, from all processes."""
+        return self._adaptive.throughput.read(self._clock.monotonic())
+
+    def limit(self) -> float | None:
+        """Return the current bot-wide limit in messages per second, or None if there is none."""
+        limit = self._budget.limit(self._clock.monotonic())
+        return None if limit is None else limit.per_second
+
+    async def permit(self, chat_id: int, priority: Priority) -> Delayed | None:
+        """Wait until a claimed message may be sent. Return `Delayed` if it must be released instead."""
+        permit = Permit() if self._shared is None else await self._requests.ask((chat_id, priority))
+        now = self._clock.monotonic()
+        if not permit.granted and not permit.bot_wide:
+            return Delayed(permit.wait_s)
+        if permit.wait_s:
+            lead_s = _REPLY_LEAD_S if priority is Priority.REPLY else 0.0
+            self._budget.defer(priority, now + permit.wait_s - lead_s)
+        if not permit.granted or (priority is Priority.BULK and now < self._adaptive.backoff.until):
+            return Delayed(0.0)  # the budget now holds back its whole priority
+        if permit.wait_s:
+            await self._clock.wait(asyncio.Event(), permit.wait_s)
+        return None
+
+    def accepted(self, chat_id: int) -> None:
+        """Record that Telegram accepted a message."""
+        now = self._clock.monotonic()
+        self._adaptive.accepted(chat_id, now)
+        self._unreported.add(now)
+
+    def refused(self, chat_id: int, wait_s: float) -> None:
+        """Record a 429 response to a message, and back off if it is part of a flood."""
+        now = self._clock.monotonic()
+        if not self._adaptive.refused(chat_id, wait_s, now):
+            return
+        self.backoffs += 1
+        backoff = self._adaptive.backoff
+        log.info(
+            "Telegram is rate limiting several chats; slowing down",
+            event_key="rate_limit.backoff",
+            per_second=round(backoff.rate),
+            wait_s=round(backoff.until - now),
+        )
+        if self._shared is not None:
+            self._shared.back_off(backoff.rate, backoff.until + RECOVERY_S - now)
+
+    async def close(self) -> None:
+        """Finish the calls to the queue server."""
+        await self._requests.close()
+        if self._shared is not None:
+            await self._shared.close()
+
+    async def _request_all(self, messages: Sequence[tuple[int, Priority]]) -> Sequence[Permit]:
+        assert self._shared is not None  # noqa: S101  checked by the caller
+        now = self._clock.monotonic()
+        accepted, self._unreported = self._unreported.read(now), Meter()
+        grant = await self._shared.request(messages, self._budget.limit(now), accepted)
+        if grant is None:
+            return [Permit()] * len(messages)
+        now = self._clock.monotonic()
+        self._adaptive.throughput.set(grant.throughput + self._unreported.read(now), now)
+        if grant.lifted_in_s > 0:
+            self._adaptive.adopt(Backoff(grant.backoff_rate, now + grant.lifted_in_s - RECOVERY_S))
+        return grant.permits
