@@ -40,6 +40,10 @@ class NotTelegram(NetworkError):
     """Somebody else answered in Telegram's place, like a proxy; nobody knows what Telegram did."""
 
 
+class GatewayError(NotTelegram):
+    """A 5xx response from a gateway, which may have passed the request on to Telegram."""
+
+
 _KEPT_S = 5.0  # idle connections; see `outbound.notifier`
 _JSON = {"Content-Type": "application/json"}
 
@@ -144,7 +148,8 @@ class Calls(BaseRequest):
         except (ValueError, RecursionError):
             found.said = {}
         if not _is_of_telegram(status, found.said):
-            raise NotTelegram(f"HTTP {status} from {self._route(url)} is not a Bot API response")
+            kind = GatewayError if status >= 500 else NotTelegram
+            raise kind(f"HTTP {status} from {self._route(url)} is not a Bot API response")
         return status, found
 
     def _route(self, url: str) -> str:

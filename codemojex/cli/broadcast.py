@@ -71,12 +71,16 @@ def _show_progress(as_json: bool) -> None:
     if last is None:
         raise BadSettings("There has been no broadcast; start one with `codemojex broadcast TEXT`.")
     state = f"{last.left:,} remaining" if last.ended_at is None else f"ended {format_minute(last.ended_at)}"
-    message = f"Broadcast started {format_minute(last.asked_at)}: {last.told:,} queued, {state}."
+    counts = f"{last.queued:,} queued ({last.sent:,} sent, {last.failed:,} failed, {last.pending:,} pending)"
+    message = f"Broadcast started {format_minute(last.asked_at)}: {counts}, {state}."
     show_result(
         as_json,
         message,
         started_at=last.asked_at,
-        queued=last.told,
+        queued=last.queued,
+        sent=last.sent,
+        failed=last.failed,
+        pending=last.pending,
         remaining=last.left,
         ended_at=last.ended_at,
     )

@@ -137,15 +137,22 @@ class Delayed:
 
 @dataclass(frozen=True, slots=True)
 class Unknown:
-    """Nobody can tell whether Telegram has it.
+    """Telegram may or may not have it.
 
     Attributes:
-        silent: nothing was answered at all; else somebody answered who is not Telegram.
+        silent: there was no response at all.
         reason: for the log.
+        server_error: the response was a 5xx error, which can follow a delivery.
     """
 
     silent: bool
     reason: str
+    server_error: bool = False
+
+    @property
+    def counts_as_send(self) -> bool:
+        """False if the response came from something like a captive portal, which passes nothing on."""
+        return self.silent or self.server_error
 
 
 @dataclass(frozen=True, slots=True)

@@ -176,6 +176,7 @@ class Notifier:
         self._reactions = Reactions(bot, options.send_limit_s, self._flooded)
         self._shared = shared
         self._turns: set[asyncio.Task[None]] = set()
+        self._trial: asyncio.Task[None] | None = None  # the turn that tests whether an outage is over
         self._stir, self._stopping = asyncio.Event(), asyncio.Event()
         self._refill_at = float("-inf")
         self._seen_to: int | None = None
@@ -264,19 +265,20 @@ class Notifier:
 
     def _start_turns(self) -> None:
         now = self._clock.monotonic()
-        while len(self._turns) < self._room(now):
+        while self._has_room(now):
             chat_id = self._schedule.next(now)
             if chat_id is None:
                 return
             turn = asyncio.create_task(self._turn(chat_id), name=f"notices: chat {chat_id}")
             self._turns.add(turn)
             turn.add_done_callback(self._turned)
+            self._trial = turn if self._telegram.on or self._database.on else None
 
-    def _room(self, now: float) -> int:
-        """How many turns there may be: none in an outage, then one to try whether it is over, else all."""
-        if now < self._out_until():
-            return 0
-        return 1 if self._telegram.on or self._database.on else self._options.parallel
+    def _has_room(self, now: float) -> bool:
+        """Return whether a turn may start. None does during an outage; then one at a time tests for its end."""
+        if now < self._out_until() or len(self._turns) >= self._options.parallel:
+            return False
+        return not (self._telegram.on or self._database.on) or self._trial not in self._turns
 
     def _out_until(self) -> float:
         return max(self._telegram.over_at, self._database.over_at)
@@ -285,7 +287,7 @@ class Notifier:
         """Seconds until there is something to do without being stirred."""
         now, at = self._clock.monotonic(), self._refill_at
         next_at = self._schedule.next_at()
-        if next_at is not None and (now < self._out_until() or len(self._turns) < self._room(now)):
+        if next_at is not None and (now < self._out_until() or self._has_room(now)):
             at = min(at, max(next_at, self._out_until()))
         return max(0.0, at - now)
 

@@ -14,24 +14,25 @@ class NotifierOptions:
     """How a notifier behaves.
 
     Attributes:
-        budgets: how fast it may write.
-        parallel: turns at once.
-        held: ids of chats in memory at most.
-        send_limit_s: one send, from connecting to the answer; past it the answer counts as lost.
-        abandoned_s: age at which a send without an outcome belongs to nobody any more; well above
-            ``send_limit_s``, because the clocks of two machines differ.
+        budgets: the rate limits.
+        parallel: the maximum number of turns at once.
+        held: the maximum number of chat ids in memory.
+        send_limit_s: the timeout of one send, from connecting to the response. It is well above the 8 s for which
+            Telegram may hold a message to wait out a flood wait.
+        abandoned_s: the age at which a claim without an outcome expires. The difference from ``send_limit_s`` is the
+            time in which a claimed message must be sent.
         refill_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
-        grace_s: on `stop`, how long messages in flight may take.
+        grace_s: how long messages in flight may take after `stop`. It also covers a held message.
         dice: 0 to 1, for pauses after failures.
-        tz: DAILY_TZ, by which the seasons of a game count that ends because its group moved.
+        tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
     """
 
     budgets: Budgets = field(default_factory=Budgets)
     parallel: int = 512
     held: int = 10_000
-    send_limit_s: float = 8.0
-    abandoned_s: float = 15.0
+    send_limit_s: float = 20.0
+    abandoned_s: float = 27.0
     refill_s: float = 5.0
-    grace_s: float = 5.0
+    grace_s: float = 8.5
     dice: Callable[[], float] = random.random
     tz: str = "UTC"

@@ -223,7 +223,7 @@ def _not_sent(tx: Connection, message: Outgoing, outcome: NotArrived, now: datet
     match outcome:
         case Unsent() | Expired() | Delayed():
             _give_back(tx, message)
-        case Unknown(silent=True) if message.attempt >= outbox.MOST_SENDS:
+        case Unknown(counts_as_send=True) if message.attempt >= outbox.MOST_SENDS:
             outbox.sent(tx, message.ids, None, now, outbox.ANSWER_LOST)
         case Unknown():
             # Who answers in Telegram's place has hardly passed it on: that uses up no repeat.

@@ -1,9 +1,8 @@
 """Send one message, and record what Telegram's response means for its notices.
 
 Responses are classified into a few kinds. `Unknown` means that the message may have been accepted, so it may be resent
-only once. Every error is `Unknown` unless the connection was refused or never established, or Telegram itself returned
-the error. After an `Unknown`, the next sender first checks that Telegram is reachable, so that the one retry is not
-wasted on a dead connection.
+only once. Every error is `Unknown` unless no connection was established or Telegram refused the request with a 4xx
+status. After an `Unknown`, the sender probes Telegram until it answers, so that the one retry is not wasted.
 
 Texts use python-telegram-bot's requests and errors, but not its objects. Building a `Message` costs more than the
 request, and only its id is needed.
@@ -31,7 +30,6 @@ from telegram.error import (
     NetworkError,
     RetryAfter,
     TelegramError,
-    TimedOut,
 )
 from telegram.request import RequestData
 
@@ -57,7 +55,7 @@ from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
-from codemojex.telegram_http import NO_CONNECTION, NotTelegram, trouble, wait_s
+from codemojex.telegram_http import NO_CONNECTION, GatewayError, NotTelegram, trouble, wait_s
 from codemojex.texts.markup import Html, plain
 from emq import parse
 
@@ -153,8 +151,8 @@ def _around(message: Outgoing, limit_s: float, *, markup: bool) -> dict[str, Any
 
 
 def _waits(limit_s: float) -> dict[str, Any]:
-    # A connection that is not established in half the time is known not to have carried anything.
-    early, late = limit_s / 2, limit_s
+    # A connection that is not established in a quarter of the time is known not to have carried anything.
+    early, late = limit_s / 4, limit_s
     return {"connect_timeout": early, "pool_timeout": early, "read_timeout": late, "write_timeout": late}
 
 
@@ -251,7 +249,10 @@ async def _deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads
             else:
                 return _refused(error, message)
         except TelegramError as error:
-            return _understood(error)
+            outcome = _understood(error)
+            if isinstance(outcome, Unknown) and outcome.server_error and message.edits is not None:
+                return Unsent(None, unreachable=False, reason=outcome.reason)  # repeating an edit is harmless
+            return outcome
 
 
 def _goes_elsewhere(message: Outgoing) -> bool:
@@ -279,32 +280,28 @@ def _understood(error: TelegramError) -> NotArrived:
         return Unsent(wait_s(error), unreachable=False, reason="flood wait")
     if isinstance(error.__cause__, NO_CONNECTION):
         return Unsent(None, unreachable=True, reason=trouble(error))
-    if _answered(error):
+    if isinstance(error, Conflict):
         return Unsent(None, unreachable=False, reason=error.message[:200])
+    if _is_server_error(error):
+        return Unknown(silent=False, reason=trouble(error), server_error=True)
     return Unknown(silent=not isinstance(error, NotTelegram), reason=trouble(error))
 
 
-def _answered(error: TelegramError) -> bool:
-    """True when Telegram itself said that it did not do it: a status of 409 or 5xx."""
-    if isinstance(error, TimedOut | NotTelegram) or not isinstance(error, NetworkError | Conflict):
-        return False
-    # python-telegram-bot gives the same class to a broken connection; that one has a cause.
-    return error.__cause__ is None
+def _is_server_error(error: TelegramError) -> bool:
+    """Return whether the response had a 5xx status."""
+    # python-telegram-bot raises the same class for a broken connection, but that error has a cause.
+    return isinstance(error, GatewayError) or (type(error) is NetworkError and error.__cause__ is None)
 
 
-# To nobody, without words: Telegram refuses it, and nobody sees it.
-_QUESTION = Outgoing(0, 0, (), 1, datetime.min, Html(""))
-
-
-async def unheard(bot: Bot, limit_s: float) -> Unsent | None:
-    """Ask Telegram whether it hears who sends messages: None when it does, else what a message would have come to.
+async def probe(bot: Bot, limit_s: float, chat_id: int = 0) -> str | None:
+    """Send an empty message, which Telegram rejects. Return None if it does, or else the reason for the failure.
 
     Raises:
         TokenRefused: 401 or 404.
     """
-    match await deliver(bot, _QUESTION, limit_s):
+    match await deliver(bot, Outgoing(chat_id, 0, (), 1, datetime.min, Html("")), limit_s):
         case Unknown(reason=reason) | Unsent(unreachable=True, reason=reason):
-            return Unsent(None, unreachable=True, reason=reason)
+            return reason
     return None
 
 
@@ -328,7 +325,7 @@ class TurnResult:
 
 
 class Sender:
-    """Takes turns; between them it keeps only which pictures Telegram has.
+    """Claims, sends and settles one message at a time for any chat.
 
     Attributes:
         sending: from handing a message to Telegram to its answer.
@@ -354,6 +351,7 @@ class Sender:
         self._clock = clock
         self._send_limit_s = send_limit_s
         self._uploads = Uploads()
+        self._failing: set[int] = set()  # chats whose last send got a server error
 
     async def send_next(self, chat_id: int, priority: Priority) -> TurnResult:
         """Send a chat's next message of at least this priority, if it has one and Telegram is reachable.
@@ -362,12 +360,9 @@ class Sender:
             StoreDown: nothing was taken and nothing sent.
             TokenRefused: nothing was sent, and the message is given back.
         """
-        if self._telegram.on:
-            # Before anything is marked: who dies while Telegram is silent leaves no message in doubt.
-            silence = await unheard(self._bot, self._send_limit_s)
-            if silence is not None:
-                return TurnResult(None, silence, more=True, wait_s=None)
-            self._telegram.answered()
+        # Before the claim, so that a crash during an outage leaves no message in doubt.
+        if (failure := await self._probe(chat_id)) is not None:
+            return TurnResult(None, failure, more=True, wait_s=None)
         taken = await self._outbox.claim(chat_id, priority)
         message = taken.message
         if message is None:
@@ -377,8 +372,22 @@ class Sender:
         except TokenRefused:
             await self._settle(message, Unsent(None, unreachable=False, reason="token refused"))
             raise
+        if isinstance(outcome, Unknown) and outcome.server_error:
+            self._failing.add(chat_id)
         await self._settle(message, outcome)
         return TurnResult(message, outcome, taken.more, taken.wait_s, taken.deferred)
+
+    async def _probe(self, chat_id: int) -> Unsent | None:
+        """After a failure, check that Telegram answers again: at all, and then for this chat."""
+        if self._telegram.on:
+            if (reason := await probe(self._bot, self._send_limit_s)) is not None:
+                return Unsent(None, unreachable=True, reason=reason)
+            self._telegram.answered()
+        if chat_id in self._failing:
+            if (reason := await probe(self._bot, self._send_limit_s, chat_id)) is not None:
+                return Unsent(None, unreachable=False, reason=reason)
+            self._failing.remove(chat_id)
+        return None
 
     async def _deliver(self, message: Outgoing, priority: Priority, send_by: float) -> Outcome:
         # Requested after the claim, so that processes with the same backlog waste no permits.

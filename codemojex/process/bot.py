@@ -49,6 +49,9 @@ log = structlog.get_logger(__name__)
 # What trying again does not cure.
 FATAL = (InvalidToken,)
 
+# Enough for a message that Telegram holds for 8 s. Cancelling it would cause a duplicate after the restart.
+NOTIFIER_GRACE_S = 8.7
+
 _FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 15.0
 
 
@@ -111,7 +114,7 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     app.watched.outbound = OutboundParts(notifier, wakeups)
     return [
         Part("notice intake", wakeups.run, wakeups.stop),
-        Part("notifier", notifier.run, notifier.stop),
+        Part("notifier", notifier.run, notifier.stop, NOTIFIER_GRACE_S),
     ]
 
 

@@ -25,11 +25,13 @@ class Part:
         name: how the log calls it.
         run: returns when `stop` was called; whatever it raises is a failure.
         stop: asks `run` to return; returns at once.
+        grace_s: how long after the start of the shutdown it may still run, if longer than the supervisor's grace.
     """
 
     name: str
     run: Callable[[], Awaitable[None]]
     stop: Callable[[], None]
+    grace_s: float = 0.0
 
 
 class Supervisor:
@@ -80,9 +82,10 @@ class Supervisor:
 
     async def _wind_down(self, tasks: dict[str, asyncio.Task[None]]) -> None:
         """Stop the parts one after the other: what feeds a part ends before the part does."""
-        deadline = asyncio.get_running_loop().time() + self._grace_s
+        began = asyncio.get_running_loop().time()
         for part in self._parts:
             part.stop()
+            deadline = began + max(self._grace_s, part.grace_s)
             left = max(0.1, deadline - asyncio.get_running_loop().time())
             done, _ = await asyncio.wait([tasks[part.name]], timeout=left)
             if not done:

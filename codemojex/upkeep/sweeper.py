@@ -23,7 +23,7 @@ from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
 from codemojex.play.lifecycle import migration, schedules, settlement
 from codemojex.play.lifecycle.schedules import Opening, Scheduled
-from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
 from codemojex.play.upkeep import broadcasts, sweep
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
@@ -37,8 +37,6 @@ log = structlog.get_logger(__name__)
 
 _BATCH = 1_000
 _SELDOM = timedelta(minutes=10)
-_REMINDED = 20
-_REACHED = 50
 # What the next round cures.
 _PASSING = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
 
@@ -197,20 +195,17 @@ class Sweeper:
         self._announce(refs)
 
     async def _remind(self, now: datetime) -> None:
-        """Remind some people of today's puzzle.
-
-        Thousands may have chosen the same hour: a few on each beat leave Telegram's budget to results.
-        """
+        """Queue a batch of the reminders that are due. Thousands of players may have chosen the same hour."""
         if not await self._store.read(lambda tx: reminders.any_due(tx, now)):
             return
-        few = partial(reminders.remind, mint=mint, now=now, tz=self._pace.tz, limit=_REMINDED)
+        few = partial(reminders.remind, mint=mint, now=now, tz=self._pace.tz, limit=MAX_PENDING_BULK)
         self._announce(await self._store.transact(few))
 
     async def _broadcast(self, now: datetime) -> None:
-        """Tell some more people what an operator has to say to everybody, as long as few wait for something else."""
+        """Queue the next batch of the running broadcast."""
         if not await self._store.read(broadcasts.is_due):
             return
-        self._announce(await self._store.transact(lambda tx: broadcasts.tell_some(tx, mint, now, _REACHED)))
+        self._announce(await self._store.transact(lambda tx: broadcasts.queue_batch(tx, mint, now)))
 
     async def _forget(self, now: datetime) -> None:
         """Drop what was said to strangers."""

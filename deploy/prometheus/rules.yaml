@@ -137,16 +137,16 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: More than 20% of sends time out or fail to connect
+          summary: More than 20% of sends time out, fail to connect or get a server error
           description: "If this continues, check the network connection to Telegram."
       - alert: FloodWaits
-        expr: sum(rate(codemojex_flood_waits_total[10m])) > 0.1
+        expr: sum(rate(codemojex_flood_waits_total[10m])) > 0.1 + 0.02 * sum(rate(codemojex_messages_total[10m]))
         for: 2m
         labels:
           severity: ticket
         annotations:
-          summary: Telegram is rate limiting the bot
-          description: "Check that no other program sends messages with this token, and that all bots use the same queue server."
+          summary: Telegram refuses more than 2% of sends with 429
+          description: "Check that no other program uses this token and that all bots use the same queue server. Then set TELEGRAM_MAX_RATE below `codemojex_send_rate`."
       - alert: UpdatesSetAside
         expr: sum(increase(codemojex_updates_total{outcome="poison"}[15m])) > 0
         for: 0m

@@ -28,4 +28,21 @@ async def test_a_broadcast_reaches_everybody_once_who_wants_news(game):
     assert [sum("📣" in text for text in each.chat.texts) for each in (ada, bo, cy)] == [1, 1, 0]
     assert "<ru>" in bo.last
     last = await game.app.store.read(broadcasts.latest)
-    assert (last.told, last.left, last.ended_at is None) == (2, 0, False)
+    assert (last.queued, last.sent, last.left, last.ended_at is None) == (2, 2, 0, False)
+
+
+async def test_a_broadcast_skips_players_known_only_from_groups_and_counts_failures(game):
+    ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
+    group = await game.group("Fruit", "Ada", "Bo", "Cy")
+    await group["Cy"].says("/new")
+    for each in (ada, bo):
+        await each.says("/start")
+    game.telegram.fail_next("sendMessage", bo.id, 403)
+    store, words = game.app.store, dict.fromkeys(("en", "ru"), "News")
+
+    await store.transact(lambda tx: broadcasts.begin(tx, words, game.clock()))
+    await game.sweep()
+
+    last = await store.read(broadcasts.latest)
+    assert (last.queued, last.sent, last.failed, last.pending) == (2, 1, 1, 0)
+    assert not [request for request in game.telegram.requests if request.chat_id == cy.id]

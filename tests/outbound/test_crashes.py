@@ -8,12 +8,15 @@ from collections.abc import Sequence
 
 import pytest
 
+from codemojex.outbound.bot_budget import BotBudget
 from codemojex.outbound.messages import Expired
 from codemojex.outbound.next_message import ChatSelection, MessageGroup
 from codemojex.outbound.outage import Outage
 from codemojex.outbound.outbox import ClaimedMessage
 from codemojex.outbound.send import Sender, deliver
+from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.outbox import ANSWER_LOST
+from codemojex.play.outbox.priority import Priority
 from codemojex.store.engine import open_store
 from tests.outbound.desk import OPTIONS, Desk, at_work, until
 
@@ -108,18 +111,19 @@ async def test_a_process_that_stood_still_does_not_send_what_another_may_be_send
     slow = desk.ledger()
     really = slow.claim
 
-    async def take_and_stand_still(chat_id: int):  # type: ignore[no-untyped-def]
-        taken = await really(chat_id)
+    async def take_and_stand_still(chat_id: int, priority: Priority):  # type: ignore[no-untyped-def]
+        taken = await really(chat_id, priority)
         desk.clock.advance(OPTIONS.abandoned_s)
         return taken
 
     slow.claim = take_and_stand_still  # type: ignore[method-assign]
+    throttle = Throttle(BotBudget(OPTIONS.budgets), desk.clock, None)
     teller = Sender(
-        desk.bot, slow, Outage("Telegram"), Outage("the database"), desk.clock, OPTIONS.send_limit_s
+        desk.bot, slow, Outage("Telegram"), Outage("the database"), desk.clock, OPTIONS.send_limit_s, throttle
     )
 
     # when
-    told = await teller.send_next(ada.id)
+    told = await teller.send_next(ada.id, Priority.REPLY)
 
     # then
     assert isinstance(told.outcome, Expired)
@@ -138,8 +142,8 @@ async def test_a_process_that_is_slow_again_and_again_makes_no_chat_wait_for_it(
     notifier = desk.notifier()
     really, slow = notifier._outbox.claim, list(range(8))
 
-    async def take(chat_id: int) -> ClaimedMessage:
-        taken = await really(chat_id)
+    async def take(chat_id: int, priority: Priority) -> ClaimedMessage:
+        taken = await really(chat_id, priority)
         if slow:
             slow.pop()
             desk.clock.advance(OPTIONS.abandoned_s)

@@ -38,13 +38,13 @@ def test_a_group_never_sees_more_than_twenty_messages_in_a_minute() -> None:
     assert most_within(times, 60.0) <= 20
 
 
-def test_all_chats_together_stay_within_thirty_messages_a_second() -> None:
+def test_bulk_messages_stay_under_25_a_second() -> None:
     # given / when
     times = greedy(Pace(Budgets().bulk), 0.0, 300)
 
     # then
-    assert most_within(times, 1.0) <= 30
-    assert times[-1] < 300 / 24
+    assert most_within(times, 1.0) < 25
+    assert times[-1] < 300 / 19
 
 
 def test_silence_is_saved_up_only_to_the_burst() -> None:

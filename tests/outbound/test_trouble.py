@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+from dataclasses import replace
 
 import pytest
 from sqlalchemy import Connection, select, update
 from sqlalchemy.util import await_
 from structlog.testing import capture_logs
 
+from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S
 from codemojex.outbound import outbox
 from codemojex.outbound.next_message import UNREADABLE
 from codemojex.outbound.notifier import REPEAT_AFTER_S
@@ -19,6 +21,8 @@ from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players
 from codemojex.play.upkeep import sweep
+from codemojex.process.bot import NOTIFIER_GRACE_S
+from codemojex.process.run import _LAST_MOMENT_S
 from codemojex.store import postgres, schema
 from tests.log_events import events
 from tests.outbound.desk import OPTIONS, Desk, make_bot, until
@@ -89,27 +93,63 @@ async def _unreachable(desk: Desk, player_id: int) -> bool:
     return (await desk.looking.read(one)).unreachable_at is not None
 
 
-async def test_a_server_error_backs_its_chat_off_longer_each_time_and_no_other(desk: Desk) -> None:
-    # given
-    ada, bo = await desk.person("Ada"), await desk.person("Bo")
-    desk.tg.fail_next("sendMessage", ada.id, 502, times=3)
-    late = await desk.tell(ada.id, "hello Ada")
+@pytest.mark.parametrize("chat_only", [True, False], ids=["one chat", "all chats"])
+@pytest.mark.parametrize("gateway", [False, True], ids=["Bot API", "gateway"])
+async def test_a_message_outlasts_server_errors_and_arrives_once(
+    desk: Desk, chat_only: bool, gateway: bool
+) -> None:
+    ada = await desk.person()
+    where = "sendMessage", ada.id if chat_only else None
+    if gateway:
+        desk.tg.intercept(PAGE, *where, status=502, times=4)
+    else:
+        desk.tg.fail_next(*where, 502, times=4)
+    ref = await desk.tell(ada.id, "hello")
 
     async with desk.running() as notifier:
-        for n, wait_s in enumerate((1.0, 2.0, 4.0), 1):
-            # when
-            await until(lambda n=n: notifier.counts.unsent == n)  # type: ignore[misc]
-            desk.clock.advance(wait_s - 0.1)
-            prompt = await desk.tell(bo.id, f"hello Bo after {wait_s}")
-            notifier.wake([bo.id])
-            await desk.settled(prompt)
+        for failures in range(1, 5):
+            await until(lambda n=failures: notifier.counts.unknown + notifier.counts.unsent == n)  # type: ignore[misc]
+            desk.clock.advance(60.0)
+        await desk.settled(ref)
 
-            # then
-            assert desk.tries(ada.id) == n
-            desk.clock.advance(0.2)
-        await desk.settled(late)
-        assert desk.sent_to(ada.id) == ["hello Ada"]
-        assert (await desk.row(late)).sends == 1
+    assert desk.sent_to(ada.id) == ["hello"]
+    assert (await desk.row(ref)).failure is None
+
+
+async def test_a_message_that_is_delivered_but_answered_504_is_repeated_once(desk: Desk) -> None:
+    ada = await desk.person()
+    desk.tg.fail_after_delivery("sendMessage", ada.id, status=504, times=5)
+    ref = await desk.tell(ada.id, "hello")
+
+    async def settled() -> bool:
+        desk.clock.advance(0.0 if notifier.in_flight() else 60.0)
+        return not await desk.waiting(ada.id)
+
+    async with desk.running() as notifier:
+        await until(settled)
+
+    assert [event.text for event in ada.inbox] == ["hello", "hello"]
+    assert (await desk.row(ref)).sent_at is not None
+
+
+async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(desk: Desk) -> None:
+    ada, bo, cy = [await desk.person(name) for name in ("Ada", "Bo", "Cy")]
+    desk.tg.hang("sendMessage", cy.id)
+    desk.tg.fail_next("sendMessage", ada.id, 502)
+    await desk.tell_all([(ada.id, "hello"), (cy.id, "hello")])
+
+    async with desk.running(replace(OPTIONS, grace_s=0.0, send_limit_s=600.0, abandoned_s=900.0)) as notifier:
+        await until(lambda: notifier.counts.unknown == 1)
+        ref = await desk.tell(bo.id, "hello")
+        notifier.wake([bo.id])
+        await desk.settled(ref)
+        assert await desk.waiting_in_flight(cy.id)
+
+
+def test_timeouts_outlast_a_send_that_telegram_holds() -> None:
+    options = NotifierOptions()
+    assert 2 * LONGEST_HOLD_S <= options.send_limit_s <= options.abandoned_s - 5
+    assert LONGEST_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _LAST_MOMENT_S < 10
 
 
 async def test_markup_telegram_cannot_parse_goes_once_as_plain_text(desk: Desk) -> None:

@@ -20,6 +20,7 @@ from codemojex.play.daily import daily
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.cards import CardKind
 from codemojex.play.outbox.outbox import Mint, NoticeRef
+from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import Room
 from codemojex.store.schema import cards as cards_
@@ -45,7 +46,7 @@ def publish(
     post = cards.post_card(tx, game.id, room.chat_id, room.thread_id)
     if post.message_id is not None:
         return []
-    shown = cards.refresh(tx, mint, now, post.id)
+    shown = cards.refresh(tx, mint, now, post.id, Priority.BULK)
     return [] if shown is None else [shown]
 
 

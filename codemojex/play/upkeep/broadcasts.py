@@ -6,98 +6,108 @@ A batch of notices and the broadcast's progress are written in one transaction, 
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
-from sqlalchemy import Connection, bindparam, func, select, update
+from sqlalchemy import Connection, bindparam, exists, func, select, update
 
-from codemojex.play.daily.reminders import is_busy
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
+from codemojex.play.outbox.outbox import WAITS, Draft, Mint, NoticeRef
+from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.languages import language_for
-from codemojex.store.schema import AnyRow, broadcasts, players
+from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.schema import AnyRow, broadcasts, notices, players, rooms, updates
 
 SETTING = "news"
-"""With which somebody wants no more of them."""
+"""The setting with which a player opts out."""
 _EVERYBODY = 1 << 40
 
 
 @dataclass(frozen=True, slots=True)
 class Broadcast:
-    """How far a broadcast is.
+    """The progress of a broadcast.
 
     Attributes:
-        told: people whose message is written; the notifier sends it.
-        left: people who are still to be looked at.
-        ended_at: None while it goes on.
+        queued: messages written to the outbox so far. Each is sent, failed or pending.
+        failed: messages that were dropped, mostly because the player has blocked the bot.
+        pending: messages that are still in the outbox.
+        left: recipients whose message is not queued yet.
+        ended_at: when the last message was queued or the broadcast was cancelled.
     """
 
     id: int
     asked_at: datetime
-    told: int
+    queued: int
+    failed: int
+    pending: int
     left: int
     ended_at: datetime | None
 
+    @property
+    def sent(self) -> int:
+        """Messages that Telegram has accepted."""
+        return self.queued - self.failed - self.pending
+
 
 def begin(tx: Connection, words: Mapping[str, str], now: datetime) -> bool:
-    """Have everybody told, from the next beat on; False while another broadcast goes on.
+    """Start a broadcast at the next sweep. Return False if another one is running.
 
     Args:
-        words: as Telegram's HTML, in each language that is spoken here.
+        words: the message in each supported language, as Telegram HTML.
     """
     if is_going_on(tx):
         return False
-    tx.execute(broadcasts.insert().values(words=json.dumps(words, ensure_ascii=False), asked_at=now))
+    tx.execute(
+        broadcasts.insert().values(words=json.dumps(words, ensure_ascii=False), asked_at=now, failed=0)
+    )
     return True
 
 
 def stop(tx: Connection, now: datetime) -> bool:
-    """Tell nobody else; False when nothing went on. What is written already still goes out."""
+    """Cancel the running broadcast, or return False if there is none. Queued messages are still sent."""
     return bool(tx.execute(update(broadcasts).where(_GOES_ON).values(ended_at=now)).rowcount)
 
 
 def is_going_on(tx: Connection) -> bool:
-    """Whether somebody is still to be told."""
+    """Return whether a broadcast has messages left to queue."""
     return tx.execute(select(broadcasts.c.id).where(_GOES_ON).limit(1)).first() is not None
 
 
 def is_due(tx: Connection) -> bool:
-    """Whether somebody is to be told now: nothing more urgent is."""
-    return is_going_on(tx) and not is_busy(tx)
+    """Return whether a broadcast is running and the outbox has room for more of it."""
+    return is_going_on(tx) and outbox.bulk_room(tx) > 0
 
 
 def latest(tx: Connection) -> Broadcast | None:
-    """How far the last broadcast is; None where there never was one."""
-    row = tx.execute(select(broadcasts).order_by(broadcasts.c.id.desc()).limit(1)).one_or_none()
+    """Return the progress of the last broadcast, if there has been one."""
+    pending = select(func.count()).where(WAITS, notices.c.broadcast_id == broadcasts.c.id).scalar_subquery()
+    last = select(broadcasts, pending.label("pending")).order_by(broadcasts.c.id.desc()).limit(1)
+    row = tx.execute(last).one_or_none()
     if row is None:
         return None
-    behind = select(func.count()).where(players.c.id > row.after)
-    left = tx.execute(behind).scalar_one() if row.ended_at is None else 0
-    return Broadcast(row.id, row.asked_at, row.told, left, row.ended_at)
+    left = sum(reach(tx, row.after).values()) if row.ended_at is None else 0
+    return Broadcast(row.id, row.asked_at, row.told, row.failed or 0, row.pending, left, row.ended_at)
 
 
-def reach(tx: Connection) -> dict[str, int]:
-    """How many people would be told now, by language."""
-    found: dict[str, int] = {}
-    for row in tx.execute(_PEOPLE, {"after": 0, "limit": _EVERYBODY}):
-        if _wants(row):
-            language = row.locale or language_for(row.language)
-            found[language] = found.get(language, 0) + 1
-    return found
+def reach(tx: Connection, after: int = 0) -> dict[str, int]:
+    """Count the recipients with ids above ``after``, by language."""
+    people = tx.execute(_REACHABLE, {"after": after, "limit": _EVERYBODY})
+    return dict(Counter(_language(who) for who in people if _wants_news(who)))
 
 
-def tell_some(tx: Connection, mint: Mint, now: datetime, limit: int) -> list[NoticeRef]:
-    """Write the message for some more people, ``limit`` at most."""
+def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
+    """Queue the running broadcast for as many more players as the outbox has room for."""
     row = tx.execute(_NEXT).one_or_none()
-    if row is None:
+    if row is None or not (limit := outbox.bulk_room(tx)):
         return []
     words: dict[str, str] = json.loads(row.words)
-    people = tx.execute(_PEOPLE, {"after": row.after, "limit": limit}).all()
+    people = tx.execute(_REACHABLE, {"after": row.after, "limit": limit}).all()
     drafts = [
-        Draft(who.id, "text", {"text": words[who.locale or language_for(who.language)]})
+        Draft(who.id, "text", {"text": words[_language(who)]}, priority=Priority.BULK, broadcast_id=row.id)
         for who in people
-        if _wants(who)
+        if _wants_news(who)
     ]
     moved = {"after": people[-1].id if people else row.after, "told": row.told + len(drafts)}
     ended = {} if len(people) == limit else {"ended_at": now}
@@ -105,10 +115,11 @@ def tell_some(tx: Connection, mint: Mint, now: datetime, limit: int) -> list[Not
     return outbox.write_many(tx, mint, now, drafts)
 
 
-def _wants(who: AnyRow) -> bool:
-    """Whether the bot can reach somebody, and they have not said that they want no news."""
-    if who.unreachable_at is not None or who.banned_at is not None:
-        return False
+def _language(who: AnyRow) -> str:
+    return str(who.locale or language_for(who.language))
+
+
+def _wants_news(who: AnyRow) -> bool:
     return who.settings is None or json.loads(who.settings).get(SETTING) != "off"
 
 
@@ -116,10 +127,15 @@ _GOES_ON = broadcasts.c.ended_at.is_(None)
 _NEXT = (
     select(broadcasts).where(_GOES_ON).order_by(broadcasts.c.id).limit(1).with_for_update(skip_locked=True)
 )
-_PEOPLE = (
+# A bot can write only to people who have written to it in private. That chat has the person's id. It has a room
+# once they have started or played there; until then, only their recent updates show that it exists.
+_HAS_PRIVATE_CHAT = exists().where(
+    rooms.c.chat_id == players.c.id, rooms.c.kind == RoomKind.PRIVATE
+) | exists().where(updates.c.chat_id == players.c.id)
+_REACHABLE = (
     select(players.c.id, players.c.locale, players.c.language, players.c.settings)
-    .add_columns(players.c.unreachable_at, players.c.banned_at)
-    .where(players.c.id > bindparam("after"))
+    .where(players.c.id > bindparam("after"), _HAS_PRIVATE_CHAT)
+    .where(players.c.unreachable_at.is_(None), players.c.banned_at.is_(None))
     .order_by(players.c.id)
     .limit(bindparam("limit"))
 )
