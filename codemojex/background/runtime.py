@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import contextlib
 import gc
 from collections.abc import Callable, Coroutine, Iterator
@@ -11,8 +12,8 @@ from typing import Any, TypeVar
 T = TypeVar("T")
 
 
-# Almost everything goes without a collector, when nobody holds it any more; cycles are few and small. The more objects
-# there are between two looks, the more of those of a batch are gone by then and cost none.
+# Reference counting frees almost everything; cycles are few and small. With more allocations between collections,
+# most of a batch's objects are gone before the collector has to examine them.
 _THRESHOLDS = (20_000, 20, 20)
 
 
@@ -23,19 +24,27 @@ def reduced_gc() -> Iterator[None]:
     In nested use, objects stay frozen until the outermost block ends.
     """
     before = gc.get_threshold()
-    gc.freeze()  # without a look before: what was loaded so far has no cycles that nobody holds
+    gc.freeze()  # no collection first: imports leave almost no garbage
     gc.set_threshold(*_THRESHOLDS)
     try:
         yield
     finally:
         gc.set_threshold(*before)
-        # Else within another one. To count what is left alone would take a look at all of it.
+        # Equal thresholds mean a nested block. gc.get_freeze_count() would tell too, but it visits every object.
         if before != _THRESHOLDS:
             gc.unfreeze()
 
 
+def skip_final_collection() -> None:
+    """Exit without collecting the loaded modules, which takes a quarter of a short command's time.
+
+    Objects in reference cycles are then not finalized, so the process must close its files and connections itself.
+    """
+    atexit.register(gc.freeze)
+
+
 def run(make: Callable[[], Coroutine[Any, Any, T]]) -> T:
-    """Run a coroutine to its end; its result."""
+    """Run a coroutine, on uvloop if it is installed, and return its result."""
     try:
         import uvloop
     except ImportError:

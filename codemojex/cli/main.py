@@ -195,6 +195,7 @@ def main() -> None:
     make_streams_usable()
     # The data folder holds the secrets of open games, so other users must not read it.
     os.umask(0o077)
+    runtime.skip_final_collection()
     with runtime.reduced_gc():  # most of what a command loads lives until it exits
         run(app)
 

@@ -29,6 +29,7 @@ def main() -> None:
     parser.add_argument("roles", nargs="+", choices=("bot", "worker", "notifier"))
     parser.add_argument("--lifted", action="store_true", help="send messages without rate limits")
     asked = parser.parse_args()
+    runtime.skip_final_collection()
     threading.Thread(target=_leave_with_parent, daemon=True).start()
     settings = read_settings(_env_file=None)
     start_logs(settings)
