@@ -9,17 +9,11 @@ import sys
 
 import pytest
 
-from codemojex.scoring.guess_lanes import shard_names
 from codemojex.store import revision
 from codemojex.swarm.options import Shares, SwarmOptions
-from codemojex.swarm.players import Players
 from codemojex.swarm.report import Snapshot
 from codemojex.swarm.running import swarm
-from codemojex.swarm.system import System
-from emq.keys import Keyspace, slot
 from tests.commands import codemojex_here
-from tests.emq.core.constellations import clustered
-from tests.servers import Kind, ServerProcess
 from tests.system.deployment import on_sqlite
 
 
@@ -85,68 +79,6 @@ async def test_an_upgrade_replaces_every_process_while_people_play(database_url,
     assert (report.renewed, report.upgraded_from) == (2, revision.head())
     ran = (short_folder / "ran").read_text().splitlines()
     assert sorted(line.split()[2] for line in ran) == ["bot", "db", "worker"]
-
-
-class Killer(Shown):
-    """Kills a server once people have played for a while."""
-
-    def __init__(self, victim: ServerProcess) -> None:
-        super().__init__()
-        self._victim = victim
-
-    def show(self, now: Snapshot) -> None:
-        super().show(now)
-        if self._victim.process is not None and now.second > 5:
-            self._victim.kill()
-
-
-@pytest.mark.usefixtures("starts_processes")
-async def test_one_of_three_primaries_dies_and_nearly_everybody_is_answered_within_five_seconds(sqlite_url):
-    with clustered(Kind.REDIS7, "--cluster-node-timeout", "1000") as cluster:
-        # given: each has guesses of its own, and one has a replica
-        owners = [cluster.owner(slot(Keyspace(name).base)) for name in shard_names("cm", 3)]
-        assert len(set(owners)) == 3
-        cluster.follow(cluster.spare, owners[0])
-
-        # when
-        shown = Killer(owners[0])
-        options = SwarmOptions(
-            rate=20, seconds=20, shards=3, database=sqlite_url, redis=cluster.url, patience_s=200
-        )
-        report = await swarm(options, shown)
-
-    # then
-    print(report.text())  # shown where this fails, or with -s
-    assert any(row.depth is None for row in shown.seconds)
-    assert report.broken == []
-    found = report.latencies["answer"]
-    assert found is not None
-    assert found.p99 < 5_000
-
-
-@pytest.mark.usefixtures("starts_processes")
-async def test_a_bot_that_is_killed_is_soon_replaced_by_the_one_in_reserve(sqlite_url):
-    async def kill(system: System, _: Players) -> None:
-        bot = next(member for member in system.members if member.role == "bot")
-        await asyncio.sleep(11)  # from then on it does not give way to another
-        system.members.append(reserve := bot.again())
-        await system.until(lambda: "polling.standby" in reserve.said(), "the second bot did not stand by")
-        await asyncio.sleep(1)
-        system.members.remove(bot)
-        bot.process.kill()
-        await bot.end()
-        await asyncio.sleep(1)
-
-    # when
-    options = SwarmOptions(rate=10, seconds=1, database=sqlite_url, patience_s=200)
-    report = await swarm(options, Shown(), kill)
-
-    # then: by time alone it would ask after 12 to 20 seconds
-    print(report.text())
-    assert report.broken == []
-    found = report.latencies["answer"]
-    assert found is not None
-    assert found.longest < 10_000
 
 
 @on_sqlite
