@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import shutil
+import sys
 import tempfile
 import uuid
 from collections.abc import Iterator
@@ -12,7 +14,17 @@ import pytest
 
 from tests.servers import Kind, ServerProcess, binary_of
 
-pytest_plugins = ["tests.tiers", "codemojex.testing.plugin", "emq.testing"]
+pytest_plugins = ["tests.tiers", "tests.sampling", "codemojex.testing.plugin", "emq.testing"]
+
+_RAM_DISK = Path("/dev/shm")
+
+
+def pytest_configure() -> None:
+    """Keep ``tmp_path`` in memory where there is room, because SQLite syncs every commit to disk."""
+    if sys.platform == "linux" and os.access(_RAM_DISK, os.W_OK):
+        disk = os.statvfs(_RAM_DISK)
+        if disk.f_bavail * disk.f_frsize > 4 * 2**30 and not disk.f_flag & os.ST_NOEXEC:
+            os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(_RAM_DISK))
 
 
 @pytest.fixture(scope="session")

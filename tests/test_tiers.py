@@ -23,7 +23,8 @@ def test_every_test_that_is_named_as_slow_exists():
 
 def test_every_smoke_test_exists(request):
     # Where a file was collected whole, what is named of it is there under that very id.
-    if request.config.option.keyword or any("::" in word for word in request.config.args):
+    option = request.config.option
+    if option.keyword or option.sample > 1 or any("::" in word for word in request.config.args):
         pytest.skip("only some tests of a file were asked for")
     found = {item.nodeid for item in request.session.items}
     files = {name.partition("::")[0] for name in found}
