@@ -15,9 +15,9 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 from types import CoroutineType
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
-from sqlalchemy import URL, Connection, Engine, create_engine, event
+from sqlalchemy import URL, Connection, Engine, Transaction, create_engine, event
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.exc import TimeoutError as PoolTimeout
 from sqlalchemy.pool import AsyncAdaptedQueuePool
@@ -125,6 +125,14 @@ class StoreCounts:
     down: int = 0
 
 
+class _Mode(NamedTuple):
+    """How a transaction runs; see `Store.transact`."""
+
+    writes: bool
+    long: bool
+    durable: bool = True
+
+
 class Store:
     """The database, as transactions."""
 
@@ -136,8 +144,6 @@ class Store:
         # for other processes, and there who comes first is left to chance.
         self._turn: asyncio.Lock | None = asyncio.Lock() if self._sqlite else None
         self._engine = _engine(url, connections)
-        reading = {"codemojex_writes": False} if self._sqlite else _SNAPSHOT
-        self._reading = self._engine.execution_options(**reading)
         self._files = OpenFiles(url.database or "") if self._sqlite else None
         self._log = WriteAheadLog(self.file, self._turn) if self.file and self._turn else None
         if self._files:
@@ -176,9 +182,7 @@ class Store:
         """
         if self._log:
             self._log.check()
-        elif not durable:
-            fn = postgres.without_disk_wait(fn)
-        result = await self._until_alone(fn, attempts, self._engine, long)
+        result = await self._until_alone(fn, attempts, _Mode(writes=True, long=long, durable=durable))
         if self._log:
             await self._log.committed(durable=durable)
         return result
@@ -193,7 +197,7 @@ class Store:
             StoreDown: the database does not answer, or met others in every attempt.
             StoreLocked: a lock that it needs was somebody else's in every attempt.
         """
-        return await self._until_alone(fn, attempts, self._reading, long)
+        return await self._until_alone(fn, attempts, _Mode(writes=False, long=long))
 
     async def aclose(self) -> None:
         """Close every connection. The store can be used again; it then opens new ones."""
@@ -203,15 +207,15 @@ class Store:
         if self._log:
             self._log.closed()
 
-    async def _until_alone(self, fn: Use[T], attempts: int, engine: Engine, long: bool) -> T:
+    async def _until_alone(self, fn: Use[T], attempts: int, mode: _Mode) -> T:
         retry, locked = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S), 0
-        turn = self._turn if engine is self._engine else None
+        turn = self._turn if mode.writes else None
         for left in reversed(range(attempts)):
             asked = time.monotonic()
             try:
                 async with turn or nullcontext():
-                    with nullcontext() if self._sqlite else postgres.answers_within(long=long):
-                        return await greenlet_spawn(self._once, fn, engine, long, asked)
+                    with nullcontext() if self._sqlite else postgres.answers_within(long=mode.long):
+                        return await greenlet_spawn(self._once, fn, mode, asked)
             except StoreDown:
                 self.counts.down += 1
                 raise
@@ -224,14 +228,14 @@ class Store:
             await retry.pause()
         raise AssertionError("unreachable")
 
-    def _once(self, fn: Use[T], engine: Engine, long: bool, asked: float) -> T:
-        pool = engine.pool  # before the connection is there, which may take a while
+    def _once(self, fn: Use[T], mode: _Mode, asked: float) -> T:
+        pool = self._engine.pool  # before the connection is there, which may take a while
         try:
-            with engine.connect() as tx:
+            with self._engine.connect() as tx:
                 try:
-                    return self._commit(fn, tx, long, asked)
+                    return self._commit(fn, tx, mode, asked)
                 finally:
-                    if engine.pool is not pool:
+                    if self._engine.pool is not pool:
                         tx.invalidate()  # the store was closed meanwhile: nobody else would close it
         except DBAPIError as error:
             known = outage(error, self.url)
@@ -243,16 +247,33 @@ class Store:
         except OSError as error:
             raise StoreDown(explained(error, self.url)) from error
 
-    def _commit(self, fn: Use[T], tx: Connection, long: bool, asked: float) -> T:
-        with tx.begin():
-            # No listener for SQLAlchemy's "begin": where there is one, each statement looks for listeners.
-            (begin if self._sqlite else postgres.begin)(tx)
+    def _begin(self, tx: Connection, mode: _Mode) -> Transaction:
+        """Begin a transaction. BEGIN doubles as the health check: if the connection has died, reconnect once."""
+        try:
+            return self._send_begin(tx, mode)
+        except DBAPIError as error:
+            if not error.connection_invalidated:
+                raise
+        tx.rollback()
+        return self._send_begin(tx, mode)
+
+    def _send_begin(self, tx: Connection, mode: _Mode) -> Transaction:
+        # Not a listener for SQLAlchemy's "begin": with one registered, every statement looks for listeners.
+        transaction = tx.begin()
+        if self._sqlite:
+            begin(tx, writes=mode.writes)
+        else:
+            postgres.begin(tx, writes=mode.writes, long=mode.long, durable=mode.durable)
+        return transaction
+
+    def _commit(self, fn: Use[T], tx: Connection, mode: _Mode, asked: float) -> T:
+        with self._begin(tx, mode):
             self.counts.begun += 1
             self.counts.waited_s += time.monotonic() - asked
-            result = in_thread(fn, tx) if long and self._sqlite else fn(tx)
+            result = in_thread(fn, tx) if mode.long and self._sqlite else fn(tx)
             if isinstance(result, CoroutineType):
                 result = run_async(fn, tx, result)
-        if self._files and tx.engine is self._engine and not self._files.are_there(tx.info):
+        if self._files and mode.writes and not self._files.are_there(tx.info):
             raise StoreDown(
                 f"The database at {self.name} is not the file that was opened: it was replaced, "
                 "or it or its write-ahead log (-wal) was deleted. Updates are not being acknowledged. Stop all "
@@ -266,9 +287,6 @@ class Store:
         if not isinstance(cause, DBAPIError):
             return StoreDown(f"The database at {self.name} is too busy: {meeting}.")
         return (StoreLocked if is_locked(cause) else StoreDown)(explained(cause, self.url))
-
-
-_SNAPSHOT = {"isolation_level": "REPEATABLE READ", "postgresql_readonly": True}
 
 
 def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
@@ -286,6 +304,7 @@ def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:
 def _engine(url: URL, connections: int) -> Engine:
     # An error's text ends in logs, and a settlement's parameters hold the secret.
     options: dict[str, Any] = {"pool_size": connections, "max_overflow": 0, "hide_parameters": True}
+    options["pool_use_lifo"] = True  # the last connection used has the statements, plans and pages cached
     if url.get_backend_name() == "sqlite":
         engine = create_engine(
             url.set(drivername="sqlite+codemojex"),
@@ -300,11 +319,6 @@ def _engine(url: URL, connections: int) -> Engine:
 
     from codemojex.store.postgres_connection import connect
 
-    engine = create_async_engine(
-        url,
-        async_creator=lambda: connect(engine),
-        pool_pre_ping=True,  # a restarted server fails no transaction
-        **options,
-    ).sync_engine
+    engine = create_async_engine(url, async_creator=lambda: connect(engine), **options).sync_engine
     event.listen(engine, "connect", postgres.prepare)
     return engine

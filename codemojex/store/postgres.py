@@ -1,15 +1,14 @@
-"""PostgreSQL settings: connection options, response deadlines, commit durability and abandoned locks."""
+"""PostgreSQL connections: their settings, response deadlines, query plans and explicit transactions."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator
+import time
+from collections.abc import Iterator
 from contextvars import ContextVar
-from typing import Any, TypeVar
+from typing import Any
 
-from sqlalchemy import Connection, text
-
-T = TypeVar("T")
+from sqlalchemy import Connection
 
 # No transaction here waits for anything but the database; the shortest lease worth its name is longer.
 _ASLEEP_MS = 5_000
@@ -50,68 +49,75 @@ def answers_within(*, long: bool) -> Iterator[None]:
         _patience.reset(before)
 
 
-def without_disk_wait(
-    fn: Callable[[Connection], T],
-) -> Callable[[Connection], T]:
-    """``fn`` in a transaction whose commit does not wait for the disk.
-
-    Said in the transaction itself: said once for a connection it would hold for others, too, behind a pooler.
-    """
-
-    def hastily(tx: Connection) -> T:
-        tx.execute(_HASTY)
-        return fn(tx)
-
-    return hastily
-
-
-_HASTY = text("SET LOCAL synchronous_commit = off")
-
-
-# Has the server bound how long locks are waited for and kept: a process that is paused, or on the far side of a dead
-# link, would otherwise keep every other worker waiting for the rows it locked. And a commit is on the disk before it is
-# answered, however server and database are set: Telegram forgets a guess on that answer, and a crash would take the
-# guess back. Who wants it otherwise can still say so in DATABASE_URL, and tests do.
-_SETTINGS = """
-SELECT set_config('idle_in_transaction_session_timeout', %(asleep_ms)s, %(local)s),
-       set_config('lock_timeout', %(lock_ms)s, %(local)s),
-       (SELECT set_config(name, 'on', %(local)s) FROM pg_settings
+# The timeouts bound how long locks are waited for and kept. Without them, a paused or disconnected process would
+# block every worker that needs its rows. Commits wait for the disk even if the server's default says otherwise, because
+# Telegram forgets an update once it is acknowledged. Only DATABASE_URL can turn that off, as the tests do.
+_SETTINGS = f"""
+SELECT set_config('idle_in_transaction_session_timeout', '{_ASLEEP_MS}', {{local}}),
+       set_config('lock_timeout', '{round(LOCK_S * 1_000)}', {{local}}),
+       (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
-"""
+"""  # noqa: S608 (only constants are interpolated)
 
+# An ordinary transaction reads a few recent rows by their keys, so one plan suits every call. Left to itself,
+# PostgreSQL plans a small batch again on each call, which takes longer than running it, and scans small tables.
+_PLANNER = {
+    "plan_cache_mode": "force_generic_plan",
+    "enable_seqscan": "off",
+    "random_page_cost": "1.1",  # recent rows are in memory
+    "jit": "off",  # an unavoidable scan would now look expensive enough to compile
+}
+_USE_PLANNER = "; ".join(f"SET {name} = {value}" for name, value in _PLANNER.items())
+_DEFAULT_PLANNER = "; ".join(f"SET LOCAL {name} TO DEFAULT" for name in _PLANNER)
 
-def _settings(*, local: bool) -> dict[str, Any]:
-    """The values of `_SETTINGS`; ``local`` ones hold for this transaction."""
-    return {"asleep_ms": str(_ASLEEP_MS), "lock_ms": str(round(LOCK_S * 1_000)), "local": local}
+PLAN_MAX_AGE_S = 5.0
+"""How long a cached plan is used. PostgreSQL would keep it until the next ANALYZE, however much the tables grow."""
+
+_PREPARED_STATEMENTS = 200  # per connection
+
+_POOLED, _PLANNED_AT = "codemojex_pooled", "codemojex_planned_at"
 
 
 def prepare(connection: Any, record: Any) -> None:
-    """Set a new connection up; a listener for SQLAlchemy's "connect".
+    """Set up a new connection; a listener for SQLAlchemy's "connect".
 
-    A pooler that lends its connections for a transaction each lends them to other clients in between. They would meet
-    our settings and prepared statements there, and we theirs: one under the same name may be another statement. So
-    each transaction brings its settings, and nothing is prepared. Such a pooler tells a client the number of no
-    process, since it does not know yet which will serve it.
+    A pooler in transaction mode shares its server connections among clients, along with their settings and prepared
+    statements. Behind one, each transaction applies its own settings, and nothing is prepared. Such a pooler is
+    recognized by the process id that it reports, which is not the server's.
     """
-    cursor = connection.cursor()
+    driver, cursor = record.driver_connection, connection.cursor()
     try:
         cursor.execute("SELECT pg_backend_pid()")
-        if cursor.fetchone()[0] == record.driver_connection.info.backend_pid:
-            cursor.execute(_SETTINGS, _settings(local=False))
+        if cursor.fetchone()[0] == driver.info.backend_pid:
+            cursor.execute(f"{_SETTINGS.format(local='false')}; {_USE_PLANNER}")
+            driver.prepare_threshold, driver.prepared_max = 1, _PREPARED_STATEMENTS
+            record.info[_PLANNED_AT] = time.monotonic()
         else:
-            record.driver_connection.prepare_threshold = None
+            driver.prepare_threshold = None
             record.info[_POOLED] = True
-        connection.commit()
     except BaseException:
-        connection.close()  # nobody else closes a connection that could not be set up
+        connection.close()  # the pool does not close a connection that could not be set up
         raise
     cursor.close()
 
 
-def begin(connection: Connection) -> None:
-    """Begin a transaction, right after SQLAlchemy's ``begin()``."""
-    if _POOLED in connection.info:
-        connection.exec_driver_sql(_SETTINGS, _settings(local=True))
+def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) -> None:
+    """Begin a transaction in one round trip, right after SQLAlchemy's ``begin()``.
 
-
-_POOLED = "codemojex_pooled"
+    Args:
+        writes: False for a read-only snapshot.
+        long: it reads many rows, so the server's own planner settings apply.
+        durable: its commit waits for the disk.
+    """
+    commands = ["BEGIN" if writes else "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"]
+    info, now = connection.info, time.monotonic()
+    if _POOLED in info:
+        commands.append(_SETTINGS.format(local="true"))
+    elif long:
+        commands.append(_DEFAULT_PLANNER)
+    elif now - info[_PLANNED_AT] >= PLAN_MAX_AGE_S:
+        commands.append("DISCARD PLANS")
+        info[_PLANNED_AT] = now
+    if not durable:
+        commands.append("SET LOCAL synchronous_commit = off")
+    connection.exec_driver_sql("; ".join(commands))

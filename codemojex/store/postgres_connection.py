@@ -23,9 +23,13 @@ _CANCEL_S = 2.0
 
 
 async def connect(engine: Engine) -> psycopg.AsyncConnection[Any]:
-    """Open a connection for ``engine``. Options in its URL override `postgres.OPTIONS`."""
+    """Open a connection for ``engine``. Options in its URL override `postgres.OPTIONS`.
+
+    The driver starts no transactions of its own; `postgres.begin` does.
+    """
     arguments, options = engine.dialect.create_connect_args(engine.url)
-    return await _Connection.connect(*arguments, **{**postgres.OPTIONS, **options}, cursor_factory=_Cursor)
+    options = {**postgres.OPTIONS, **options}
+    return await _Connection.connect(*arguments, **options, autocommit=True, cursor_factory=_Cursor)
 
 
 class _Connection(psycopg.AsyncConnection[Any]):

@@ -170,10 +170,9 @@ def _inode(path: str) -> int:
         return 0
 
 
-def begin(connection: Connection) -> None:
+def begin(connection: Connection, *, writes: bool = True) -> None:
     """Begin a transaction, right after SQLAlchemy's ``begin()``. Writers take the file's lock at once."""
     driver: Any = connection.connection.driver_connection
-    writes = connection.get_execution_options().get("codemojex_writes", True)
     try:
         retry_while_busy(partial(driver.execute, "BEGIN IMMEDIATE" if writes else "BEGIN"), BUSY_MS)
         if not writes:  # it has not looked at the file yet, and nobody waits once the first statement runs

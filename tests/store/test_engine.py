@@ -393,3 +393,11 @@ async def test_a_commit_survives_the_death_of_the_process(database_url, tmp_path
     store = open_store(database_url)
     assert await _names(store) == ["P001"]
     await store.aclose()
+
+
+async def test_a_reader_cannot_write_on_postgresql(postgres_url):
+    store = open_store(postgres_url)
+    with pytest.raises(StoreDown):
+        await store.read(lambda tx: _see(tx, ADA))
+    assert await _names(store) == []
+    await store.aclose()
