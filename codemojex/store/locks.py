@@ -33,7 +33,7 @@ def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
 
 def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, GameFacts]:
     """Lock the rows of games in the order of their ids; what each is like at ``now``."""
-    found = tx.execute(_GAMES, {"games": game_ids})
+    found = tx.execute(_GAMES, {"games": game_ids}).all()
     return {
         id: GameFacts(open_ and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
         for id, open_, closes_at, day, mode, guess_limit in found

@@ -56,7 +56,9 @@ class UtcDateTime(TypeDecorator[datetime]):
             return None
         if not isinstance(value, datetime):
             raise TypeError(f"a time was read as {type(value).__name__}")
-        return value.replace(tzinfo=UTC) if value.tzinfo is None else value.astimezone(UTC)
+        if value.tzinfo is None:
+            return datetime.combine(value, value.time(), UTC)  # several times as fast as `replace`
+        return value.astimezone(UTC)
 
 
 # A row and a query whose columns the type checker does not follow.

@@ -26,6 +26,7 @@ from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Person, told_of
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store.predicates import IS_OPEN
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, chats, games, players, rooms
 from codemojex.store.statements import listed, upsert
 
@@ -154,9 +155,9 @@ def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
 
 def _rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> dict[int | str, AnyRow]:
     """Return the rooms of these chats and of these days' dailies, each with its open game."""
-    found = list(tx.execute(_OF_CHATS, {"chats": sorted(chat_ids)}))
+    found = fetch(tx, _OF_CHATS, {"chats": sorted(chat_ids)})
     if days:
-        found += tx.execute(_OF_DAYS, {"days": sorted(days)})
+        found += fetch(tx, _OF_DAYS, {"days": sorted(days)})
     return {row.day or row.chat_id: row for row in found}
 
 

@@ -26,6 +26,7 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView, Limits
 from codemojex.store.engine import TryAgain
 from codemojex.store.locks import lock_games
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, UtcDateTime, games, guesses, players
 from codemojex.store.statements import given, listed, upsert
 
@@ -153,7 +154,7 @@ class Guesses:
             Rate(self.limits.per_second, self.limits.burst),
         )
         rows = [_row(place, each) for place, each in enumerate(submissions)]
-        found = self.tx.execute(_known(self.tx.dialect.name), {"submitted": rows}).all()
+        found = fetch(self.tx, _known(self.tx.dialect.name), {"submitted": rows})
         before = self._before({id for known in found for id in (known.first, known.tried) if id})
         if puzzles := [row for row in rows if progress.games[row["game_id"]].day is not None]:
             cracks = self.tx.execute(_cracks(self.tx.dialect.name), {"submitted": puzzles}).all()

@@ -10,6 +10,7 @@ from sqlalchemy import Connection, exists, select
 
 from codemojex.play.people.players import Person, told_of
 from codemojex.store.predicates import IS_OPEN
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, games, members, pins, players
 from codemojex.store.statements import listed
 
@@ -43,7 +44,7 @@ def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict
     Args:
         lock: lock their rows in id order; see `store.locks`.
     """
-    found = tx.execute(_LOCKED_SENDERS if lock else _SENDERS, {"players": sorted(ids)})
+    found = fetch(tx, _LOCKED_SENDERS if lock else _SENDERS, {"players": sorted(ids)})
     return {
         row.id: Sender(
             {name: getattr(row, name) for name in ("first_name", "last_name", "username", "language")},

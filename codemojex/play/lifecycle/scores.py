@@ -26,6 +26,7 @@ from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import is_crack
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms
 from codemojex.store.statements import given, listed
 
@@ -122,9 +123,10 @@ def _told_in(row: AnyRow) -> tuple[int, int]:
     return row.room_chat_id, row.room_thread_id
 
 
-# Guesses with everything `as_result` reads.
+# Guesses with everything `as_result` reads. Their timestamps are left out, because they are slow to convert.
 RESULTS: AnySelect = (
-    select(guesses, games.c.mode, games.c.guess_limit, rooms.c.kind, rooms.c.day)
+    select(*(column for column in guesses.c if not isinstance(column.type, UtcDateTime)))
+    .add_columns(games.c.mode, games.c.guess_limit, rooms.c.kind, rooms.c.day)
     .add_columns(rooms.c.chat_id.label("room_chat_id"), rooms.c.thread_id.label("room_thread_id"))
     .add_columns(players.c.first_name, players.c.last_name)
     .join(games, games.c.id == guesses.c.game_id)
@@ -161,7 +163,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     Args:
         tz: DAILY_TZ, by whose midnight the next puzzle comes.
     """
-    rows = list(tx.execute(_UNSCORED, {"ids": ids}))
+    rows = fetch(tx, _UNSCORED, {"ids": ids})
     results = write_scores(tx, rows, now)
     scored = {result.id for result in results}
     others = [] if len(scored) == len(set(ids)) else _others(tx, set(ids) - scored)
@@ -173,7 +175,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     # Other modes need no standings here: their cards read them when they are rendered.
     pointed = {row.game_id for row in rows if _reports_standing(Mode(row.mode))}
     tables = standings(tx, pointed, scored) if pointed else {}
-    reached = {row.game_id: row for row in tx.execute(_REACHED, {"games": touched})} if touched else {}
+    reached = {row.game_id: row for row in fetch(tx, _REACHED, {"games": touched})} if touched else {}
     cracks = {id: row.crack for id, row in reached.items() if row.crack is not None}
     told = [result for result in results if result.ordinal < cracks.get(result.game_id, result.ordinal + 1)]
     refs = _tell(tx, told, tables, now, mint, tz)
@@ -191,7 +193,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
 
 def score_rest(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:
     """Score every guess of these games that has no score; the caller holds the games' rows."""
-    rows = list(tx.execute(_REST, {"games": game_ids}))
+    rows = fetch(tx, _REST, {"games": game_ids})
     return write_scores(tx, rows, now)
 
 

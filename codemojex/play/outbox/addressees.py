@@ -12,6 +12,7 @@ from sqlalchemy import Connection, select
 from codemojex.play.people import players as players_
 from codemojex.play.people.languages import DEFAULT, IN_WORDS, language_for
 from codemojex.play.rooms import rooms
+from codemojex.store.records import fetch
 from codemojex.store.schema import chats, players, updates
 from codemojex.store.statements import listed
 
@@ -74,12 +75,12 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
     found: dict[int, Addressee] = {}
     people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
     if people:
-        for person in tx.execute(_PEOPLE, {"ids": people}):
+        for person in fetch(tx, _PEOPLE, {"ids": people}):
             language = person.locale or language_for(person.language)
             language += IN_WORDS if _listens(person.settings) else ""
             found[person.id] = Addressee(language, person.unreachable_at is None)
     if groups:
-        for group in tx.execute(_GROUPS, {"ids": groups}):
+        for group in fetch(tx, _GROUPS, {"ids": groups}):
             reachable = group.unreachable_at is None
             found[group.id] = Addressee(
                 group.locale or DEFAULT, reachable, bool(group.sees_all), group.settings

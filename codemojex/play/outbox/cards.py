@@ -17,6 +17,7 @@ from sqlalchemy import ColumnElement, Connection, bindparam, delete, false, func
 
 from codemojex.play.outbox.outbox import DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
 from codemojex.play.outbox.priority import Priority
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, notices
 from codemojex.store.statements import listed, upsert
 
@@ -177,12 +178,16 @@ def _the(tx: Connection, card_id: int) -> list[Card]:
 
 
 def _of_games(tx: Connection, game_ids: Collection[int]) -> list[Card]:
-    return [as_card(row) for row in tx.execute(_OF_GAMES, {"games": game_ids})]
+    return [as_card(row) for row in fetch(tx, _OF_GAMES, {"games": game_ids})]
 
 
 def as_card(row: AnyRow) -> Card:
     """A row of `cards`."""
-    return Card(**{**row._mapping, "kind": CardKind(row.kind)})
+    id, kind, *others = _card_fields(row)
+    return Card(id, CardKind(kind), *others)
+
+
+_card_fields = attrgetter(*Card._fields)
 
 
 def _notify(
@@ -273,7 +278,7 @@ def waiting_each(tx: Connection, chat_ids: Collection[int], most: int) -> dict[i
         most: notices read; where there are more, whoever may have some of those is left out, to be asked alone.
     """
     about = {"chats": sorted(chat_ids), "most": most}
-    rows = list(tx.execute(_WAITING_EACH, about))
+    rows = fetch(tx, _WAITING_EACH, about)
     whole = [id for id in chat_ids if len(rows) < most or id < rows[-1].chat_id]
     found: dict[int, list[Waiting]] = {id: [] for id in whole}
     for row in rows:
@@ -357,7 +362,7 @@ def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Ca
         The cards by id, as they are by then; without those that somebody else showed since they were read.
     """
     shown_at = {card.id: card.shown_at for card in seen}
-    rows = list(tx.execute(_LOCK, {"ids": list(shown_at)}))
+    rows = fetch(tx, _LOCK, {"ids": list(shown_at)})
     mine = {row.id: as_card(row) for row in rows if row.shown_at == shown_at[row.id]}
     tx.execute(_CLAIM, {"ids": list(mine), "now": now})
     return {id: card._replace(shown_at=now) for id, card in mine.items()}

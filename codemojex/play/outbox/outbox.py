@@ -20,7 +20,7 @@ from sqlalchemy import ColumnElement, Connection, bindparam, case, func, literal
 
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.locks import lock_guess_ids
-from codemojex.store.schema import AnyRow, JobId, TelegramId, broadcasts, guesses, notices
+from codemojex.store.schema import AnyRow, JobId, TelegramId, UtcDateTime, broadcasts, guesses, notices
 from codemojex.store.statements import chunks, given, listed, upsert
 
 # Takes a namespace ("JOB"), gives an id that sorts after every earlier one of this process.
@@ -129,10 +129,10 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
     Returns:
         The notices written. A guess that has its notice already gets no second one.
     """
-    rows = [_row(draft, mint("JOB"), now) for draft in drafts]
+    rows = [_row(draft, mint("JOB")) for draft in drafts]
     if not rows:
         return []
-    written = set(tx.execute(_write(tx.dialect.name), {"notices": rows}).scalars())
+    written = set(tx.execute(_write(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
     return [
         NoticeRef(row["id"], row["chat_id"], Priority(row["priority"]))
         for row in rows
@@ -142,7 +142,10 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
 
 def dumped(data: Mapping[str, Any]) -> str:
     """``data`` as it is stored."""
-    return json.dumps(data, ensure_ascii=False)
+    return _ENCODER.encode(data)
+
+
+_ENCODER = json.JSONEncoder(ensure_ascii=False)  # `json.dumps` would create one for each call
 
 
 def waiting(tx: Connection, chat_id: int, limit: int, *which: ColumnElement[bool]) -> list[Notice]:
@@ -183,6 +186,7 @@ def in_doubt(tx: Connection) -> bool:
 @cache
 def _write(dialect: str) -> Any:
     row = given(dialect, "notices", **{name: notices.c[name].type for name in _WRITTEN})
+    row["created_at"] = bindparam("now", type_=UtcDateTime)
     # SQLite would take ON for a part of what it selects from, were there no condition.
     these = select(*row.values()).where(true())
     inserted = upsert(dialect, notices).from_select(list(row), these)
@@ -199,13 +203,12 @@ _WRITTEN = (
     "guess_id",
     "reply_to",
     "data",
-    "created_at",
     "priority",
     "broadcast_id",
 )
 
 
-def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
+def _row(draft: Draft, id: str) -> dict[str, Any]:
     return {
         "id": id,
         "chat_id": draft.chat_id,
@@ -216,7 +219,6 @@ def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
         "guess_id": draft.guess_id,
         "reply_to": draft.reply_to,
         "data": dumped(draft.data),
-        "created_at": now,
         "priority": draft.priority.value,
         "broadcast_id": draft.broadcast_id,
     }
@@ -251,7 +253,7 @@ def sending(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notic
         for part in chunks(sorted(notice.id for notice in seen if notice.sends == sends)):
             about = {"ids": part, "seen": sends, "next": sends + 1, "now": now}
             claimed = tx.execute(_claim(tx.dialect.name), about)
-            taken.update(claimed.scalars())
+            taken.update(claimed.scalars().all())
     return [notice._replace(sends=notice.sends + 1, sending_at=now) for notice in seen if notice.id in taken]
 
 

@@ -29,6 +29,7 @@ from codemojex.game.modes import MODES, ModeSpec
 from codemojex.game.scoring import IN_PLACE, net
 from codemojex.play.people.players import full_name
 from codemojex.store.predicates import is_crack
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses, hints, players
 from codemojex.store.statements import listed
 
@@ -108,7 +109,7 @@ def among(
 def _read(
     tx: Connection, whose: Mapping[str, Collection[Any]], untold: Collection[str]
 ) -> dict[int, Standings]:
-    rows = tx.execute(_query("players" in whose), whose).all()
+    rows = fetch(tx, _query("players" in whose), whose)
     wanted = list(untold)
     befores: dict[int, dict[str, int]] = {}
     if rows and wanted:

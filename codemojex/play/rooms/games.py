@@ -300,20 +300,25 @@ def _one(tx: Connection, query: AnySelect, about: dict[str, int]) -> GameView | 
     return None if row is None else as_view(row)
 
 
-_FIELDS = tuple(GameView.__dataclass_fields__)
-
-
 def as_view(row: AnyRow) -> GameView:
     """Convert a row that includes `COLUMNS`."""
     level = Level(row.level)
     return GameView(
-        **{
-            **{name: getattr(row, name) for name in _FIELDS},
-            "mode": Mode(row.mode),
-            "level": level,
-            "keyboard": keyboard_of(row.theme, level, row.keyboard),
-            "state": GameState(row.state),
-            "closed_reason": None if row.closed_reason is None else EndReason(row.closed_reason),
-            "secret": None if row.secret is None else tuple(row.secret),
-        }
+        id=row.id,
+        room_id=row.room_id,
+        mode=Mode(row.mode),
+        level=level,
+        theme=row.theme,
+        keyboard=keyboard_of(row.theme, level, row.keyboard),
+        commitment=row.commitment,
+        guess_limit=row.guess_limit,
+        state=GameState(row.state),
+        opened_by=row.opened_by,
+        opened_at=row.opened_at,
+        closes_at=row.closes_at,
+        closed_at=row.closed_at,
+        closed_reason=None if row.closed_reason is None else EndReason(row.closed_reason),
+        winner_id=row.winner_id,
+        secret=None if row.secret is None else tuple(row.secret),
+        nonce=row.nonce,
     )

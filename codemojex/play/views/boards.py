@@ -18,6 +18,7 @@ from codemojex.play.people.players import full_name
 from codemojex.play.results.standings import Place, Standings, among, standings
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import GameView
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, cards, guesses, notices, players
 from codemojex.store.statements import listed
 
@@ -203,7 +204,7 @@ def feed(tx: Connection, game: GameView, carried: Collection[str], most: int, pa
         page: 1 has the newest.
     """
     about = {"game": game.id, "carried": carried, "most": most, "skip": (page - 1) * most}
-    rows = list(tx.execute(_PAGE, about))
+    rows = fetch(tx, _PAGE, about)
     told = {row.id for row in rows if row.id in carried}
     others = [row.id for row in rows if row.id not in told]
     shown = told.union(others[: max(0, most - len(told))])
@@ -218,7 +219,7 @@ def guesses_on(tx: Connection, theirs: Mapping[int, GameView]) -> dict[int, list
         theirs: the game of each card.
     """
     found: dict[int, list[FeedLine]] = {}
-    for row in tx.execute(_ON_CARDS, {"cards": theirs.keys()}) if theirs else ():
+    for row in fetch(tx, _ON_CARDS, {"cards": theirs.keys()}) if theirs else ():
         found.setdefault(row.card, []).append(_line(row, theirs[row.card]))
     return found
 
@@ -274,13 +275,5 @@ _PAGE = _page()
 
 def _line(row: AnyRow, game: GameView) -> FeedLine:
     shown = feedback(game.mode, row.points, row.exact, row.misplaced, over=not game.open)
-    return FeedLine(
-        name=full_name(row.first_name, row.last_name),
-        player_id=row.player_id,
-        symbols=row.symbols,
-        total=shown.points,
-        exact=shown.exact,
-        misplaced=shown.misplaced,
-        late=row.late,
-        ordinal=row.ordinal,
-    )
+    name = full_name(row.first_name, row.last_name)
+    return FeedLine(name, row.player_id, row.symbols, *shown, row.late, row.ordinal)
