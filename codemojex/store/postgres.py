@@ -121,3 +121,15 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
     if not durable:
         commands.append("SET LOCAL synchronous_commit = off")
     connection.exec_driver_sql("; ".join(commands))
+
+
+def plan_each_call(tx: Connection) -> None:
+    """Plan the rest of this transaction's statements for their actual parameters. Does nothing on SQLite.
+
+    Use this where the number of rows varies widely with the parameters, as in one player's history.
+    """
+    if tx.dialect.name == "postgresql":
+        tx.exec_driver_sql(PLAN_EACH_CALL)
+
+
+PLAN_EACH_CALL = "SET LOCAL plan_cache_mode = force_custom_plan"

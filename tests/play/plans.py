@@ -7,9 +7,11 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
+from psycopg import sql
 from sqlalchemy import text
 
 from codemojex.store.engine import Store
+from codemojex.store.postgres import PLAN_EACH_CALL
 from codemojex.store.schema import metadata
 from tests.statements import sent_by
 
@@ -36,7 +38,7 @@ def noted(store: Store) -> Iterator[Sent]:
     with sent_by(store) as sent:
         yield found
     for statement, parameters in sent:
-        if statement.startswith(("SELECT", "UPDATE", "DELETE", "WITH")):
+        if statement.startswith(("SELECT", "UPDATE", "DELETE", "WITH", PLAN_EACH_CALL)):
             found[statement] = parameters[0] if isinstance(parameters, list) else parameters
 
 
@@ -46,10 +48,16 @@ async def whole(store: Store, sent: Sent) -> set[tuple[str, str]]:
 
     def look(tx: Any) -> set[tuple[str, str]]:
         if store.kind == "PostgreSQL":
+            tx.connection.driver_connection.prepare_threshold = (
+                None  # "explained" is a different statement each time
+            )
             # Of small tables it would rather read all; asked not to, it does so where nothing else is possible.
             for way in ("seqscan", "hashjoin", "mergejoin"):
                 tx.execute(text(f"SET LOCAL enable_{way} = off"))
-        return {(step, said) for said, how in sent.items() for step in explain(tx, said, how)}
+        if PLAN_EACH_CALL in sent:
+            tx.exec_driver_sql(PLAN_EACH_CALL)
+        queries = {said: how for said, how in sent.items() if said != PLAN_EACH_CALL}
+        return {(step, said) for said, how in queries.items() for step in explain(tx, said, how)}
 
     return await store.transact(look)
 
@@ -64,7 +72,13 @@ def _of_sqlite(tx: Any, statement: str, parameters: Any) -> list[str]:
 
 
 def _of_postgresql(tx: Any, statement: str, parameters: Any) -> list[str]:
-    told = tx.exec_driver_sql(f"EXPLAIN (FORMAT JSON) {statement}", parameters).scalar_one()
+    """Explain it as a prepared statement, which gets a generic plan unless the run asked for custom ones."""
+    numbered = statement % {name: f"${number}" for number, name in enumerate(parameters, 1)}
+    tx.exec_driver_sql(f"PREPARE explained AS {numbered}".replace("%", "%%"))
+    values = ", ".join(sql.Literal(value).as_string() for value in parameters.values()).replace("%", "%%")
+    execute = f"EXECUTE explained({values})" if values else "EXECUTE explained"
+    told = tx.exec_driver_sql(f"EXPLAIN (FORMAT JSON) {execute}").scalar_one()
+    tx.exec_driver_sql("DEALLOCATE explained")
     [plan] = json.loads(told) if isinstance(told, str) else told
     return [
         f"{node['Node Type']} {node.get('Index Name', '')} {node.get('Relation Name', '')}"

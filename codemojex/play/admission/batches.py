@@ -177,13 +177,16 @@ def _meeting(dialect: str) -> Any:
 
 
 def _with_games() -> AnySelect:
+    # A subquery, because PostgreSQL underestimates the open games of a new database and would scan them for each room.
+    other = games.alias("other")
+    open_game = select(other.c.id).where(other.c.room_id == rooms.c.id, other.c.state == IS_OPEN)
     return (
         select(rooms.c.chat_id, rooms.c.day, rooms.c.title)
         .add_columns(games.c.id.label("game_id"), games.c.theme, games.c.level, games.c.keyboard)
         .add_columns(chats.c.kind.label("chat_kind"), chats.c.title.label("chat_title"))
         .add_columns(chats.c.moved_to, chats.c.unreachable_at)
         .select_from(rooms)
-        .outerjoin(games, (games.c.room_id == rooms.c.id) & (games.c.state == IS_OPEN))
+        .outerjoin(games, games.c.id == open_game.correlate(rooms).scalar_subquery())
         .outerjoin(chats, chats.c.id == rooms.c.chat_id)
     )
 

@@ -24,10 +24,10 @@ from sqlalchemy import (
     literal,
     or_,
     select,
-    text,
     tuple_,
 )
 
+from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     OF_OTHERS,
@@ -81,8 +81,7 @@ def export(tx: Connection, player_id: int, after: str | None = None, most: int =
     Scores of open games are left out: a blind game has not told them yet.
     """
     nth, last = (0, None) if after is None else json.loads(after)
-    if tx.dialect.name == "postgresql":
-        tx.execute(_AS_ASKED)
+    plan_each_call(tx)
     found: dict[str, list[str]] = {}
     while most > 0 and nth < len(_SUBJECTS):
         subject = _SUBJECTS[nth]
@@ -99,10 +98,6 @@ def export(tx: Connection, player_id: int, after: str | None = None, most: int =
             last = list(rows[-1][len(names) :])
         most -= len(rows)
     return ExportPart(found, None if nth == len(_SUBJECTS) else _dumped([nth, last]))
-
-
-# A plan for anybody at all would sort all that somebody has who has more than others.
-_AS_ASKED = text("SET LOCAL plan_cache_mode = force_custom_plan")
 
 
 def _dumped(value: Any) -> str:

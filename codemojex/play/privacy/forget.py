@@ -39,6 +39,7 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_player
+from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     OF_OTHERS,
@@ -202,6 +203,7 @@ def forget(
         mark: theirs alone, see `pseudonyms`: what they have spent in open games stays spent, should they come back.
         tz: DAILY_TZ, by which the seasons of a game that ends here count.
     """
+    plan_each_call(tx)
     lock_player(tx, player.id)
     told = _finish(tx, player, now, mint, tz)
     nobody = pseudonyms.pseudonym()
@@ -231,6 +233,7 @@ def forget_some(tx: Connection, player: Player, now: datetime) -> int:
 
     Each time it is another pseudonym that takes the guesses over: nothing shows that those games were one person's.
     """
+    plan_each_call(tx)
     lock_player(tx, player.id)
     some = {"player": player.id, "some": SOME}
     for games_of in (_GUESSED, _OPENED):
