@@ -12,7 +12,7 @@ import aiohttp
 from codemojex.local.telegram import EventKind, Group, LocalTelegram, Message, Person
 from codemojex.settings import BadSettings
 
-_KEY = re.compile(r"g:(\d+):\d+:(.+)")
+_KEY = re.compile(r"g:(\d+):\d+:([^:]+)")
 _SEEN = (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED)
 _WAIT_S = 5.0
 

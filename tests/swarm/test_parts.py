@@ -91,7 +91,7 @@ def test_a_swarm_that_cannot_be_is_refused(options):
         Shares(0, 0, 0)
 
 
-def _keyboard(game: int, version: int = 0) -> dict[str, object]:
+def _keyboard(game: int, version: str = "0") -> dict[str, object]:
     keys = [{"text": char, "callback_data": f"g:{game}:{at}:{version}"} for at, char in enumerate(SYMBOLS)]
     return {"inline_keyboard": [keys, [{"text": "✅", "callback_data": f"g:{game}:submit:{version}"}]]}
 
@@ -205,7 +205,7 @@ async def test_a_tapped_guess_is_answered_by_its_result_and_not_by_its_draft():
     [guess] = crowd.guesses.values()
     keys = [update["callback_query"]["data"].split(":")[2] for update in telegram.pending()[1:]]
     assert keys == [*(str(SYMBOLS.index(symbol)) for symbol in guess.symbols), "submit"]
-    for version, answered in ((0, 0), (1, 1)):
+    for version, answered in (("0:x", 0), ("1", 1)):  # in a draft, the chosen keys remove their symbols
         markup, card = _keyboard(1, version), chat.card.message_id
         await crowd._hear(
             chat, _bot_says(telegram, chat.chat_id, guess.symbols, edit=card, reply_markup=markup)
