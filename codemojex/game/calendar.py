@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 from datetime import UTC, date, datetime, time, timedelta
-from zoneinfo import ZoneInfo
+
+from codemojex.game import zones
 
 _A_DAY = timedelta(days=1)
 
@@ -16,7 +17,7 @@ def local_day(at: datetime, tz: str) -> str:
 
 def local_date(at: datetime, tz: str) -> date:
     """The same as a date."""
-    return at.astimezone(ZoneInfo(tz)).date()
+    return at.astimezone(zones.load(tz)).date()
 
 
 def day_end(day: str, tz: str) -> datetime:
@@ -24,7 +25,7 @@ def day_end(day: str, tz: str) -> datetime:
 
     Where the clocks skip midnight, that is the moment in which they do.
     """
-    midnight = datetime.combine(date.fromisoformat(day) + _A_DAY, time(), ZoneInfo(tz))
+    midnight = datetime.combine(date.fromisoformat(day) + _A_DAY, time(), zones.load(tz))
     return midnight.astimezone(UTC)
 
 
@@ -35,13 +36,13 @@ def day_before(day: str) -> str:
 
 def minute_of(at: datetime, tz: str) -> int:
     """How many minutes past midnight the clocks of a zone show at an aware time."""
-    local = at.astimezone(ZoneInfo(tz))
+    local = at.astimezone(zones.load(tz))
     return local.hour * 60 + local.minute
 
 
 def at_minute(day: str, minute: int, tz: str) -> datetime:
     """When the clocks of a zone show a minute of a day, aware UTC; where they skip it, as long after midnight."""
-    clock = datetime.combine(date.fromisoformat(day), time(*divmod(minute, 60)), ZoneInfo(tz))
+    clock = datetime.combine(date.fromisoformat(day), time(*divmod(minute, 60)), zones.load(tz))
     return clock.astimezone(UTC)
 
 
@@ -52,13 +53,27 @@ def next_at(minute: int, now: datetime, tz: str) -> datetime:
     return at if at >= now else at_minute(local_day(day_end(today, tz), tz), minute, tz)
 
 
-_CLOCK = re.compile(r"([01]?[0-9]|2[0-3])(?:[:.]([0-5][0-9]))?")
+_CLOCK = re.compile(
+    r"""(?P<hour>[0-9]{1,2}) (?: [ ]?[-:.,hч]?[ ]? (?P<minute>[0-5][0-9]) (?::00)? | [hч] )?
+    (?: [ ]? (?P<half>[ap]) (?:\.?[ ]?m)? )? \.?""",
+    re.VERBOSE | re.IGNORECASE,
+)
 
 
-def read_clock(word: str) -> int | None:
-    """The minute of the day that `20:30`, `20.30` or `20` names; None: it is no time."""
-    time = _CLOCK.fullmatch(word)
-    return None if time is None else int(time[1]) * 60 + int(time[2] or 0)
+def read_clock(text: str) -> int | None:
+    """Return the minute of the day for a time such as ``20``, ``20:30``, ``20h30``, ``2030`` or ``8:30 pm``.
+
+    Returns None for any other text.
+    """
+    found = _CLOCK.fullmatch(text)
+    if found is None:
+        return None
+    hour, half = int(found["hour"]), (found["half"] or "").lower()
+    if hour > (12 if half == "a" else 23):
+        return None
+    if half:
+        hour = hour % 12 + (12 if half == "p" else 0)
+    return hour * 60 + int(found["minute"] or 0)
 
 
 def clock(minute: int) -> str:

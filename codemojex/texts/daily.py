@@ -6,23 +6,19 @@ from collections.abc import Mapping, Sequence
 from datetime import date
 from typing import Any
 
-from codemojex.game.calendar import clock
 from codemojex.play.daily.puzzles import SharedDaily
-from codemojex.play.daily.reminders import Reminder
 from codemojex.play.daily.streaks import WEEKS, Mark
-from codemojex.texts import options
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html
 
 # By shape: nobody has to tell colours apart.
 _EXACT, _ELSEWHERE, _MISS = "●", "○", "·"
-_SQUARES = {Mark.DONE: "✅", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
+_SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
 _OTHER = "⬜"  # a day before they played, or one to come; smaller signs would shift the columns
 _FIRST = date(2026, 1, 1)
 _DOT = " · "
 _SATURDAY = 5
-_EVENING = "20:00"
 
 
 class DailyTexts(Topic):
@@ -52,66 +48,18 @@ class DailyTexts(Topic):
             head.append(self._say("share-streak", shared.streak))
         return rows(Html(_DOT.join(head)), *shapes(shared.guesses, shared.places))
 
-    def daily_next(self) -> dict[str, Any]:
-        """What to do after the puzzle of the day, as ``reply_markup``."""
+    def daily_next(self, data: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the buttons of a ``daily_done`` notice."""
+        share = "/share"
+        if data.get("reminded", True):
+            remind = self._say("button-reminder"), "/daily remind"
+        else:
+            remind = self._say("button-remind-me"), "/daily remind usual"
         return menu(
-            [(self._say("share-button"), "/share"), (self._say("button-stats"), "/stats")],
-            [(self._say("step-coach"), "/coach")],
+            [(self._say("share-button"), share), remind],
+            [(self._say("button-stats"), "/stats"), (self._say("step-coach"), "/coach")],
             [(self._say("button-play-on"), "/new")],
         )
-
-    def daily_options(self) -> tuple[str, ...]:
-        """What may stand after `/daily`."""
-        remind, usual, off, clock = (options.daily_word(self._language, word) for word in options.DAILY)
-        return f"{remind} {_EVENING}", f"{remind} {usual}", f"{remind} {off}", f"{clock} 21:05"
-
-    def reminder_button(self) -> tuple[str, str]:
-        """Leads to the reader's reminder; for `menu`."""
-        return self._say("button-reminder"), "/daily remind"
-
-    def remind_ask(self, at: int) -> Html:
-        """Whether the reader wants to be reminded.
-
-        Args:
-            at: when they would be for the first time, seconds since 1970.
-        """
-        return self._say("remind-ask", time=self._language.moment(at))
-
-    def remind_answers(self) -> dict[str, Any]:
-        """What the reader may say to that, as ``reply_markup``."""
-        return menu(
-            [(self._say("button-remind-yes"), "/daily remind usual")],
-            [
-                (self._say("button-remind-when"), "/daily remind"),
-                (self._say("button-remind-no"), "/daily remind off"),
-            ],
-        )
-
-    def reminder_answers(self) -> dict[str, Any]:
-        """What to do about a reminder, as ``reply_markup``."""
-        return menu(
-            [(self._say("button-daily"), "/daily")],
-            [(self._say("button-remind-stop"), "/daily remind off")],
-        )
-
-    def reminder_chosen(self, chosen: Reminder) -> Html:
-        """When the reader is reminded, and how to have it otherwise."""
-        if chosen.at is None:
-            return self._say("remind-off")
-        key = "remind-usual" if chosen.usual else "remind-on"
-        time = self._language.moment(int(chosen.at.timestamp()))
-        return blocks(self._say(key, time=time), self._say("remind-how"))
-
-    def reminder_choices(self, chosen: Reminder) -> dict[str, Any]:
-        """The buttons below that, as ``reply_markup``."""
-        usual = self._say("button-remind-usual"), "/daily remind usual"
-        if chosen.at is None:
-            return menu([usual, (_EVENING, f"/daily remind {_EVENING}")])
-        hours = [
-            (self._say("button-remind-earlier"), f"/daily remind {clock(chosen.minute - 60)}"),
-            (self._say("button-remind-later"), f"/daily remind {clock(chosen.minute + 60)}"),
-        ]
-        return menu(hours, [usual, (self._say("button-remind-stop"), "/daily remind off")])
 
     def share_not_yet(self) -> Html:
         """Today's puzzle is not finished."""
@@ -125,37 +73,41 @@ def title(language: Language, day: date, places: int) -> Html:
 
 
 def done(language: Language, data: Mapping[str, Any]) -> Html:
-    """A player has finished the day: how it went, their streak, their code, and when the next one comes."""
-    if "calendar" not in data:  # a notice of an earlier version
-        return _done_before(language, data)
-    cracked, guesses = data["cracked"], data["guesses"]
-    head = [language.say("daily-cracked", len(guesses)) if cracked else language.say("daily-missed")]
-    if better := data["better_than"]:
-        head.append(language.say("daily-best" if better == 100 else "daily-better", percent=better))
+    """Render a ``daily_done`` notice: the result, the rank, the streak and the time of the next puzzle."""
     run = [streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
+    if "guesses" not in data:  # written by release 80f80da
+        return rows(_headline(language, data["number"], 0), *run)
+    cracked = data["cracked"]
+    head = [_headline(language, len(data["guesses"]) if cracked else None, data.get("hints", 0))]
+    if not cracked:
+        head.append(language.say("daily-code", symbols=data["code"]))
+    if players := data.get("players"):
+        head.append(_rank(language, players, data["ahead"], cracked=cracked))
     if data["kept"]:
         run.append(language.say("daily-kept"))
+    calendar = data["days"] if "days" in data else data["calendar"]
     return blocks(
-        rows(Html(" ".join(head)), *shapes(guesses, data["places"])),
-        rows(*run, *weeks(data["calendar"], date.fromisoformat(data["today"]), language.first_weekday)),
-        rows(language.say("daily-code", symbols=data["code"]), _next(language, data)),
+        rows(*head),
+        rows(*run, *weeks(calendar, date.fromisoformat(data["today"]), language.first_weekday)),
+        _next(language, data),
     )
 
 
-def _done_before(language: Language, data: Mapping[str, Any]) -> Html:
-    number = data["number"]
-    head = language.say("daily-missed") if number is None else language.say("daily-cracked", number)
-    return rows(head, streak(language, data["streak"], data["best_streak"]))
+def _headline(language: Language, guesses: int | None, hints: int) -> Html:
+    if guesses is None:
+        return language.say("daily-missed")
+    return noting_hints(language, language.say("daily-cracked", guesses), hints)
 
 
-def reminder(language: Language, data: Mapping[str, Any]) -> Html:
-    """Today's puzzle is not finished."""
-    said = [language.say("reminder", left=language.left(data["ends_at"], data["now"]))]
-    if data["streak"]:
-        said.append(language.say("reminder-streak", data["streak"]))
-    if data["last"]:
-        said.append(language.say("reminder-last"))
-    return rows(*said)
+def _rank(language: Language, players: int, ahead: int, *, cracked: bool) -> Html:
+    if cracked:
+        return language.say("daily-rank", players, rank=language.number(ahead + 1))
+    return language.say("daily-others", players, cracked=language.number(ahead))
+
+
+def noting_hints(language: Language, result: str, hints: int) -> Html:
+    """Append the number of hints to a result, if any were used."""
+    return Html(f"{result} {language.say('share-hints', hints)}" if hints else result)
 
 
 def _next(language: Language, data: Mapping[str, Any]) -> Html:

@@ -1,4 +1,4 @@
-"""The option words of `/new` and `/daily` in every language, and their unambiguous prefixes."""
+"""The option words of `/new` in every language, and their unambiguous prefixes."""
 
 from __future__ import annotations
 
@@ -75,31 +75,6 @@ def _known() -> Mapping[str, Option]:
 
 def _names(spoken: Language, value: str) -> list[str]:
     return _listed(spoken, f"option-{value}")
-
-
-DAILY = ("remind", "usual", "off", "clock")
-"""The words after `/daily`."""
-
-
-def of_daily(word: str) -> str:
-    """The word after `/daily` that somebody means, in whatever language; theirs where it is none."""
-    return _daily().get(_folded(word), word)
-
-
-def daily_word(spoken: Language, word: str) -> str:
-    """What a word after `/daily` is in a language, as it may be typed."""
-    return _listed(spoken, f"daily-word-{word}")[0]
-
-
-@lru_cache
-def _daily() -> Mapping[str, str]:
-    said = {
-        _folded(name): word
-        for word in DAILY
-        for code in languages()
-        for name in _listed(language(code), f"daily-word-{word}")
-    }
-    return MappingProxyType(said)
 
 
 def _listed(spoken: Language, key: str) -> list[str]:

@@ -10,7 +10,7 @@ from codemojex.game.keyboards import Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.people.languages import IN_WORDS, language_for
-from codemojex.texts import challenges, coach, daily, endings, refusals, results
+from codemojex.texts import challenges, coach, daily, endings, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
 from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
@@ -23,6 +23,7 @@ from codemojex.texts.markup import Html, plain
 from codemojex.texts.people import PeopleTexts
 from codemojex.texts.posts import PostTexts
 from codemojex.texts.proof import ProofTexts
+from codemojex.texts.reminders import ReminderTexts
 from codemojex.texts.rooms import RoomTexts
 from codemojex.texts.screen_reader import aloud
 from codemojex.texts.settings import SettingTexts
@@ -39,6 +40,7 @@ class Texts(
     CardTexts,
     PostTexts,
     ProofTexts,
+    ReminderTexts,
     RoomTexts,
     CoachTexts,
     SharingTexts,
@@ -80,12 +82,12 @@ class Texts(
             "coach_waits": lambda _: said.say("coach-waits"),
             "coach_fails": lambda _: said.say("coach-fails"),
             "remind_ask": lambda data: self.remind_ask(data["at"]),
-            "reminder": lambda data: daily.reminder(said, data),
+            "reminder": lambda data: reminders.reminder(said, data),
             "ranked": lambda data: self.ranked(data["rating"]),
             "document": lambda data: self.exported(data.get("part"), more=data.get("more", False)),
         }
         self._buttons: Mapping[str, Callable[[Mapping[str, Any]], dict[str, Any] | None]] = {
-            "daily_done": lambda _: self.daily_next(),
+            "daily_done": self.daily_next,
             "coach_reviews": lambda _: self.coach_next(),
             "remind_ask": lambda _: self.remind_answers(),
             "reminder": lambda _: self.reminder_answers(),

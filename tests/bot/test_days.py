@@ -92,7 +92,7 @@ async def test_a_finished_day_is_shared_without_a_symbol_and_not_begun_again(des
 
     # then
     shared, again = (await desk.hears(ADA))[-2:]
-    assert "Finish today" in early
+    assert "Nothing to share" in early
     assert "2/12" in shared
     assert not set(secret) & set(shared)
     assert "Cracked in 2 guesses" in again
@@ -131,7 +131,7 @@ async def test_yesterday_is_shared_until_today_is_finished(desk):
 
     # then
     assert "#333" in yesterday
-    assert "Finish today" in await desk.last(ADA)
+    assert "Nothing to share" in await desk.last(ADA)
 
 
 @pytest.mark.parametrize(

@@ -63,7 +63,7 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
     # when
     await ada.says("/coach")
     asked = ada.last
-    await ada.presses("▶️ Play on")
+    await ada.presses("▶️ New game")
 
     # then
     assert "(level: hard)" in asked

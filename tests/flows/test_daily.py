@@ -46,7 +46,7 @@ async def test_everybody_has_the_same_secret_ten_guesses_and_pegs(game):
     await ada.guesses(played.secret[1] + played.secret[0] + played.secret[2:])
     assert "🟢3 🔶2" in ada.last
     await bo.guesses(*misses(played, 10))
-    assert bo.saw("That was your last guess")
+    assert bo.saw("Out of guesses")
     assert len(await game.guesses_of(played)) == 11
 
 
@@ -78,7 +78,7 @@ async def test_a_crack_does_not_end_it_for_the_others(game):
 
     # then
     assert still
-    assert ada.saw("Cracked with one guess")
+    assert ada.saw("Cracked on the first guess")
     assert bo.saw("Cracked in 2 guesses")
     assert game.games[0].open
 
@@ -131,7 +131,7 @@ async def test_a_message_of_yesterday_counts_for_yesterday_while_it_may_be_on_it
 
     # then
     assert [each.symbols for each in await game.guesses_of(played)] == [played.secret]
-    assert ada.saw("Cracked with one guess")
+    assert ada.saw("Cracked on the first guess")
 
 
 async def test_after_that_it_is_told_that_the_day_is_over(game):
@@ -200,7 +200,7 @@ async def test_a_new_game_takes_the_guesses_and_says_so(game):
     await ada.guesses(game.games[-1].secret)
 
     # then
-    assert ada.saw("You left today's puzzle")
+    assert ada.saw("Daily puzzle paused")
     assert ada.chat.winner == "Ada"
 
 
@@ -213,14 +213,14 @@ async def test_a_game_that_friends_begin_meanwhile_says_that_guesses_are_for_the
 
     # when
     await ada.says("/new")
-    told = bo.saw("You are in today's puzzle")
+    told = bo.saw("still playing the daily puzzle")
     await bo.guesses(missing(game.games[0]))
     await bo.says("/leave")
     await bo.guesses(game.games[-1].secret)
 
     # then
     assert told
-    assert not ada.saw("You are in today's puzzle")
+    assert not ada.saw("still playing the daily puzzle")
     daily, room = game.games
     assert len(await game.guesses_of(daily)) == 1
     assert room.winner_id == bo.id
@@ -246,8 +246,8 @@ async def test_a_day_after_the_other_makes_a_streak_and_days_left_out_end_it(gam
     await ada.says("/stats")
 
     # then
-    assert [f"🔥 {n} day" in text for n, text in enumerate(days, 1)] == [True] * 3
-    assert "🔥 1 day" in shared
+    assert [f"🔥 {n}\n" in text for n, text in enumerate(days, 1)] == [True] * 3
+    assert "🔥 1\n" in shared
     assert "3" in ada.last
 
 
@@ -261,7 +261,7 @@ async def test_a_day_with_all_guesses_used_is_finished_too(game):
 
     # then
     assert "✗" in ada.last
-    assert "🔥 1 day" in ada.last
+    assert "🔥 1\n" in ada.last
 
 
 async def test_what_is_shared_has_no_symbol_of_the_keyboard_and_only_once_it_is_finished(game):
@@ -277,7 +277,7 @@ async def test_what_is_shared_has_no_symbol_of_the_keyboard_and_only_once_it_is_
     await ada.says("/share")
 
     # then
-    assert "Finish today's puzzle first" in before
+    assert "Nothing to share yet" in before
     assert "#335" in ada.last
     assert "2/10" in ada.last
     assert not set(ada.last) & set(played.keyboard)
@@ -321,7 +321,7 @@ async def test_who_has_finished_it_plays_on_alone(game):
     await ada.guesses(ada.chat.secret)
 
     # then
-    assert "Cracked with one guess" in again
+    assert "Cracked on the first guess" in again
     assert ada.chat.winner == "Ada"
 
 

@@ -109,21 +109,21 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
     await game.pass_time(hours=3)
 
     # then: it stands there once, and tells nothing of the code
-    posts = [text for text in topic.texts if "The puzzle of December 1" in text]
+    posts = [text for text in topic.texts if "December 1" in text]
     assert len(topic.messages) == before + 2
-    assert "one code for everybody" in posted
+    assert "same code for everyone" in posted
     assert posts == [board]
     assert "🎉 Bo · 2/10" in board
-    assert "One is playing" in board
+    assert "1 player is still guessing" in board
     assert not any(symbol in board for symbol in secret)
 
     # when: the day is over, and it is time again
     await game.pass_time(hours=12)
-    over = next(text for text in topic.texts if "The puzzle of December 1" in text)
+    over = next(text for text in topic.texts if "December 1" in text)
     await game.pass_time(hours=12)
 
     # then
-    assert f"is over. The code: {secret}" in over
+    assert f"has ended. The code was {secret}" in over
     assert "🎉 Bo · 2/10" in over
     assert f"Yesterday's code: {secret} (1 of 1 cracked it)" in topic.last
     assert not forum.saw("The puzzle of")
@@ -152,5 +152,5 @@ async def test_the_daily_of_a_group_outlives_a_closed_topic_a_removed_bot_and_a_
 
     # then
     assert silent
-    assert "The puzzle of December 2" in topic.last
-    assert sum("The puzzle of December 2" in text for text in moved.texts) == 1
+    assert "December 2" in topic.last
+    assert sum("December 2" in text for text in moved.texts) == 1

@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from codemojex.local.telegram import EventKind
+from codemojex.play.daily.reminders import chosen as reminder_of
 from tests.flows.test_daily import misses
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)  # a Tuesday
@@ -38,36 +39,39 @@ def asked_for(game, seat) -> int:
     return sum(each.chat_id == seat.id for each in game.telegram.requests)
 
 
-async def test_who_finishes_hears_how_it_went_and_when_the_next_one_comes(game):
-    """A finisher sees their code behind a spoiler, a five-week calendar and the time of the next daily."""
+def commands(seat) -> dict[str, str]:
+    """Map the commands of the buttons on the player's last message to their labels."""
+    rows = seat.chat.messages[-1].keyboard
+    return {button.get("callback_data"): button["text"] for row in rows for button in row}
+
+
+async def runs(seat, command: str) -> None:
+    """Press the button on the last message that runs a command."""
+    await seat.presses(commands(seat)[command])
+
+
+async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzle(game):
     # given
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
-    await ada.says("/daily")
+    await plays(ira)
+    await ada.says("/daily", "/hint")
     secret = game.games[0].secret
 
     # when
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
-    await plays(ira)
-    told = ada.chat.messages[-1]
-    await ada.presses("🧠 Review my game")
-    reviewed = ada.saw("Possible codes left") and ada.saw("50 is average")
-    await ada.presses("💌 Share")
+    result = ada.chat.messages[-1]
+    await runs(ada, "/coach")
 
     # then
-    rest = len(secret) - 2
-    assert f"Cracked in 2 guesses!\n{'●' * rest}○○\n{'●' * len(secret)}\n" in told.text
-    assert "🔥 Your streak has begun: one day.\n⬜⬜✅⬜⬜⬜⬜" in told.text
-    assert hidden(told) == secret
-    assert "The next one comes in 12 h, at 00:00 UTC." in told.text
+    assert ada.saw("Possible codes left")
+    assert "Cracked in 2 guesses! (1 hint)\n🏅 You're #2 of 2" in result.text
+    assert "\n⬜⬜✅⬜⬜⬜⬜" in result.text
+    assert "\n⬜✅⬜⬜⬜⬜⬜" in ira.last
     midnight = int(datetime(2026, 12, 2, tzinfo=UTC).timestamp())
-    assert [each["unix_time"] for each in told.entities if each["type"] == "date_time"] == [midnight] * 2
-    assert reviewed
-    assert "#335 · 2/" in ada.last
-    assert "Серия началась: первый день.\n⬜✅⬜⬜⬜⬜⬜" in ira.last
-    assert "Следующая загадка через 12 ч" in ira.last
+    assert [each["unix_time"] for each in result.entities if each["type"] == "date_time"] == [midnight] * 2
 
 
-async def test_who_has_lost_sees_the_code_at_once_and_nobody_else_does(game):
+async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calendar(game):
     # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/daily")
@@ -75,11 +79,32 @@ async def test_who_has_lost_sees_the_code_at_once_and_nobody_else_does(game):
     played = game.games[0]
 
     # when
-    await bo.guesses(*misses(played, 20)[: len(misses(played, 20))])
+    await bo.guesses(*misses(played, 10))
 
     # then
-    assert "Not this time." in bo.chat.messages[-1].text or bo.saw("Not this time.")
+    assert hidden(bo.chat.messages[-1]) == played.secret
+    assert "\n⬜⬜❌⬜⬜⬜⬜" in bo.last
     assert not ada.saw(played.secret)
+
+
+async def test_a_player_from_a_daily_link_reaches_stats_and_a_local_reminder_by_buttons(game):
+    # given
+    ada = await game.person("Ada")
+    await ada.starts("daily")
+    await ada.composes(game.games[0].secret)
+    result, buttons = ada.chat.messages[-1], commands(ada)
+    text = result.text
+
+    # when
+    await ada.presses(buttons["/stats"])
+    await ada.presses(buttons["/daily remind usual"])
+    for command in ("/daily remind 20:00", "/daily zone Europe/Berlin", "/daily zone Africa/Lagos"):
+        await runs(ada, command)
+
+    # then
+    chosen = await game.app.store.read(lambda tx: reminder_of(tx, ada.id, NOON, "UTC"))
+    assert (chosen.at, chosen.zone) == (NOON.replace(hour=19), "Africa/Lagos")
+    assert text in [message.text for message in ada.chat.messages]
 
 
 async def test_daily_shows_it_again_with_the_calendar(game):
@@ -110,21 +135,20 @@ async def test_a_missed_day_is_forgiven_once_in_seven(game):
     await plays(ada)
 
     # then
-    assert "2 days in a row.\n🧊 You missed a day." in told[1]
+    assert "2-day streak!\n🧊 " in told[1]
     assert "⬜⬜✅🧊✅⬜⬜" in told[1]
-    assert "2 days in a row." in told[2]
-    assert "Your streak has begun: one day. Your best: 2 days." in ada.chat.texts[-1]
+    assert "2-day streak!" in told[2]
+    assert "Day 1 of your streak! Your best is 2 days." in ada.chat.texts[-1]
 
 
-async def test_who_comes_back_is_asked_once_and_reminded_once_a_day(game):
+async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
     """A player gets one reminder a day, at their own hour. Unanswered reminders stop automatically."""
     # given: twice at noon
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await plays(ada)
     await game.pass_time(days=1)
     await plays(ada)
-    asked = ada.last
-    await ada.presses("👍 Yes, please")
+    await runs(ada, "/daily remind usual")
     chosen = ada.last
     await plays(bo)
 
@@ -133,7 +157,7 @@ async def test_who_comes_back_is_asked_once_and_reminded_once_a_day(game):
     for _ in range(3):
         await game.sweep()
     first = reminders(ada)
-    streak = "Keep your streak of 2 days going!" in ada.last
+    streak = "2-day streak" in ada.last
     await ada.presses("▶️ Play")
     await ada.guesses(game.games[-1].secret)
     await game.pass_time(hours=22)
@@ -141,10 +165,9 @@ async def test_who_comes_back_is_asked_once_and_reminded_once_a_day(game):
     await game.pass_time(hours=3)
 
     # then
-    assert "Shall I remind you on days when you haven't played by 13:00 UTC?" in asked
-    assert "your usual time, now 13:00 UTC" in chosen
+    assert "13:00 UTC" in chosen
     assert (first, streak, reminders(ada), reminders(bo)) == (1, True, 1, 0)
-    assert sum("Shall I remind you" in event.text for event in ada.chat.events) == 1
+    assert "/daily remind" in commands(ada)
 
 
 async def test_reminders_end_after_three_that_nobody_answers(game):
@@ -159,14 +182,14 @@ async def test_reminders_end_after_three_that_nobody_answers(game):
 
     # then
     assert reminders(ada) == 3
-    assert "my last reminder" in ada.last
+    assert "I'll stop reminding you" in ada.last
 
 
 async def test_a_reminder_comes_at_the_players_own_hour_or_not_at_all(game):
     # given: it is three hours later where Ира is
     ira = await game.person("Ира", language="ru")
     await ira.says("/settings")
-    await ira.presses("⏰ Напоминание о загадке дня")
+    await ira.presses("⏰ Напоминание")
     await ira.presses("20:00")
     await ira.says("/daily clock 15:00")
     earlier = ira.last
@@ -178,7 +201,7 @@ async def test_a_reminder_comes_at_the_players_own_hour_or_not_at_all(game):
     await game.pass_time(days=1)
 
     # then
-    assert "к 17:00 UTC" in earlier
+    assert "в 20:00 (Москва)" in earlier
     assert reminded
     assert sum("Загадка дня ждёт тебя" in event.text for event in ira.chat.events) == 1
 
@@ -206,7 +229,7 @@ async def test_what_is_no_time_is_explained(game):
 
 async def test_the_words_after_daily_are_those_of_the_players_language_too(game):
     ira = await game.person("Ира", language="ru")
-    await ira.says("/daily напомни 21:30")
-    assert "21:30" in ira.last
+    await ira.says("/daily напомни в 9:30 вечера по Москве")
+    assert "21:30 (Москва)" in ira.last
     await ira.says("/daily завтра")
     assert "напомни обычно" in ira.last

@@ -92,8 +92,8 @@ def test_a_shared_day_shows_pegs_and_no_symbol() -> None:
     missed = SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7)
 
     # then
-    assert seen(TEXTS.share(cracked)) == "Codemojex #333 · 2/8 · 🔥 3 days\n●○○···\n●●●●●●"
-    assert seen(RUSSIAN.share(cracked)).startswith("Codemojex № 333 · 2/8 · 🔥 3 дня\n")
+    assert seen(TEXTS.share(cracked)) == "Codemojex #333 · 2/8 · 🔥 3\n●○○···\n●●●●●●"
+    assert seen(RUSSIAN.share(cracked)).startswith("Codemojex № 333 · 2/8 · 🔥 3\n")
     assert seen(TEXTS.share(missed)) == "\n".join(["Codemojex #333 · ✗/8", *["○" * 5] * 8])
 
 
@@ -107,21 +107,27 @@ def test_who_finishes_a_day_hears_of_their_streak() -> None:
     assert (
         cracked
         == """\
-🏆 Cracked in 2 guesses! Better than 73 % today.
-●○○···
-●●●●●●
+🏆 Cracked in 2 guesses!
+🏅 You're #17 of 1,200 players so far today.
 
-🔥 3 days in a row. Your best: 7 days.
-🧊 You missed a day. One in seven is free, so your streak goes on.
-⬜✅⬜✅✅🧊✅
+🔥 3-day streak! Your best is 7 days.
+🧊 Streak saved! You can skip one day a week.
+⬜✅⬜✅❌🧊✅
 
-Your code: 🍎🍌🍇🍓🍒🍍
-⏳ The next one comes in 7 h 12 min, at 00:00 UTC."""
+⏳ Next puzzle in 7 h 12 min, at 00:00 UTC."""
     )
-    assert "That was your last guess." in missed
+    assert "The code was 🍎🍌🍇🍓🍒🍍\n👥 16 of 1,200 players cracked it" in missed
     assert "Your best" not in missed
-    assert "The next one is here" in missed
-    assert before == "🏆 Cracked in 5 guesses!\n🔥 3 days in a row. Your best: 7 days."
+    assert "A new puzzle is ready" in missed
+    assert before == "🏆 Cracked in 5 guesses!\n🔥 3-day streak! Your best is 7 days."
+
+
+def test_a_daily_result_written_by_release_2272a5b_is_rendered() -> None:
+    new = ("hints", "players", "ahead", "reminded", "days")
+    data = {key: value for key, value in makers.finished().items() if key not in new}
+    data |= {"better_than": 73, "calendar": "x-xx*x"}
+    assert "⬜✅⬜✅✅🧊✅" in TEXTS.notice("daily_done", data)
+    assert TEXTS.buttons("daily_done", data)
 
 
 @pytest.mark.parametrize(
@@ -133,7 +139,7 @@ Your code: 🍎🍌🍇🍓🍒🍍
 )
 def test_weeks_begin_as_they_do_where_the_language_is_spoken(texts, rows) -> None:
     # given: until Monday, the 30th of November
-    marks = {"calendar": "xxx*xxx--xo", "today": "2026-11-30"}
+    marks = {"days": "xxx*xxx--xo", "today": "2026-11-30"}
 
     # then
     assert "\n".join(rows) in seen(texts.notice("daily_done", makers.finished(**marks)))
@@ -141,7 +147,7 @@ def test_weeks_begin_as_they_do_where_the_language_is_spoken(texts, rows) -> Non
 
 def test_a_calendar_has_five_weeks() -> None:
     for day in range(1, 8):
-        said = seen(TEXTS.notice("daily_done", makers.finished(calendar="x" * 35, today=f"2026-12-0{day}")))
+        said = seen(TEXTS.notice("daily_done", makers.finished(days="x" * 35, today=f"2026-12-0{day}")))
         weeks = [row for row in said.split("\n") if set(row) <= {"✅", "⬜"} and row]
         assert [len(row) for row in weeks] == [7] * 5
 
@@ -187,4 +193,4 @@ def test_a_puzzle_that_takes_no_more_guesses_asks_for_none() -> None:
     # then
     for playing in (True, False):
         card = makers.card(puzzle, day="2026-11-30", playing=playing)
-        assert ("for this puzzle" in TEXTS.card(card, makers.NOON).text) == playing
+        assert ("/leave" in TEXTS.card(card, makers.NOON).text) == playing

@@ -22,9 +22,10 @@ from codemojex.texts import Texts, texts_in
 from codemojex.texts.endings import _TOGETHER
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
-from codemojex.texts.options import DAILY, OPTIONS
+from codemojex.texts.options import OPTIONS
 from codemojex.texts.refusals import STEPS
 from codemojex.texts.symbols import KEYS
+from codemojex.texts.times import KEYWORDS
 from tests.texts.catalogs import nodes, referenced, variables
 
 HERE = Path(codemojex.texts.__file__).parent
@@ -64,7 +65,7 @@ MADE = {
     *(key for name, setting in SETTINGS for key in words_of(name, setting)),
     *(f"top-{period}" for period in Period),
     *(f"option-{value}" for values in OPTIONS.values() for value in values),
-    *(f"daily-word-{word}" for word in DAILY),
+    *(f"daily-word-{word}" for word in KEYWORDS),
     *KEYS.values(),
     *(f"help-tab-{tab}" for tab in HelpTab),
     *(f"step-{step}" for steps in (*STEPS.values(), ("new", "daily", "help")) for step in steps),

@@ -32,7 +32,7 @@ def test_a_players_numbers_stand_above_a_bar_for_each_number_of_guesses() -> Non
         "🎯 Codes cracked: 16 of 19 (84 %)",
         "⚡ Fastest: 2 guesses (first)",
         "👥 In groups: first in 3 of 12 games",
-        "🔥 2 days in a row. Your best: 11 days.",
+        "🔥 2-day streak! Your best is 11 days.",
         "",
         "easy: pick 5 out of 8 emojis",
         " 3 ██ 2",
@@ -69,7 +69,7 @@ def test_who_has_nothing_that_counts_is_told_so_beside_their_streak() -> None:
     """Who has finished the day's puzzle has finished no game yet: that ends with the day."""
     said = TEXTS.stats(StatsView(streak=Streak(1, 1)))
     assert "Nothing has counted yet" in said
-    assert "🔥 Your streak has begun" in said
+    assert "🔥 Day 1 of your streak" in said
 
 
 def test_the_last_games_say_how_each_ended_and_what_it_was_worth() -> None:

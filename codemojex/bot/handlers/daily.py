@@ -5,11 +5,10 @@ from __future__ import annotations
 from codemojex.bot.commands import Menu, command
 from codemojex.bot.deep_links import daily_link
 from codemojex.bot.turn import Turn
-from codemojex.game.calendar import read_clock
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import daily
 from codemojex.play.actions.daily import Finished
-from codemojex.texts.options import of_daily
+from codemojex.texts import times, zones
 
 
 def _lead_to_private(turn: Turn) -> None:
@@ -28,27 +27,51 @@ def _lead_to_private(turn: Turn) -> None:
     order=20,
     in_groups=_lead_to_private,
     players_only=True,
-    completions={"": (("remind", "clock"),), "remind": (("usual", "off"),)},
+    completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
 )
 def daily_(turn: Turn) -> None:
-    """Play the daily, or set its reminder: ``remind [20:00 | usual | off]`` or ``clock 21:05``."""
-    match [of_daily(word) for word in turn.args]:
+    """Play the daily, or set its reminder: ``remind [8pm | usual | off]``, ``zone [Berlin]`` or ``clock 21:05``."""
+    ctx, texts = turn.ctx, turn.texts
+    match times.keywords(turn.args):
         case []:
             play(turn)
-            return
         case ["remind"]:
-            reminder = daily.reminder(turn.ctx)
-        case ["remind", "off"]:
-            reminder = daily.stop_reminders(turn.ctx)
+            turn.show(*texts.reminder_menu(daily.reminder(ctx)))
+        case ["remind", "off"] | ["off"]:
+            turn.show(*texts.reminder_menu(daily.stop_reminders(ctx)))
         case ["remind", "usual"]:
-            reminder = daily.remind_at(turn.ctx, None)
-        case ["remind", time] if (minute := read_clock(time)) is not None:
-            reminder = daily.remind_at(turn.ctx, minute)
-        case ["clock", time] if (minute := read_clock(time)) is not None:
-            reminder = daily.set_clock(turn.ctx, minute)
+            turn.show(*texts.reminder_menu(daily.remind_at(ctx, None)))
+        case ["remind", *words] if time := times.read_time(words):
+            _remind_at(turn, time[0], " ".join(time[1]))
+        case ["clock", *words] if (time := times.read_time(words)) and not time[1]:
+            turn.show(*texts.zone_confirmation(daily.set_clock(ctx, time[0], texts.likely_zones()), ctx.now))
+        case ["zone" | "clock", *words]:
+            _set_zone(turn, " ".join(words))
         case _:
-            raise UnknownArgument("/daily", " ".join(turn.args), turn.texts.daily_options())
-    turn.show(turn.texts.reminder_chosen(reminder), turn.texts.reminder_choices(reminder))
+            raise _not_understood(turn)
+
+
+def _remind_at(turn: Turn, minute: int, place: str) -> None:
+    """Set the reminder, and ask for the player's time zone unless it is known or ``place`` names it."""
+    if place:
+        zone = zones.find(place)
+        if zone is None:
+            raise _not_understood(turn)
+        daily.set_zone(turn.ctx, zone)
+    chosen, texts = daily.remind_at(turn.ctx, minute), turn.texts
+    turn.show(*texts.reminder_menu(chosen) if chosen.zone_known else texts.zone_menu(chosen, turn.ctx.now))
+
+
+def _set_zone(turn: Turn, place: str) -> None:
+    zone = zones.find(place)
+    if zone is None:
+        turn.show(*turn.texts.zone_menu(daily.reminder(turn.ctx), turn.ctx.now, unknown=place))
+    else:
+        turn.show(*turn.texts.zone_confirmation(daily.set_zone(turn.ctx, zone), turn.ctx.now))
+
+
+def _not_understood(turn: Turn) -> UnknownArgument:
+    return UnknownArgument("/daily", " ".join(turn.args), turn.texts.daily_options())
 
 
 def play(turn: Turn) -> None:

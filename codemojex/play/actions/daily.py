@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import secrets
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from codemojex.game import zones
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
@@ -80,11 +82,33 @@ def stop_reminders(ctx: Context) -> Reminder:
 
 
 @action(private_only=True)
-def set_clock(ctx: Context, minute: int) -> Reminder:
-    """Infer the player's time zone from the minute of the day that their clock shows. Raises as `remind_at` does."""
+def set_zone(ctx: Context, zone: str) -> Reminder:
+    """Set the player's time zone; see `game.zones`.
+
+    Raises:
+        UnknownArgument: there is no such zone.
+    """
+    if not zones.is_valid(zone):
+        raise UnknownArgument("/daily", zone)
+    player_id = _register(ctx)
+    reminders.set_zone(ctx.tx, player_id, zone, ctx.now, ctx.rules.tz)
+    return _reminder(ctx, player_id)
+
+
+@action(private_only=True)
+def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR) -> Reminder:
+    """Infer the player's time zone from the minute of the day that their clock shows. Raises as `remind_at` does.
+
+    Args:
+        likely: the zones to try, in order, if neither their current zone nor DAILY_TZ shows that time.
+    """
     _check_minute(minute)
     player_id = _register(ctx)
-    reminders.set_clock(ctx.tx, player_id, minute, ctx.now, ctx.rules.tz)
+    # Hardly anyone lives in UTC all year, so it is not a guess.
+    known = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
+    reminders.set_zone(
+        ctx.tx, player_id, zones.showing(minute, ctx.at, [*known, *likely]), ctx.now, ctx.rules.tz
+    )
     return _reminder(ctx, player_id)
 
 

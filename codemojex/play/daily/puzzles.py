@@ -17,30 +17,28 @@ from sqlalchemy import Connection, Integer, String, case, func, or_, select, tru
 
 from codemojex.game.calendar import day_end, local_date, local_day
 from codemojex.game.streaks import Run
-from codemojex.play.daily import reminders as reminders_
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Place, Standings, among
 from codemojex.store.locks import lock_finishers
-from codemojex.store.schema import AnyRow, days, games, guesses, reminders, rooms, tallies
+from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
 from codemojex.store.statements import given, pair_listed, upsert
 
-FEW = 10
-"""Among fewer players than these it says nothing to be better than some."""
 _A_DAY = timedelta(days=1)
 
 
 @dataclass(frozen=True, slots=True)
 class SharedDaily:
-    """How somebody did on a day, without a symbol of it.
+    """A player's result in a daily, without any of its symbols.
 
     Attributes:
-        limit: guesses each; places: of the code.
-        guesses: of each guess, how many symbols were exactly right and how many right but misplaced.
-        cracked: by the last of them.
-        streak, best_streak: days in a row up to this day, and the most ever.
+        limit: the number of guesses allowed.
+        places: the length of the code.
+        guesses: the numbers of exact and misplaced symbols in each guess.
+        cracked: the last guess was correct.
+        streak, best_streak: the streak as of this day, and the longest ever.
     """
 
     day: str
@@ -50,40 +48,46 @@ class SharedDaily:
     cracked: bool
     streak: int
     best_streak: int
+    hints: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class Solved:
-    """What a player may see of a day's puzzle once they have finished it, although it is open for others.
+    """What a player may see of a daily once they have finished it, although it is open for others.
 
     Attributes:
-        code: its symbols.
-        better_than: how many of a hundred others did worse so far; None: nobody, or too few play to say so.
-        kept: a freeze has covered the day before.
-        asked: the player knows that they can be reminded.
+        players: how many have finished it so far, including this player.
+        ahead: how many of them cracked it in fewer guesses or, after a loss, at all.
+        kept: a freeze covered the day before.
+        reminded: the player's reminder is on.
     """
 
     shared: SharedDaily
     code: str
-    better_than: int | None
+    players: int
+    ahead: int
     kept: bool
-    asked: bool
+    reminded: bool
 
     def told(self, calendar: str, now: datetime, tz: str) -> dict[str, Any]:
-        """``data`` of the notice that tells it.
+        """Return the data of a ``daily_done`` notice.
 
         Args:
             calendar: see `streaks.calendar`.
-            tz: DAILY_TZ, by whose midnight the next puzzle comes.
+            tz: DAILY_TZ, at whose midnight the next puzzle opens.
         """
         today = local_day(now, tz)
         return {
             **asdict(self.shared),
+            # During a rolling upgrade, release 2272a5b renders "number". It would fail on a lost day in "calendar".
+            "number": len(self.shared.guesses) if self.shared.cracked else None,
+            "days": calendar,
             "code": self.code,
-            "better_than": self.better_than,
+            "players": self.players,
+            "ahead": self.ahead,
             "kept": self.kept,
+            "reminded": self.reminded,
             "today": today,
-            "calendar": calendar,
             "now": int(now.timestamp()),
             "next_at": int(day_end(today, tz).timestamp()) if self.shared.day == today else None,
         }
@@ -128,22 +132,9 @@ def finish_puzzles(
     solved = solved_by(tx, list(last))
     told = []
     for who, result in last.items():
-        calendar = streaks.marks([finish.run for finish in lately[result.player_id]], local_date(now, tz))
+        calendar = streaks.marks(lately[result.player_id], local_date(now, tz))
         told.append(_draft(result, "daily_done", solved[who].told(calendar, now, tz)))
-    return told + _offer(tx, [last[who] for who in last if not solved[who].asked], lately, now, tz)
-
-
-def _offer(
-    tx: Connection,
-    last: Sequence[Result],
-    lately: Mapping[int, Sequence[Finish]],
-    now: datetime,
-    tz: str,
-) -> list[Draft]:
-    """Ask who has come back for a second puzzle whether they want to be reminded."""
-    again = {result.player_id: result for result in last if len(lately[result.player_id]) > 1}
-    times = reminders_.offer(tx, {id: lately[id] for id in again}, now, tz)
-    return [_draft(again[id], "remind_ask", {"at": int(at.timestamp())}) for id, at in sorted(times.items())]
+    return told
 
 
 def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
@@ -200,40 +191,41 @@ def _solved(rows: Sequence[AnyRow]) -> Solved | None:
         cracked=mine[-1].exact == places,
         streak=row.streak or 0,
         best_streak=row.best or 0,
+        hints=row.hints,
     )
     kept = row.freeze is not None and date.fromisoformat(row.day) - date.fromisoformat(row.freeze) == _A_DAY
-    return Solved(shared, row.secret, _better(row.finished or 0, row.worse or 0), kept, row.asked)
-
-
-def _better(finished: int, worse: int) -> int | None:
-    """Of a hundred others who have finished, how many did worse; None where that says nothing, or nothing kind."""
-    return worse * 100 // (finished - 1) or None if finished >= FEW else None
+    return Solved(shared, row.secret, row.finished or 0, row.ahead or 0, kept, row.reminded)
 
 
 def _solved_query() -> Any:
-    """Guesses in puzzles of a day, each with what is known of its player there.
+    """Build the query for players' guesses in dailies, each with its player's streak, rank and hints.
 
-    The code is read for those alone who have finished: the database itself keeps it back from the others.
+    The code is selected only for players who have finished. The rank is a sum over the day's `tallies`, which has
+    at most one row per number of guesses, however many people play.
     """
     whole = guesses.c.player_id, guesses.c.game_id
     cracked = func.max(guesses.c.exact).over(partition_by=whole) == func.length(games.c.secret)
     spent = func.count(guesses.c.points).over(partition_by=whole) >= games.c.guess_limit
     best = days.alias()
     of_day = select(func.sum(tallies.c.players)).where(tallies.c.day == rooms.c.day)
-    worse = of_day.where(days.c.guesses > 0, or_(tallies.c.guesses == 0, tallies.c.guesses > days.c.guesses))
+    ahead = of_day.where(tallies.c.guesses > 0, or_(days.c.guesses == 0, tallies.c.guesses < days.c.guesses))
+    hinted = select(func.count()).where(
+        hints.c.game_id == games.c.id, hints.c.player_id == guesses.c.player_id
+    )
     return (
         select(guesses.c.player_id, guesses.c.game_id, guesses.c.exact, guesses.c.misplaced)
         .add_columns(
             rooms.c.day, games.c.guess_limit, case((or_(cracked, spent), games.c.secret)).label("secret")
         )
-        .add_columns(days.c.streak, days.c.freeze, reminders.c.player_id.is_not(None).label("asked"))
+        .add_columns(days.c.streak, days.c.freeze, reminders.c.due_at.is_not(None).label("reminded"))
         .add_columns(
             select(func.max(best.c.streak))
             .where(best.c.player_id == guesses.c.player_id)
             .scalar_subquery()
             .label("best"),
             of_day.scalar_subquery().label("finished"),
-            worse.scalar_subquery().label("worse"),
+            ahead.scalar_subquery().label("ahead"),
+            hinted.scalar_subquery().label("hints"),
         )
         .join(games, games.c.id == guesses.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)

@@ -6,17 +6,18 @@ neither concurrent processes nor a crash can cause a second reminder.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cache
 from statistics import median_high
 from typing import Any
 
-from sqlalchemy import Connection, Integer, String, bindparam, func, select, true, update
+from sqlalchemy import Connection, Integer, String, bindparam, func, select, update
 from sqlalchemy.types import TypeEngine
 
-from codemojex.game.calendar import at_minute, day_end, local_date, local_day, minute_of, next_at
+from codemojex.game import zones
+from codemojex.game.calendar import at_minute, day_before, day_end, local_date, local_day, minute_of, next_at
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
@@ -26,92 +27,110 @@ from codemojex.store.statements import given, upsert
 
 KIND = "reminder"
 MOST_UNANSWERED = 3
-"""Reminders in a row after which no puzzle was finished; there is no further one."""
+"""Reminders stop after this many in a row were not followed by a finished puzzle."""
 BUSY = 50
-"""Messages that wait for others: while there are so many, nobody is reminded."""
+"""No reminder is sent while this many messages are pending."""
 
 _DAY = 24 * 60
-_EVENING = 19 * 60  # for who has never finished a puzzle
+_DAWN = 4 * 60  # a puzzle finished before this time belongs to the player's previous evening
+_EVENING = 19 * 60  # the usual time of a player who has never finished a puzzle
 _LATEST = _DAY - 60
 _STEP = 30
 
 
 @dataclass(frozen=True, slots=True)
 class Reminder:
-    """What somebody has chosen.
+    """A player's reminder settings.
 
     Attributes:
-        at: the next time; None: no reminders.
-        usual: it follows the hour at which they play.
-        minute: of the day on their own clock.
+        at: when the next reminder is due; None if reminders are off.
+        usual: the time follows the hour at which the player usually plays.
+        minute: the minute of the day in ``zone``.
+        zone: the player's time zone if ``zone_known``, else DAILY_TZ.
     """
 
     at: datetime | None
     usual: bool
     minute: int
+    zone: str
+    zone_known: bool
 
 
-def offer(
-    tx: Connection, finishes: Mapping[int, Sequence[Finish]], now: datetime, tz: str
-) -> dict[int, datetime]:
-    """Of these players, those who have never heard of reminders, and when each would get theirs.
+@dataclass(frozen=True, slots=True)
+class _Choice:
+    """The settings in a row of `reminders`. Earlier releases stored no zone, only an offset from DAILY_TZ."""
 
-    From now on they have: nobody is asked twice.
+    minute: int | None = None
+    ahead: int | None = None
+    zone: str | None = None
+    on: bool = False
 
-    Args:
-        finishes: of each player, what they have finished lately.
-    """
-    if not finishes:
-        return {}
-    rows = [{"player_id": id} for id in sorted(finishes)]
-    new = tx.execute(_meet(tx.dialect.name), {"players": rows}).scalars()
-    return {id: next_at(usual_minute(finishes[id], tz), now, tz) for id in new}
+    @classmethod
+    def of(cls, row: AnyRow | None) -> _Choice:
+        return cls() if row is None else cls(row.minute, row.ahead, row.zone, row.due_at is not None)
+
+    @property
+    def local_minute(self) -> int | None:
+        """The chosen time on the player's clock; None for their usual time."""
+        return None if self.minute is None else (self.minute + (self.ahead or 0)) % _DAY
+
+    def zone_at(self, now: datetime, tz: str) -> str:
+        """Return the player's time zone, as far as it is known."""
+        if self.zone is not None or not self.ahead:
+            return self.zone or tz
+        return zones.showing(minute_of(now, tz) + self.ahead, now, ())
+
+    def schedule(self, finishes: Iterable[Finish], tz: str) -> tuple[int, str]:
+        """Return the reminder's minute of the day, and the zone of that minute."""
+        if self.minute is None:
+            return usual_minute(finishes, tz), tz
+        if self.zone is None:
+            return self.minute, tz
+        return (self.minute + (self.ahead or 0)) % _DAY, self.zone
 
 
 def chosen(tx: Connection, player_id: int, now: datetime, tz: str) -> Reminder:
-    """What a player has chosen, or would get."""
-    row = tx.execute(_CHOSEN, {"player": player_id}).one_or_none()
-    minute, ahead = (None, 0) if row is None else (row.minute, row.ahead or 0)
-    if minute is None:
-        minute = usual_minute(streaks.lately(tx, [player_id], local_date(now, tz)), tz)
-    wanted = row is not None and row.due_at is not None
-    at = next_at(minute, now, tz) if wanted else None
-    return Reminder(at, row is None or row.minute is None, (minute + ahead) % _DAY)
+    """Return a player's reminder settings."""
+    choice = _choice(tx, player_id)
+    at, zone = _next(tx, player_id, choice, now, tz), choice.zone_at(now, tz)
+    minute = minute_of(at, zone) if choice.local_minute is None else choice.local_minute
+    return Reminder(at if choice.on else None, choice.minute is None, minute, zone, choice.ahead is not None)
 
 
 def choose(tx: Connection, player_id: int, minute: int | None, now: datetime, tz: str) -> None:
-    """Remind a player each day from now on.
-
-    Args:
-        minute: of the day on their own clock; None: after the hour at which they usually play.
-    """
-    row = tx.execute(_CHOSEN, {"player": player_id}).one_or_none()
-    ahead = 0 if row is None else row.ahead or 0
-    there = None if minute is None else (minute - ahead) % _DAY
-    found = usual_minute(streaks.lately(tx, [player_id], local_date(now, tz)), tz) if there is None else there
-    _put(tx, player_id, minute=there, due_at=next_at(found, now, tz), unanswered=0)
+    """Turn a player's reminder on, at a minute of the day on their own clock or, for None, at their usual time."""
+    choice = _choice(tx, player_id)
+    choice = replace(choice, minute=None if minute is None else (minute - (choice.ahead or 0)) % _DAY)
+    _put(tx, player_id, minute=choice.minute, due_at=_next(tx, player_id, choice, now, tz), unanswered=0)
 
 
 def stop(tx: Connection, player_id: int) -> None:
-    """Remind a player no more."""
+    """Turn a player's reminder off."""
     _put(tx, player_id, due_at=None)
 
 
-def set_clock(tx: Connection, player_id: int, shows: int, now: datetime, tz: str) -> None:
-    """Learn which minute of the day a player's clock shows now; an hour they have chosen by it is kept."""
-    row = tx.execute(_CHOSEN, {"player": player_id}).one_or_none()
-    # Zones differ by quarters of an hour, and typing takes a while.
-    ahead = round((shows - minute_of(now, tz)) / 15) * 15 % _DAY
-    ahead = ahead - _DAY if ahead > 14 * 60 else ahead
-    _put(tx, player_id, ahead=ahead)
-    if row is not None and row.due_at is not None and row.minute is not None:
-        choose(tx, player_id, (row.minute + (row.ahead or 0)) % _DAY, now, tz)
+def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) -> None:
+    """Store a player's time zone. A chosen time stays the same on their clock."""
+    before = _choice(tx, player_id)
+    ahead = zones.offset(zone, now) - zones.offset(tz, now)
+    minute = None if before.local_minute is None else (before.local_minute - ahead) % _DAY
+    due_at = _next(tx, player_id, _Choice(minute, ahead, zone), now, tz) if before.on else None
+    _put(tx, player_id, zone=zone, ahead=ahead, minute=minute, due_at=due_at)
 
 
 def usual_minute(finishes: Iterable[Finish], tz: str) -> int:
-    """The minute of the day to remind somebody at: half an hour to an hour after they usually finish."""
+    """Return the minute of the puzzle's day that is 30 to 60 minutes after a player usually finishes."""
     minutes = [minute_of(finish.at, tz) for finish in finishes][-7:]
     return min((median_high(minutes) // _STEP + 2) * _STEP, _LATEST) if minutes else _EVENING
+
+
+def _choice(tx: Connection, player_id: int) -> _Choice:
+    return _Choice.of(tx.execute(_CHOSEN, {"player": player_id}).one_or_none())
+
+
+def _next(tx: Connection, player_id: int, choice: _Choice, now: datetime, tz: str) -> datetime:
+    minute, zone = choice.schedule(streaks.lately(tx, [player_id], local_date(now, tz)), tz)
+    return next_at(minute, now, zone)
 
 
 def any_due(tx: Connection, now: datetime) -> bool:
@@ -129,9 +148,10 @@ def is_busy(tx: Connection) -> bool:
 
 
 def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
-    """Remind whose time has come, ``limit`` people at most, and note when to look at each again.
+    """Send up to ``limit`` due reminders, and schedule each player's next one.
 
-    Nobody is told who has finished today's puzzle, or whom the bot cannot reach.
+    A player is skipped if they have finished the open puzzle, have finished any puzzle during their own day, or
+    have blocked the bot.
     """
     due = list(tx.execute(_DUE, {"now": now, "limit": limit}))
     if not due:
@@ -147,19 +167,22 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
 def _look(
     row: AnyRow, finishes: Sequence[Finish], now: datetime, tz: str
 ) -> tuple[dict[str, Any], Draft | None]:
-    """What becomes of a player's row, and what they are told."""
+    """Return the new values of a due row, and the reminder to send, if any."""
     today = local_day(now, tz)
     last = finishes[-1].day.isoformat() if finishes else ""
     unanswered = 0 if row.reminded is None or last >= row.reminded else row.unanswered
     after = {"player_id": row.player_id, "reminded": row.reminded, "unanswered": unanswered}
     if unanswered >= MOST_UNANSWERED:
         return after | {"due_at": None}, None
-    minute = usual_minute(finishes, tz) if row.minute is None else row.minute
-    at = at_minute(today, minute, tz)
-    if at > now:  # they play later than they used to, or nobody has looked since yesterday
+    choice = _Choice.of(row)
+    minute, zone = choice.schedule(finishes, tz)
+    at = at_minute(local_day(now, zone), minute, zone)
+    if at > now:  # the usual time has moved, or the sweeper was down since yesterday
         return after | {"due_at": at}, None
-    after["due_at"] = at_minute(local_day(day_end(today, tz), tz), minute, tz)
+    after["due_at"] = next_at(minute, day_end(local_day(now, zone), zone), zone)
     if last >= today or row.reminded == today or row.unreachable_at is not None:
+        return after, None
+    if finishes and finishes[-1].at >= _last_dawn(now, choice.zone_at(now, tz)):
         return after, None
     data = {
         "streak": finishes[-1].run.as_of(local_date(now, tz)) if finishes else 0,
@@ -169,6 +192,12 @@ def _look(
     }
     reminder = Draft(row.player_id, KIND, data, player_id=row.player_id)
     return after | {"reminded": today, "unanswered": unanswered + 1}, reminder
+
+
+def _last_dawn(now: datetime, zone: str) -> datetime:
+    """Return when the player's own day began. A new puzzle may have come out since."""
+    today = local_day(now, zone)
+    return at_minute(today if minute_of(now, zone) >= _DAWN else day_before(today), _DAWN, zone)
 
 
 def _put(tx: Connection, player_id: int, **values: Any) -> None:
@@ -187,14 +216,6 @@ _DUE = (
     .limit(bindparam("limit"))
     .with_for_update(of=reminders, skip_locked=True, key_share=True)
 )
-
-
-@cache
-def _meet(dialect: str) -> Any:
-    row = given(dialect, "players", player_id=TelegramId())
-    # SQLite would take ON for a part of what it selects from, were there no condition.
-    put = upsert(dialect, reminders).from_select(list(row), select(*row.values()).where(true()))
-    return put.on_conflict_do_nothing(index_elements=["player_id"]).returning(reminders.c.player_id)
 
 
 @cache

@@ -58,6 +58,8 @@ class Mark(StrEnum):
     """What a day of the calendar was."""
 
     DONE = "x"
+    LOST = "l"
+    """Finished without cracking the code."""
     MISSED = "-"
     FROZEN = "*"
     """Missed, and the streak went on."""
@@ -109,7 +111,7 @@ def of(tx: Connection, player_id: int, today: str) -> Streak:
 def calendar(tx: Connection, player_id: int, today: str) -> str:
     """A `Mark` for each day of the last five weeks, ``today`` last; shorter for who has begun later."""
     until = date.fromisoformat(today)
-    return marks([finish.run for finish in lately(tx, [player_id], until)], until)
+    return marks(lately(tx, [player_id], until), until)
 
 
 def lately(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
@@ -118,23 +120,23 @@ def lately(tx: Connection, player_ids: Collection[int], today: date) -> list[Fin
     return [_finish(row) for row in rows]
 
 
-def marks(known: Iterable[Run], today: date) -> str:
-    """The same of runs that were read already."""
-    runs = {run.day: run for run in known if today - _SHOWN < run.day <= today}
-    if not runs:
+def marks(known: Iterable[Finish], today: date) -> str:
+    """Return the `calendar` for one player's recent finishes."""
+    shown = {finish.day: finish for finish in known if today - _SHOWN < finish.day <= today}
+    if not shown:
         return Mark.OPEN
-    frozen = {run.freeze for run in runs.values()}
-    if max(runs) == today - 2 * _A_DAY:
+    frozen = {finish.run.freeze for finish in shown.values()}
+    if max(shown) == today - 2 * _A_DAY:
         frozen.add(today - _A_DAY)  # for who finishes today
 
     def mark(day: date) -> Mark:
-        if day in runs:
-            return Mark.DONE
+        if day in shown:
+            return Mark.DONE if shown[day].guesses else Mark.LOST
         if day == today:
             return Mark.OPEN
         return Mark.FROZEN if day in frozen else Mark.MISSED
 
-    first = min(runs)
+    first = min(shown)
     return "".join(mark(first + n * _A_DAY) for n in range((today - first).days + 1))
 
 

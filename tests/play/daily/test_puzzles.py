@@ -167,27 +167,27 @@ async def test_the_day_is_finished_once_in_whatever_order_scores_come(store, ord
     assert told == [(last == SECRET, 2)]
 
 
-async def test_it_is_said_how_many_did_worse_once_there_are_enough(store):
+async def test_a_result_counts_the_finishers_and_those_who_did_better(store):
     # given: nine who took two guesses, and then Ada with her first, and one more who never finds it
     crowd = [Person(8_500_000_000 + n, "Di") for n in range(9)]
     table = await puzzle(store, [ADA, BO, *crowd], limits=TWO)
     await table.score(*await table.admit(*[(guess, each) for each in crowd for guess in (NEAR, SECRET)]))
-    before = {data["better_than"] for _, data in await _told(table, "daily_done")}
+    before = {(data["players"], data["ahead"]) for _, data in await _told(table, "daily_done")}
 
     # when
     await table.score(*await table.admit((SECRET, ADA)))
     await table.score(*await table.admit((NEAR, BO), (FAR, BO)))
 
     # then
-    told = {id: data["better_than"] for id, data in await _told(table, "daily_done")}
-    assert (before, told[ADA.id], told[BO.id]) == ({None}, 100, None)
+    told = {id: (data["players"], data["ahead"]) for id, data in await _told(table, "daily_done")}
+    assert (before, told[ADA.id], told[BO.id]) == ({(9, 0)}, (10, 0), (11, 10))
     assert [(row.guesses, row.players) for row in await rows(store, schema.tallies)] == [
         (0, 1),
         (1, 1),
         (2, 9),
     ]
     again = await store.read(lambda tx: daily.solved(tx, crowd[0].id, DAY))
-    assert again.better_than == 10
+    assert (again.players, again.ahead) == (11, 1)
 
 
 async def test_scores_at_the_same_time_never_miss_that_a_player_has_finished(crowd):

@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from functools import partial
 
-from codemojex.play.daily import reminders
+import pytest
+
+from codemojex.game.calendar import at_minute, minute_of
+from codemojex.game.streaks import Run
+from codemojex.play.daily import reminders, streaks
+from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.people.players import seen
@@ -92,3 +97,72 @@ async def test_the_usual_hour_follows_when_somebody_plays(store):
     assert told == [ADA.id]
     [row] = await rows(store, schema.reminders)
     assert row.due_at == T0.replace(hour=13) + timedelta(days=1)
+
+
+async def _want_in(store, zone, now):
+    def want(tx):
+        seen(tx, ADA, now)
+        reminders.choose(tx, ADA.id, 20 * 60, now, "UTC")
+        reminders.set_zone(tx, ADA.id, zone, now, "UTC")
+
+    await store.transact(want)
+
+
+async def _due(store):
+    [row] = await rows(store, schema.reminders)
+    return row.due_at
+
+
+@pytest.mark.parametrize(
+    ("zone", "eve"),
+    [("Europe/Berlin", "2026-10-24"), ("Europe/Berlin", "2026-03-28"), ("America/New_York", "2026-10-31")],
+)
+async def test_a_reminder_keeps_its_local_time_when_the_clocks_change(store, zone, eve):
+    await _want_in(store, zone, at_minute(eve, 12 * 60, zone))
+    for _ in range(3):
+        due = await _due(store)
+        assert minute_of(due, zone) == 20 * 60
+        assert await _remind(store, due) == [ADA.id]
+
+
+@pytest.mark.parametrize(
+    ("zone", "played_hours_before", "reminded"),
+    [
+        pytest.param("America/New_York", 10, False, id="this morning, before the next puzzle came out"),
+        pytest.param("America/New_York", 23, True, id="yesterday evening"),
+        pytest.param("Asia/Tokyo", 12, False, id="at breakfast, in yesterday's puzzle"),
+        pytest.param("Europe/Berlin", 19.5, True, id="last night after midnight"),
+        pytest.param("Europe/Berlin", 2, False, id="in the open puzzle"),
+    ],
+)
+async def test_a_player_who_has_played_during_their_own_day_is_not_reminded(
+    store, zone, played_hours_before, reminded
+):
+    # given
+    await _want_in(store, zone, at_minute("2026-12-02", 12 * 60, zone))
+    due = await _due(store)
+    at = due - timedelta(hours=played_hours_before)
+    await store.transact(lambda tx: streaks.record(tx, [Finish(ADA.id, 4, at, Run(at.date(), 1))]))
+
+    # when / then
+    assert bool(await _remind(store, due)) is reminded
+    assert await _due(store) == due + timedelta(days=1)
+
+
+async def test_an_offset_stored_by_an_earlier_release_keeps_working(store):
+    # given: 20:00 on a clock that is five hours behind
+    due = datetime(2026, 12, 2, 1, tzinfo=UTC)
+
+    def stored(tx):
+        seen(tx, ADA, T0)
+        tx.execute(schema.reminders.insert().values(player_id=ADA.id, minute=60, ahead=-300, due_at=due))
+
+    await store.transact(stored)
+
+    # when
+    chosen = await store.read(lambda tx: reminders.chosen(tx, ADA.id, due, "UTC"))
+
+    # then
+    assert chosen == reminders.Reminder(due, False, 20 * 60, "UTC-05:00", zone_known=True)
+    assert await _remind(store, due) == [ADA.id]
+    assert await _due(store) == due + timedelta(days=1)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from codemojex.game.keyboards import Level
-from codemojex.play.daily.reminders import Reminder
 from codemojex.play.views.posts import DayResult, Entrant, PostView
 from codemojex.play.views.stats import StatsView, Totals
 from codemojex.texts import Texts
@@ -14,25 +13,17 @@ LINK = "https://t.me/codemojex_bot?start=r_K7QP3M"
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    done = makers.finished(streak=21, best_streak=365, calendar="x-*" * 11 + "xo", guesses=[[1, 2]] * 12)
+    done = makers.finished(streak=21, best_streak=365, days="x-*" * 11 + "xo", guesses=[[1, 2]] * 12)
     return [
         *(texts.post(view).text for view in _posts(name)),
         *(texts.notice("daily_done", done | {"cracked": cracked}) for cracked in (False, True)),
-        texts.notice("daily_done", makers.finished(better_than=100)),
-        texts.notice("daily_done", makers.finished(next_at=None, better_than=None, kept=False)),
+        texts.notice("daily_done", makers.finished(players=1, ahead=0, hints=2)),
+        texts.notice("daily_done", makers.finished(players=1, ahead=0, cracked=False)),
+        texts.notice("daily_done", makers.finished(next_at=None, kept=False)),
         texts.notice("daily_done", makers.finished(now=makers.finished()["next_at"] - 61)),
         *(texts.notice("daily_done", {"number": n, "streak": 1, "best_streak": 1}) for n in (None, 1)),
         texts.stats(StatsView(totals=Totals(games=1), pending_rating=-12)),
-        texts.notice("remind_ask", {"at": 1_800_000_000}),
-        *(
-            texts.notice("reminder", {"streak": n, "now": 0, "ends_at": 60 * 90, "last": bool(n)})
-            for n in (0, 1, 21)
-        ),
         *(texts.daily_already(), texts.daily_left(), texts.daily_in_group(LINK), texts.share_not_yet()),
-        *(
-            texts.reminder_chosen(Reminder(at, usual, 1200))
-            for at, usual in ((None, False), (makers.NOON, False), (makers.NOON, True))
-        ),
     ]
 
 

@@ -21,3 +21,11 @@ offer-puzzle-what = The same code for everybody
 offer-accept = Play the same code
 offer-play = Play
 refused-nothing-to-share = That game isn't yours to share. /share alone shows your last one.
+share = Codemojex #{ $number } · { $result }
+share-streak = 🔥 { $n }
+share-hints =
+    { $n ->
+        [1] (1 hint)
+       *[other] ({ $n } hints)
+    }
+share-not-yet = Nothing to share yet. Try today's puzzle: /daily

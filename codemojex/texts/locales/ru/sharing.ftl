@@ -23,3 +23,12 @@ offer-puzzle-what = Один код на всех
 offer-accept = Играть этот же код
 offer-play = Играть
 refused-nothing-to-share = Этой игрой поделиться нельзя: она не твоя. /share без слов покажет твою последнюю.
+share = Codemojex № { $number } · { $result }
+share-streak = 🔥 { $n }
+share-hints =
+    { $n ->
+        [one] ({ $n } подсказка)
+        [few] ({ $n } подсказки)
+       *[many] ({ $n } подсказок)
+    }
+share-not-yet = Делиться пока нечем. Сыграй в загадку дня: /daily

@@ -1,0 +1,72 @@
+"""Time zones: names from the tz database, such as ``Europe/Berlin``, and fixed offsets, such as ``UTC+05:30``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from datetime import datetime, timedelta, timezone, tzinfo
+from functools import cache
+from zoneinfo import ZoneInfo, available_timezones
+
+_POPULAR = {
+    "Europe": "London Berlin Kyiv Moscow Istanbul Kaliningrad Samara",
+    "America": "New_York Chicago Los_Angeles Denver Sao_Paulo Mexico_City Bogota Phoenix Halifax Caracas Santiago "
+    "Anchorage St_Johns Havana",
+    "Asia": "Kolkata Shanghai Tokyo Jakarta Dubai Tashkent Tehran Dhaka Kathmandu Kabul Yangon Jerusalem Almaty "
+    "Singapore Yekaterinburg Omsk Novosibirsk Irkutsk Yakutsk Vladivostok Magadan Kamchatka",
+    "Africa": "Lagos Cairo Johannesburg Nairobi Accra Casablanca",
+    "Australia": "Sydney Brisbane Adelaide Darwin",
+    "Pacific": "Auckland Honolulu",
+}
+POPULAR = tuple(f"{region}/{city}" for region, cities in _POPULAR.items() for city in cities.split())
+"""The zones offered on buttons. Of zones that show the same time, the first is the default."""
+
+_OFFSET = re.compile(
+    r"(?:utc|gmt)? ?([-+\N{MINUS SIGN}]) ?([0-9]{1,2})(?:[:.]?(00|15|30|45))?", re.IGNORECASE
+)
+_OFFSETS = range(-12 * 60, 14 * 60 + 1)
+_MINUTE = timedelta(minutes=1)
+
+
+def load(zone: str) -> tzinfo:
+    """Return the rules of a zone."""
+    minutes = read_offset(zone)
+    return ZoneInfo(zone) if minutes is None else timezone(minutes * _MINUTE)
+
+
+@cache
+def names() -> frozenset[str]:
+    """Return the names in the tz database."""
+    return frozenset(available_timezones() - {"localtime", "Factory"})
+
+
+def is_valid(zone: str) -> bool:
+    """Return whether `load` knows the zone."""
+    return read_offset(zone) is not None or zone in names()
+
+
+def offset(zone: str, at: datetime) -> int:
+    """Return how many minutes a zone is ahead of UTC at a time."""
+    return (at.astimezone(load(zone)).utcoffset() or timedelta()) // _MINUTE
+
+
+def read_offset(text: str) -> int | None:
+    """Return the minutes of an offset such as ``UTC+3``, ``GMT-5`` or ``+5:30``; None for any other text."""
+    found = _OFFSET.fullmatch(text)
+    if found is None:
+        return None
+    minutes = (int(found[2]) * 60 + int(found[3] or 0)) * (1 if found[1] == "+" else -1)
+    return minutes if minutes in _OFFSETS else None
+
+
+def fixed(minutes: int) -> str:
+    """Return the name of the zone that is always this many minutes ahead of UTC."""
+    return "UTC{}{:02}:{:02}".format("-" if minutes < 0 else "+", *divmod(abs(minutes), 60))
+
+
+def showing(minute: int, now: datetime, likely: Iterable[str]) -> str:
+    """Return the first ``likely`` zone whose clocks show this minute of the day, or else a fixed offset."""
+    # Offsets are multiples of 15 minutes, and typing takes a while.
+    ahead = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)
+    matching = (zone for zone in likely if offset(zone, now) % (24 * 60) == ahead)
+    return next(matching, fixed(ahead if ahead in _OFFSETS else ahead - 24 * 60))

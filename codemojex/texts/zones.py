@@ -1,0 +1,69 @@
+"""The names of time zones in each language, and the zone that a typed place stands for."""
+
+from __future__ import annotations
+
+import unicodedata
+from collections.abc import Iterator, Mapping
+from functools import cache
+
+import babel
+from babel.core import get_global
+
+from codemojex.game import zones
+from codemojex.texts.language import Language, language, languages
+from codemojex.texts.markup import plain
+
+
+def name(spoken: Language, zone: str) -> str:
+    """Return the city that a zone is named after, or its offset."""
+    return _city(babel.Locale.parse(spoken.code), zone)
+
+
+@cache
+def likely(spoken: Language) -> tuple[str, ...]:
+    """Return the popular zones, starting with those of the country where the language is most used."""
+    home = babel.Locale.parse(get_global("likely_subtags").get(spoken.code, spoken.code)).territory
+    countries = get_global("zone_territories")
+    return tuple(sorted(zones.POPULAR, key=lambda zone: countries.get(zone) != home))
+
+
+def find(text: str) -> str | None:
+    """Return the zone for a tz name, city, country, abbreviation or offset in any language; None if unknown."""
+    minutes = zones.read_offset(text)
+    return _index().get(_fold(text)) if minutes is None else zones.fixed(minutes)
+
+
+@cache
+def _index() -> Mapping[str, str]:
+    return {_fold(place): zone for place, zone in _places() if zone in zones.names()}
+
+
+def _places() -> Iterator[tuple[str, str]]:
+    """Yield names with their zones. A later name overrides an earlier one."""
+    current = get_global("zone_aliases")
+    for zone in sorted(zones.names()):
+        yield zone, zone
+        if "/" in zone and not zone.startswith("Etc/"):  # Etc/GMT+3 is three hours behind UTC
+            yield zone.rpartition("/")[2], current.get(zone, zone)
+    for code in languages():
+        locale = babel.Locale.parse(code)
+        for country, its_zones in get_global("territory_zones").items():
+            if len(its_zones) == 1 and country in locale.territories:
+                yield locale.territories[country], its_zones[0]
+        for zone in get_global("zone_territories"):
+            if not zone.startswith("Etc/"):
+                yield _city(locale, zone), zone
+        for line in plain(language(code).say("zone-places")).splitlines():
+            zone, _, places = line.partition(": ")
+            yield from ((place, zone) for place in places.split(", "))
+
+
+def _city(locale: babel.Locale, zone: str) -> str:
+    return str(locale.time_zones.get(zone, {}).get("city", zone.rpartition("/")[2].replace("_", " ")))
+
+
+def _fold(text: str) -> str:
+    """Drop case, accents, spaces and punctuation, but keep the sign of a name like ``Etc/GMT+3``."""
+    return "".join(
+        char for char in unicodedata.normalize("NFKD", text.casefold()) if char.isalnum() or char == "+"
+    )
