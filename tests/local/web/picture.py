@@ -1,8 +1,8 @@
-"""Regenerate the screenshots in `docs/images` with ``make picture``. This needs Chromium.
+"""Take screenshots with Chromium. ``make picture`` regenerates those in `docs/images`.
 
-For the page three people play a round in a group, until one of them cracks the code. With ``page`` behind the command
-that is all. With ``consoles`` it takes those of the consoles alone: for two minutes, which is what their charts reach
-back, a swarm plays the game and a worker has its trouble with letters.
+python -m tests.local.web.picture page           # the README's picture
+python -m tests.local.web.picture consoles       # the consoles, after two minutes of simulated traffic
+python -m tests.local.web.picture phone FOLDER   # every main screen on a phone, with contact sheets
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -26,6 +26,7 @@ from codemojex.store import revision
 from emq import console
 from emq.embedded.server import EmbeddedServer
 from tests.emq.core.constellations import free_ports
+from tests.local.web import phone_screens
 from tests.local.web.chromium import QUIET, chromium
 from tests.local.web.tab import Desk, Scheme
 
@@ -40,15 +41,20 @@ _ROUND = (
 )
 
 
-async def take(which: Sequence[str]) -> None:
+async def take(which: list[str]) -> None:
     """Take these pictures, or all."""
+    if which[:1] == ["phone"] and len(which) != 2:
+        sys.exit("usage: python -m tests.local.web.picture phone FOLDER")
     found = chromium()
     if found is None:
         sys.exit("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
     async with async_playwright() as playwright:
         browser = await playwright.chromium.launch(executable_path=found, args=list(QUIET))
+        if which[:1] == ["phone"]:
+            async with _page(phone_screens.SECRET) as url:
+                await phone_screens.take(browser, url, Path(which[1]))
         if "page" in which or not which:
-            async with _page() as url:
+            async with _page(_SECRET) as url:
                 await _play(browser, url)
         if "consoles" in which or not which:
             async with consoles() as addresses:
@@ -91,10 +97,10 @@ _MORE = """
 
 
 @asynccontextmanager
-async def _page() -> AsyncIterator[str]:
+async def _page(secret: str) -> AsyncIterator[str]:
     """The address of a game of its own."""
     with tempfile.TemporaryDirectory(prefix="codemojex-") as home:
-        running = await _start("play", "--web", "--secret", _SECRET, CODEMOJEX_HOME=home)
+        running = await _start("play", "--web", "--secret", secret, CODEMOJEX_HOME=home)
         try:
             assert running.stdout is not None
             (url,) = re.findall(r"http\S+/", (await running.stdout.readline()).decode())
