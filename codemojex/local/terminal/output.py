@@ -42,8 +42,6 @@ _STYLES = {
 _BAR = re.compile("(▰*)(▱*)")
 _LOW, _HIGH = 0.4, 0.75
 _GAP = "  "
-_SEAL = re.compile("[0-9a-f]{32,}")  # a hash, or the random number in it
-_HASH = 8  # characters of one that is folded away
 
 # A terminal obeys these; nobody may speak to it through a message.
 _CONTROL = dict.fromkeys((*range(10), *range(11, 32), *range(127, 160), *range(0x202A, 0x202F)), " ")
@@ -91,7 +89,7 @@ def _button_row(labels: Sequence[str]) -> Text:
 
 
 def styled(message: Message) -> Text:
-    """The text of a message with its entities as styles, links spelled out, folded hashes cut."""
+    """The text of a message with its entities as styles and its links spelled out."""
     text = Text(seen(message.text))
     places = _Places(message.text)
     for entity in message.entities:
@@ -100,8 +98,8 @@ def styled(message: Message) -> Text:
         if style:
             text.stylize(style, begin, end)
     _colour_bars(text)
-    for begin, end, instead in _changes(message):
-        text = text[:begin] + Text(seen(instead), style="dim") + text[end:]
+    for at, address in _addresses(message):
+        text = text[:at] + Text(seen(address), style="dim") + text[at:]
     return text
 
 
@@ -125,26 +123,17 @@ def file(message: Message) -> str:
 
 def _spelled(message: Message) -> str:
     text = message.text
-    for begin, end, instead in _changes(message):
-        text = f"{text[:begin]}{instead}{text[end:]}"
+    for at, address in _addresses(message):
+        text = f"{text[:at]}{address}{text[at:]}"
     return text
 
 
-def _changes(message: Message) -> Iterator[tuple[int, int, str]]:
-    """What reads otherwise here, from the last to the first: where it begins and ends, and what stands there.
-
-    Links are spelled out. A quote cannot be opened here, so that of its hashes the beginning has to do: /verify
-    tells them whole.
-    """
+def _addresses(message: Message) -> Iterator[tuple[int, str]]:
+    """Yield the position after each link, last link first, and the address to insert there."""
     places = _Places(message.text)
-    folds = [places.span(each) for each in message.entities if each["type"] == "expandable_blockquote"]
     for entity in reversed(message.entities):
-        begin, end = places.span(entity)
         if entity["type"] == "text_link":
-            yield end, end, f" ({entity['url']})"
-        folded = any(first <= begin and end <= last for first, last in folds)
-        if folded and entity["type"] == "code" and _SEAL.fullmatch(message.text, begin, end):
-            yield begin + _HASH, end, "…"
+            yield places.span(entity)[1], f" ({entity['url']})"
 
 
 class _Places:

@@ -54,14 +54,6 @@ def test_links_are_spelled_out() -> None:
     assert printed(EventKind.MESSAGE, said) == wanted
 
 
-def test_of_a_hash_that_is_folded_away_the_beginning_is_shown() -> None:
-    seal = f"<code>{'0123456789abcdef' * 4}</code>"
-    said = message(f"🍎 {seal}\n<blockquote expandable>🔒 {seal}.\n<code>/pin 1 a</code></blockquote>")
-    wanted = f"🍎 {'0123456789abcdef' * 4}\n🔒 01234567….\n/pin 1 a"
-    assert styled(said).plain == wanted
-    assert printed(EventKind.MESSAGE, said) == wanted
-
-
 def test_each_event_reads_as_plain_text_or_as_nothing() -> None:
     said = message("<b>hi</b>")
     assert printed(EventKind.MESSAGE, said) == "hi"
