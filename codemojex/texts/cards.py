@@ -68,12 +68,12 @@ def _own(language: Language, view: CardView, now: datetime) -> Html:
     """Render the card in a player's private chat."""
     game = view.game
     opening = view.playing and not view.guesses
-    head = [_head(language, view, now), *(_rules(language, view) if opening else [])]
+    head = [_head(language, view, now)]
     if opening or not game.open:
         head.append(_fingerprint(language, game))
     guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED:]]
-    below = _explanation(language, view)
-    return blocks(rows(*head), _rivals(language, view), rows(*guesses, *below), _next_guess(language, view))
+    middle = _rules(language, view) if opening else [*guesses, *_explanation(language, view)]
+    return blocks(rows(*head), _rivals(language, view), rows(*middle), _next_guess(language, view))
 
 
 def _spoken(language: Language, view: CardView, now: datetime) -> Html:
@@ -167,7 +167,7 @@ def _result(language: Language, guess: FeedLine) -> str:
     if _cracks(guess):
         return "🎉"
     if guess.exact is not None:
-        return counts(guess.exact, guess.misplaced)
+        return f" {counts(guess.exact, guess.misplaced)}"  # a wider gap sets the marks apart from the guess
     if guess.total is not None:
         return f"{bar(guess.total, len(guess.symbols), _CELLS)} {guess.total}"
     return ""
@@ -188,7 +188,8 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
     if _cracks(newest):
         return [language.say("result-crack")] if view.playing else []
     if newest.exact is not None:
-        return [in_words(language, "card", newest.exact, newest.misplaced)] if view.learning else []
+        teaches = view.learning and view.playing
+        return [in_words(language, "card", newest.exact, newest.misplaced)] if teaches else []
     if newest.total is None:
         return [language.say("card-blind")]
     places = view.game.places

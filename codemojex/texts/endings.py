@@ -108,7 +108,9 @@ def steps(language: Language, data: Mapping[str, Any], share: Sequence[Button]) 
     played = data.get("of", 1) if kind in SHARED else data["guesses"]
     review = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
     results = [*share, review] if Mode(data["mode"]).spec.coach else share
-    return menu(again, _levels(language, data), results if played else [])
+    levels = _levels(language, data)
+    next_game = [again, levels] if len(levels) > 1 else [again + levels]
+    return menu(*next_game, results if played else [])
 
 
 def _levels(language: Language, data: Mapping[str, Any]) -> list[Button]:

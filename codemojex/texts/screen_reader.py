@@ -26,7 +26,7 @@ _PARTS = regex.compile(
     (?P<copied> <(code|pre)> .*? </\2> )
     | (?P<picture> \n[▰▱]+(?=\n|$) | [ ]?[▰▱]+ )  # a bar
     | (?P<calendar> (?:\n{_WEEK}(?=\n|$))+ )  # the length of the streak stands above it
-    | (?P<guess> (?:{_SYMBOL})+ ) [ ] (?P<marks> {_MARKS} )
+    | (?P<guess> (?:{_SYMBOL})+ ) [ ]+ (?P<marks> {_MARKS} )
     | (?P<alone> {_MARKS} )
     | (?P<symbols> (?:{_SYMBOL})+ ) (?P<gap> [ ]? )
     | (?P<free> ⬜+ )

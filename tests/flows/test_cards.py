@@ -23,16 +23,16 @@ async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
     await ada.says("/new pegs")
     first = ada.chat.messages[-1].message_id
 
-    # when: with two messages below it it is edited, with three it comes anew
+    # when: it is edited with one message below it, and sent again with two
     seen = []
     for guess in (NEAR, FAR, MISS, WRONG[5]):
         await ada.guesses(guess)
         seen.append(ada.chat.messages[-1].message_id)
 
     # then
-    assert seen[0] == seen[1] == first < seen[2] == seen[3]
+    assert seen[0] == first < seen[1] == seen[2] < seen[3]
     [card] = cards(ada.chat)
-    assert f"{NEAR} 🟢4 🔶2\n{FAR} 🟢0 🔶6\n{MISS} 🟢0 🔶0\n{WRONG[5]} " in card
+    assert f"{NEAR}  🟢4 🔶2\n{FAR}  🟢0 🔶6\n{MISS}  🟢0 🔶0\n{WRONG[5]} " in card
     assert "8 guesses left" in card
     assert len(ada.chat.messages) == 1
 
@@ -71,7 +71,7 @@ async def test_the_end_leaves_the_card_without_keys_and_says_what_comes_next(gam
 
     # then
     card, _ = ada.chat.texts
-    assert card.startswith("🔐 Hard level · cracked!")
+    assert card.startswith("🔐 Easy level · cracked!")
     assert f"{ada.chat.secret} 🎉" in card
     assert cards(ada.chat) == []
     assert ada.last.startswith(f"🏆 You cracked it in 2 guesses!\n🔓 The code: {ada.chat.secret}\n")

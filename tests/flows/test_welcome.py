@@ -195,7 +195,7 @@ async def test_the_first_game_is_led_by_the_hand_and_then_let_go(game):
     await ada.says("/new first")
 
     # then
-    assert "Pick any 4" in said[0]
+    assert "Tap any 4" in said[0]
     assert "must also include 🍇🍓" in said[1]
     assert all("👉" in each for each in said[:4])
     assert "👉" not in said[4] + ada.last

@@ -18,7 +18,6 @@ from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people.players import Person
 from codemojex.play.rooms import preferences
 from codemojex.play.rooms.preferences import PERSONAL
-from codemojex.play.views.cards import FAR
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.outbound.desk import Desk, until
@@ -126,10 +125,9 @@ async def test_a_card_out_of_sight_is_sent_anew_and_the_old_one_is_deleted(desk:
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
     [first] = _said(desk, ada)
-    markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # keeps them apart
-    await shown(desk, *[await desk.tell(ada.id, f"aside {n}", markup=markup) for n in range(1, FAR)])
+    await shown(desk, await desk.tell(ada.id, "an aside"))
 
-    # when: with two messages below it, then with three
+    # when: with one message below it, then with two
     await shown(desk, *await match.guess(NEAR, ada))
     near = [each.message_id for each in _said(desk, ada) if NEAR in each.text]
     await shown(desk, await desk.tell(ada.id, "one more"))

@@ -110,7 +110,7 @@ def test_a_card_that_is_over_still_shows_the_fingerprint(code: str, player_id: i
         (Mode.CLASSIC, {"total": 420}, " ▰▰▰▱▱ 420", "420/600 · 70%"),
         (Mode.CLASSIC, {"total": 600}, " 🎉", "That's the code!"),
         (Mode.CLASSIC, {"total": 420, "late": True}, " too late", "already cracked"),
-        (Mode.PEGS, {"total": None, "exact": 4, "misplaced": 1}, " 🟢4 🔶1", "4 in the right spot"),
+        (Mode.PEGS, {"total": None, "exact": 4, "misplaced": 1}, "  🟢4 🔶1", "4 in the right spot"),
         (Mode.PEGS, {"total": None, "exact": 6, "misplaced": 0}, " 🎉", "That's the code!"),
         (Mode.BLIND, {"total": None}, "", "saved"),
     ],
@@ -136,7 +136,7 @@ def test_a_crack_is_celebrated_below_the_card_unless_it_came_too_late() -> None:
 def test_marks_are_as_many_as_the_code_has_places() -> None:
     game = makers.game(Mode.PEGS)
     four = makers.line("Ada", total=None, exact=1, misplaced=2, symbols="🍎🍌🍇🍓")
-    assert "\n🍎🍌🍇🍓 🟢1 🔶2\n" in shown(makers.card(game, four))
+    assert "\n🍎🍌🍇🍓  🟢1 🔶2\n" in shown(makers.card(game, four))
 
 
 def test_a_group_turns_to_earlier_guesses_and_back() -> None:

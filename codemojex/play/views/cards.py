@@ -32,7 +32,11 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import listed
 
-FAR = 3  # messages of others below a card: one more, and it is out of sight
+FAR = 3
+"""The number of messages below a group's card that push it out of sight."""
+_FAR_IN_PRIVATE = (
+    2  # with a phone's keyboard open, only one message fits under the newest result and the keys
+)
 
 
 class CardView(NamedTuple):
@@ -113,7 +117,7 @@ def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
             code=row.code,
             day=row.day,
             vote=wishes.get(game.id),
-            far=row.heard + row.said >= FAR,
+            far=row.heard + row.said >= (FAR if row.player_id is None else _FAR_IN_PRIVATE),
             topic=row.topic,
             learning=row.learning,
             hints=row.hints,

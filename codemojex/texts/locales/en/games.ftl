@@ -2,9 +2,9 @@
 
 ## A new game
 
-new-title = Crack the code: { $places } different emojis, in the right order.
+new-title = Crack the code: { $places } different emojis, in order.
 new-classic = Each guess earns points. The closer you are, the more you score.
-new-pegs = After each guess you see how many emojis are right, but not which ones.
+new-pegs = Results tell you how many emojis are right, but not which ones.
 new-blind = You won't see any results until the game ends.
 new-keyboard = <b>Pick { $places } of these { $n } emojis, in order:</b>
 new-instead = 🔄 Here's a new code.
@@ -18,8 +18,8 @@ card-title = 🔐 <b>{ $level } level</b>
 card-cracked = cracked!
 card-ended = game over
 card-day = 📅 <b>{ $day }</b> · { $level }
-card-room = 👥 <b>Room { $code }</b> · { $level }
-card-challenge = ⚔️ <b>Challenge</b> · { $level }
+card-room = 👥 <b>Room { $code }</b> · { $level } level
+card-challenge = ⚔️ <b>Challenge</b> · { $level } level
 card-over = The code was { $symbols }
 card-minutes = ⏳ { $n } min
 card-fingerprint = 🔒 Code fingerprint: { $fingerprint }
@@ -157,15 +157,15 @@ step-top = 🏆 Leaderboard
 ## Tips in a player's first game. Of the last guess, $keep emojis are in the right spot, $move are in the wrong
 ## spot ($found in all), and $replace are not in the code.
 
-guide-begin = 👉 Pick any { $n } of the emojis below. Tap them, then ✅, or type them.
+guide-begin = 👉 Tap any { $n } emojis and then ✅, or just type them.
 guide-none = 👉 None of these emojis is in the code. Try different ones.
 guide-order = 👉 Right emojis, wrong order! Move every one of them.
 guide-swap = 👉 Right emojis! Keep { $keep } in place and rearrange the other { $move }.
 guide-rest = 👉 Only { $found } of these are in the code, so it must also include { $symbols }.
 guide-in = 👉 Your results show that { $symbols } is in the code. Keep using it.
 guide-out = 👉 Your results show that { $symbols } isn't in the code. Leave it out.
-guide-keep = 👉 Next, keep { $keep } in place and replace { $replace }.
-guide-move = 👉 Next, move { $move } of them and replace { $replace }.
-guide-mix = 👉 Next, keep { $keep } in place, move { $move } and replace { $replace }.
+guide-keep = 👉 Try keeping { $keep } in place and swapping out { $replace }.
+guide-move = 👉 Try moving { $move } of them and swapping out { $replace }.
+guide-mix = 👉 Try keeping { $keep } in place, moving { $move } and swapping out { $replace }.
 guide-skipped = 👍 Tips are off.
 guide-skip = Turn off tips

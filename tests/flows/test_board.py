@@ -1,0 +1,156 @@
+"""The board in a private chat: editing the last guess, hints, tips, the win, and screen readers."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from codemojex.game.rating import START
+from codemojex.local.telegram import EventKind, message_methods
+from codemojex.local.terminal.incoming import InboxReader
+from codemojex.local.terminal.letters import Letters
+from codemojex.local.terminal.output import plain
+
+SECRET, WRONG, OTHER = "🍌🍎🍇🍓", "🍎🍌🍇🍒", "🍌🍇🍍🍓"
+TIP = "👉"
+
+pytestmark = pytest.mark.game(usual="", secret=SECRET)
+
+
+async def playing(game, *lines, name="Ada"):
+    person = await game.person(name)
+    await person.says(*lines)
+    return person
+
+
+def styled(person, style):
+    keyboard = person.chat.messages[-1].keyboard
+    return "".join(key["text"] for row in keyboard for key in row if key.get("style") == style)
+
+
+async def test_the_last_guess_can_be_edited_into_the_next(game):
+    ada = await playing(game, "/new", OTHER, WRONG)
+
+    await ada.presses("↩️ Last guess")
+    assert (styled(ada, "primary"), styled(ada, "success")) == (WRONG, "✅")
+    stale = ada.chat.messages[-1]
+    for key in "🍒🍎🍌🍎":  # the second tap on 🍎 changes nothing
+        await ada.presses(key, on=stale)
+    assert ada.toast == "⬜⬜🍇⬜"
+    assert (styled(ada, "primary"), styled(ada, "success")) == ("🍇", "")
+    await ada.presses("✅")
+    assert len(await ada.chat.guessed()) == 2
+    await ada.composes("🍌🍎🍓")
+
+    assert ada.chat.winner == "Ada"
+
+
+async def test_the_last_guess_gives_way_to_pins(game):
+    ada = await playing(game, "/new", WRONG, "/pin 1 🍌")
+
+    assert (await ada.presses("↩️ Last guess")).startswith("🍌⬜🍇🍒")
+    assert await ada.presses("⌫") == "🍌⬜🍇⬜"
+    await ada.composes("🍎🍓")
+
+    assert ada.chat.winner == "Ada"
+
+
+async def test_hint_and_give_up_act_on_their_own_board_during_the_daily(game):
+    ada = await playing(game, "/new", WRONG)
+    solo = ada.chat.messages[-1]
+    await ada.says("/daily")
+
+    for _ in range(2):
+        await ada.presses("💡 Hint", on=solo)
+    [solo] = [each for each in ada.chat.messages if each.message_id == solo.message_id]
+    assert solo.callback_data("💡 Hint") is None
+    await ada.presses("⋯ More", on=solo)
+    await ada.presses("🏳️ Give up")
+    await ada.presses("Give up")
+
+    assert [each.hints for each in await game.finishes(ada.chat.played)] == [2]
+
+
+@pytest.mark.parametrize("arrival", ["daily", "challenge", "group"])
+async def test_tips_appear_in_the_first_private_game_however_the_player_arrived(game, arrival):
+    start = "/start daily"
+    if arrival == "challenge":
+        friend = await playing(game, "/new", SECRET, "/share", name="Bo")
+        start = "/start " + re.search(r"\?start=(\w+)", friend.last)[1]
+    elif arrival == "group":
+        await (await game.group("Fruit", "Ada")).ada.says("/new", SECRET)
+        start = "/new"
+    ada = await playing(game, start)
+    opening, secret = ada.last, game.games[-1].secret
+
+    await ada.guesses(secret[::-1])
+    first = ada.last
+    await ada.guesses(secret)
+    await ada.says("/new first", WRONG)
+
+    assert TIP in opening
+    assert TIP in first
+    assert TIP not in ada.last
+    assert "spot" not in ada.last
+
+
+async def test_a_win_has_an_effect_and_the_rating_change(game):
+    ada = await playing(game, "/new", SECRET)
+    win = ada.chat.messages[-1]
+    await ada.says("/new", WRONG, "/giveup yes")
+
+    assert message_methods.EFFECTS[win.raw["effect_id"]] == "🎉"
+    rating, gain = map(int, re.search(r"(\d+) \(\+(\d+)\)", win.text).groups())
+    assert rating == START + gain
+    assert "effect_id" not in ada.chat.messages[-1].raw
+
+
+async def test_a_win_is_announced_without_its_effect_if_telegram_rejects_that(game, monkeypatch):
+    monkeypatch.setattr(message_methods, "EFFECTS", {})
+
+    ada = await playing(game, "/new", SECRET)
+
+    assert [each.raw.get("effect_id") for each in ada.chat.messages if "🏆" in each.text] == [None]
+
+
+async def test_a_screen_reader_gets_each_result_first_in_one_new_message(game):
+    ada = await playing(game, "/settings reader on", "/new")
+    ada.chat.events.clear()
+
+    await ada.guesses(WRONG)
+    await ada.presses("banana")
+    assert "banana, selected" in ada.chat.buttons
+    await ada.composes(
+        ["grapes", "pineapple", "strawberry"], submit=ada.chat.messages[-1].keyboard[-2][-1]["text"]
+    )
+
+    sent = [event.text.partition("\n")[0] for event in ada.chat.events if event.kind is EventKind.MESSAGE]
+    assert sent == [
+        "Guess 1: 1 in the right spot, 2 in the wrong spot: apple, banana, grapes, cherries",
+        "Guess 2: 2 in the right spot, 1 in the wrong spot: banana, grapes, pineapple, strawberry",
+    ]
+
+
+@pytest.mark.parametrize(("mode", "explanation"), [("marks", "2 in the wrong spot"), ("blind", "saved")])
+async def test_the_terminal_explains_each_of_several_equal_results(game, mode, explanation):
+    ada = await playing(game, f"/new {mode}")
+    terminal = InboxReader(ada.person, Letters([("a", each, each) for each in ada.chat.played.keyboard]))
+    list(terminal.news())
+
+    for guess in ("🍎🍌🍒🍍", "🍎🍌🍍🍒", "🍎🍒🍌🍍"):  # the board is edited, sent again, and edited
+        await ada.guesses(guess)
+        [printed] = [plain(each, "edited") for each in terminal.news()]
+
+        assert explanation in printed.partition(guess)[2]
+
+
+async def test_the_transcript_in_the_readme_is_real(game):
+    readme = (Path(__file__).parents[2] / "README.md").read_text()
+    transcript = re.search(r"```text\n(🔐.*?)\n```", readme, re.DOTALL)[1]
+
+    ada = await playing(game, "/new", *re.findall(r"^(\S{4}) +[🟢🎉]", transcript, re.MULTILINE))
+
+    fingerprint = re.search("[0-9a-f]{16}", transcript)[0]
+    assert "\n\n".join(ada.chat.texts).replace(ada.chat.played.commitment[:16], fingerprint) == transcript
