@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from importlib.resources import files
-
 from sqlalchemy import Connection, update
 
+from codemojex.locales import DEFAULT, LANGUAGES
 from codemojex.store.schema import chats
 
-DEFAULT = "en"
-LOCALES = files("codemojex") / "texts" / "locales"
-"""Holds a folder of Fluent files for each language, named by its two-letter code."""
-_FOLDERS = {folder.name for folder in LOCALES.iterdir() if folder.is_dir()}
-LANGUAGES = (DEFAULT, *sorted(_FOLDERS - {DEFAULT}))
+__all__ = ["DEFAULT", "IN_WORDS", "LANGUAGES", "adopt_language", "language_for"]
+
 IN_WORDS = "-x-words"
 """Behind the tag of a language: for a screen reader, without bars and rows of marks."""
 
