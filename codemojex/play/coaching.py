@@ -116,7 +116,7 @@ def is_helped(tx: Connection, game_id: int, player_id: int) -> bool:
 
 
 def competes(tx: Connection, game_id: int) -> bool:
-    """Return whether a game is a friend's challenge."""
+    """Return whether a game is a friend's challenge or a rematch."""
     return bool(tx.execute(_CHALLENGED, {"game": game_id}).first())
 
 
@@ -180,7 +180,9 @@ _ANSWERED = (
 _HELPED = select(coachings.c.game_id, coachings.c.player_id).where(
     listed(coachings.c.game_id, "games"), coachings.c.helped
 )
-_CHALLENGED = select(games.c.id).where(games.c.id == bindparam("game"), games.c.challenge_id.is_not(None))
+_CHALLENGED = select(games.c.id).where(
+    games.c.id == bindparam("game"), or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None))
+)
 _LAST = (
     select(finishes.c.game_id, finishes.c.closed_at)
     .where(finishes.c.player_id == bindparam("player"), finishes.c.guesses > 0)

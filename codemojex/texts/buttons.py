@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Any
+from urllib.parse import quote, urlencode
 
 from codemojex.texts.markup import plain
 
@@ -21,6 +22,11 @@ def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
     """
     buttons = [[_button(label, command) for label, command in row] for row in rows if row]
     return {"inline_keyboard": buttons}
+
+
+def share_url(text: str, link: str) -> str:
+    """Return a URL that lets the user pick a chat and send it ``link`` and ``text``. It needs no inline mode."""
+    return f"https://t.me/share/url?{urlencode({'url': link, 'text': plain(text)}, quote_via=quote)}"
 
 
 def grid(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:

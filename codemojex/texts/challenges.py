@@ -1,53 +1,110 @@
-"""Messages about challenges, in which a friend plays the code of a finished game."""
+"""Messages about challenges, rematches and the running score between two rivals."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
+from codemojex.game.duels import DuelResult, DuelScore, Outcome, outcome
 from codemojex.play.rooms.challenges import Challenge
+from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, Topic, rows
+from codemojex.texts.language import Topic, blocks, rows
 from codemojex.texts.markup import Html
+
+_HEADLINES = {Outcome.WON: "duel-won", Outcome.LOST: "duel-lost", Outcome.DRAWN: "duel-drawn"}
 
 
 class ChallengeTexts(Topic):
-    """The start and the end of a challenge."""
+    """A rivalry from the first challenge to each rematch.
+
+    The ``id`` and ``name`` in a notice's data are those of the reader's rival.
+    """
 
     def challenged(self, challenge: Challenge) -> Html:
-        """The reader begins the code that a friend has passed on."""
+        """Introduce the friend's code that the reader has started."""
         name = self._language.name(challenge.name, challenge.player_id)
-        result = _did(self._language, {"cracked": challenge.cracked, "guesses": challenge.guesses})
-        return self._say("challenge-begins", name=name, result=result)
+        return rows(self._say("challenge-begins", name=name), self._to_beat(challenge.result))
 
     def challenge_waits(self) -> Html:
-        """Another game of the reader is on."""
+        """Ask the reader to finish their open game first."""
         return self._say("challenge-waits")
 
-    def challenge_again(self, payload: str) -> dict[str, Any]:
-        """The button that takes the challenge up later."""
-        return menu([(self._say("challenge-again"), f"/start {payload}")])
+    def challenge_again(self, command: str) -> dict[str, Any]:
+        """Return the button that starts the challenge afterwards."""
+        return menu([(self._say("challenge-again"), command)])
 
+    def duel(self, data: Mapping[str, Any]) -> Html:
+        """Compare the two results. Notices of release 2272a5b have neither hints nor a score."""
+        mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival(data)
+        compared = rows(
+            self._say(_HEADLINES[outcome(mine, theirs)], name=name),
+            self._say("duel-you", result=self._duel_result(mine)),
+            self._say("duel-other", name=name, result=self._duel_result(theirs)),
+        )
+        return blocks(compared, self._duel_score(name, DuelScore(**data["score"])) if "score" in data else "")
 
-def duel(language: Language, data: Mapping[str, Any]) -> Html:
-    """How two did with the same code, to one of them."""
-    mine, theirs = data["mine"], data["theirs"]
-    name = language.name(data["name"], data["id"])
-    ahead = _worth(mine) - _worth(theirs)
-    head = "duel-same" if ahead == 0 else "duel-better" if ahead > 0 else "duel-worse"
-    return rows(
-        language.say(head, name=name),
-        language.say("duel-you", result=_did(language, mine)),
-        language.say("duel-other", name=name, result=_did(language, theirs)),
-    )
+    def rematch_started(self, rivalry: Rivalry) -> Html:
+        """Explain that the reader goes first."""
+        return self._say("rematch-started", name=self._language.name(rivalry.name, rivalry.rival_id))
 
+    def rematch_pending(self, rivalry: Rivalry) -> Html:
+        """Explain that it is the rival's turn."""
+        return self._say("rematch-pending", name=self._language.name(rivalry.name, rivalry.rival_id))
 
-def _worth(result: Mapping[str, Any]) -> float:
-    """Who cracked it is ahead, then who needed fewer guesses."""
-    return 1 / result["guesses"] if result["cracked"] else 0
+    def rematch_sent(self, data: Mapping[str, Any]) -> Html:
+        """Confirm that the reader's code has gone to the rival."""
+        return self._say("rematch-sent", name=self._rival(data))
 
+    def rematch_offered(self, data: Mapping[str, Any]) -> Html:
+        """Invite the reader to play the code that the rival has just finished."""
+        head = self._say("rematch-offered", name=self._rival(data))
+        return rows(head, self._to_beat(DuelResult(**data["theirs"])))
 
-def _did(language: Language, result: Mapping[str, Any]) -> Html:
-    return (
-        language.say("duel-cracked", result["guesses"]) if result["cracked"] else language.say("duel-missed")
-    )
+    def rematch_button(
+        self, kind: str, data: Mapping[str, Any], game_id: int | None
+    ) -> dict[str, Any] | None:
+        """Return the button below a ``duel`` or ``rematch`` notice; None if the rival has been forgotten since."""
+        if game_id is None or data["id"] < 0:
+            return None
+        return menu(
+            [(self._say("rematch-button" if kind == "duel" else "rematch-accept"), f"/rematch {game_id}")]
+        )
+
+    def rivals(self, rivalries: Sequence[Rivalry]) -> Html:
+        """List the reader's score against each recent rival."""
+        scores = [
+            self._duel_score(self._language.name(each.name, each.rival_id), each.score) for each in rivalries
+        ]
+        return rows(self._say("rivals"), *scores or [self._say("rivals-none")])
+
+    def rivals_buttons(self, rivalries: Sequence[Rivalry]) -> dict[str, Any]:
+        """Return a Rematch button for each rival, and the way back."""
+        buttons = [
+            [
+                (
+                    self._say("rematch-with", name=self._language.name(each.name, each.rival_id)),
+                    f"/rematch {each.last_duel}",
+                )
+            ]
+            for each in rivalries
+        ]
+        return menu(*buttons, [(self._say("played-back"), "/stats")])
+
+    def _rival(self, data: Mapping[str, Any]) -> Html:
+        return self._language.name(data["name"], data["id"])
+
+    def _to_beat(self, result: DuelResult) -> Html:
+        if not result.cracked:
+            return self._say("challenge-uncracked")
+        return self._say("challenge-to-beat", result=self._duel_result(result))
+
+    def _duel_result(self, result: DuelResult) -> Html:
+        if not result.cracked:
+            return self._say("duel-missed")
+        guesses = self._say("duel-cracked", result.guesses)
+        return self._say("duel-hinted", result.hints, guesses=guesses) if result.hints else guesses
+
+    def _duel_score(self, name: Html, score: DuelScore) -> Html:
+        line = self._say("duel-score", won=score.won, lost=score.lost, name=name)
+        return self._say("duel-draws", score.drawn, score=line) if score.drawn else line

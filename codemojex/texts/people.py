@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import asdict, replace
+from datetime import date
 from typing import Any
 
 from codemojex.game.keyboards import Level
@@ -11,11 +12,11 @@ from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
 from codemojex.play.views.leaderboards import RANKED, Leader, LeaderBoard, Period
 from codemojex.play.views.points import PointsBoard, PointsRow
-from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
+from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import cards, daily, options
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
-from codemojex.texts.markup import Html, fits
+from codemojex.texts.markup import Html, fits, folded
 
 _DOT = " · "
 _NO_POINTS = PointsBoard(())
@@ -23,55 +24,66 @@ _BAR, _WIDEST = "█", 12  # so that a row fits a phone's narrowest screen
 
 
 class PeopleTexts(Topic):
-    """What /stats and /top say."""
+    """The replies to /stats and /top."""
 
     def stats(
         self, view: StatsView, level: Level | None = None, name: Html | None = None, *, bars: bool = True
     ) -> Html:
-        """A player's rating and games in numbers.
+        """Return a player's headline numbers, a chart of guesses, and their totals in a collapsed quote.
 
         Args:
-            level: whose guesses are shown, one by one; None: that which was played most.
-            name: of the player, where others read it too.
-            bars: False for a screen reader, which hears words.
+            level: the level to chart. The default is the one played most.
+            name: the player's name, in a group.
+            bars: False gives a screen reader words instead of a chart.
         """
         head = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
         going = [daily.streak(self._language, streak.days, streak.best)] if streak.best else []
-        if not (view.games or view.together or view.totals.games):
+        if not (view.games or view.together or view.totals.games or view.duels.played):
             return rows(head, self._say("stats-none"), *going)
-        said = [
-            *self._rating(view),
-            *daily.pending(self._language, view.pending_rating),
-            *self._cracked(view),
-        ]
+        said = [*self._rating(view), *daily.pending(self._language, view.pending_rating)]
+        if view.games:
+            percent = round(100 * view.cracked / view.games)
+            said.append(self._say("stats-cracked", view.cracked, games=view.games, percent=percent))
+        said += going
+        if view.duels.played:
+            said.append(
+                self._say("stats-duels-drawn" if view.duels.drawn else "stats-duels", **asdict(view.duels))
+            )
         if view.together:
             said.append(self._say("stats-together", view.together, first=view.first))
         shown = _chosen(view, level)
-        guesses = [] if shown is None else [_guesses(self._language, shown, bars=bars)]
-        return blocks(rows(head, *said, *going), *self._totals(view.totals), *guesses)
+        chart = "" if shown is None else _guesses(self._language, shown, bars=bars)
+        return blocks(rows(head, *said), chart, self._totals(view))
 
-    def stats_buttons(self, view: StatsView, level: Level | None = None) -> dict[str, Any]:
-        """Other levels, the last games, and the board of the best."""
+    def stats_buttons(
+        self, view: StatsView, level: Level | None = None, *, private: bool = True
+    ) -> dict[str, Any]:
+        """Return buttons for the other levels, the history, the leaderboard and, in private, the rivals."""
         shown = _chosen(view, level)
         levels = [
             (_marked(options.name(self._language, each.level), each is shown), f"/stats {each.level}")
             for each in view.levels
         ]
+        rivals = [(self._say("stats-button-rivals"), "/rivals")] if private and view.duels.played else []
         return menu(
             levels if len(levels) > 1 else [],
-            [(self._say("stats-button-games"), "/stats games"), (self._say("stats-button-top"), "/top")],
+            [
+                (self._say("stats-button-games"), "/stats games"),
+                *rivals,
+                (self._say("stats-button-top"), "/top"),
+            ],
         )
 
     def played(self, games: Sequence[PlayedGame], name: Html | None = None) -> Html:
-        """A player's last games, one under the other."""
+        """List a page of a player's games."""
         head = self._say("played") if name is None else self._say("played-of", name=name)
         if not games:
             return rows(head, self._say("stats-none"))
         return rows(head, *(_played(self._language, n, game) for n, game in enumerate(games, 1)))
 
     def played_buttons(self, games: Sequence[PlayedGame], page: int, *, more: bool) -> dict[str, Any]:
-        """A button for each of these games, and those before and after them."""
+        """Return a button for each listed game, and buttons to turn the page."""
         turns = [(self._say("played-newer"), f"/stats games {page - 1}")] if page > 1 else []
         turns += [(self._say("played-older"), f"/stats games {page + 1}")] if more else []
         return menu(
@@ -81,7 +93,7 @@ class PeopleTexts(Topic):
         )
 
     def replay(self, game: GameView, guesses: Sequence[FeedLine]) -> Html:
-        """A game that is over, as one player has played it."""
+        """Show one player's guesses in a finished game."""
         day = self._language.day((game.closed_at or game.opened_at).date())
         said = [options.name(self._language, game.level), self._say(f"mode-{game.mode}"), day]
         head = self._say("replay", about=_DOT.join(said))
@@ -89,7 +101,7 @@ class PeopleTexts(Topic):
         return blocks(head, told, self._say("board-code", symbols="".join(game.secret or ())))
 
     def replay_buttons(self) -> dict[str, Any]:
-        """The way back."""
+        """Return the button back to the history."""
         return menu([(self._say("played-back"), "/stats games")])
 
     def no_replay(self) -> Html:
@@ -99,21 +111,22 @@ class PeopleTexts(Topic):
     def top(
         self, ratings: LeaderBoard, group: str | None, period: Period, points: PointsBoard = _NO_POINTS
     ) -> Html:
-        """Return a period's leaderboards: by rating where the period has one, then by points.
+        """Return a period's leaderboards: by rating where the period has one, then by points in a collapsed quote.
 
         Args:
             group: the title of the chat whose players these are; None: everybody.
         """
-        scope = self._say("top-global") if group is None else self._language.title(group)
+        scope = self._say("top-leaderboard") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
         by_points = self._ranking(points)
         if not period.has_ratings:
             return rows(title, *by_points or [self._say("top-no-points")])
         below = rows(self._say("top-by-points"), *by_points) if by_points else ""
         if not ratings.rows:
-            return blocks(title, self._say("top-none" if group is None else "top-none-here"), below)
-        open_ = any(row.provisional or row.rating is None for row in ratings.rows)
-        text = blocks(rows(title, *self._ranking(ratings)), self._say("top-how") if open_ else "", below)
+            return blocks(title, below, self._say("top-none" if group is None else "top-none-here"))
+        head = [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
+        note = [self._say("top-provisional")] if any(row.provisional for row in ratings.rows) else []
+        text = blocks(title, rows(*head, *self._ranking(ratings), *note), below and folded(below))
         if points.rows and not fits(text):  # two full lists of long, escaped names
             return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
         return text
@@ -137,11 +150,11 @@ class PeopleTexts(Topic):
         )
 
     def ranked(self, rating: int) -> Html:
-        """The reader has a place among everybody from now on; whether their name may stand there."""
+        """Announce that the reader is ranked, and ask whether to show their name."""
         return self._say("ranked", rating=rating)
 
     def ranked_buttons(self) -> dict[str, Any]:
-        """To be named there, or not."""
+        """Return the two answers to `ranked`."""
         return menu([(self._say("ranked-yes"), "/top shown")], [(self._say("ranked-no"), "/top hidden")])
 
     def _ranking(self, board: LeaderBoard | PointsBoard) -> list[Html]:
@@ -150,16 +163,14 @@ class PeopleTexts(Topic):
             lines += [Html(""), self._say("top-mine", place=_row(self._language, board.mine))]
         return lines
 
-    def _totals(self, totals: Totals) -> list[Html]:
-        if not totals.games:
-            return []
-        pairs = (
-            (self._say("stats-games", totals.games), self._say("stats-wins", totals.wins)),
-            (self._say("stats-guesses", totals.guesses), self._say("stats-cracks", totals.cracks)),
-            (self._say("stats-best", best=totals.best), self._say("stats-average", average=totals.average)),
-        )
-        head = self._say("stats-totals", points=self._say("top-points", totals.points))
-        return [rows(head, *(Html(_DOT.join(pair)) for pair in pairs))]
+    def _totals(self, view: StatsView) -> str:
+        if not view.totals.games:
+            return ""
+        said = [self._say("stats-totals", **asdict(view.totals), average=view.totals.average)]
+        if view.fastest is not None:
+            guesses, level = view.fastest
+            said.append(self._say("stats-fastest", guesses, level=options.name(self._language, level)))
+        return folded(rows(*said))
 
     def _rating(self, view: StatsView) -> list[Html]:
         if view.rating is None:
@@ -171,16 +182,6 @@ class PeopleTexts(Topic):
             said.append(self._say("stats-up" if view.trend > 0 else "stats-down", by=abs(view.trend)))
         return [Html(_DOT.join(said))]
 
-    def _cracked(self, view: StatsView) -> list[Html]:
-        if not view.games:
-            return []
-        percent = round(100 * view.cracked / view.games)
-        said = [self._say("stats-cracked", view.cracked, games=view.games, percent=percent)]
-        if view.fastest is not None:
-            guesses, level = view.fastest
-            said.append(self._say("stats-fastest", guesses, level=options.name(self._language, level)))
-        return said
-
 
 def _chosen(view: StatsView, level: Level | None) -> LevelStats | None:
     """The level that was asked for, else that which was played most."""
@@ -189,9 +190,10 @@ def _chosen(view: StatsView, level: Level | None) -> LevelStats | None:
 
 
 def _guesses(language: Language, stats: LevelStats, *, bars: bool) -> Html:
-    """How many codes of a level took how many guesses: a bar for each number, or words."""
+    """Chart how many guesses a level's codes took, as bars or in words."""
     level = stats.level
-    head = language.say("level", name=options.name(language, level), places=level.places, size=level.size)
+    about = language.say("level", name=options.name(language, level), places=level.places, size=level.size)
+    head = language.say("stats-guesses-needed", level=about)
     numbers = range(min(stats.cracked, default=1), max(stats.cracked, default=0) + 1)
     found = [(n, stats.cracked.get(n, 0)) for n in numbers]
     if not bars:
@@ -206,14 +208,19 @@ def _guesses(language: Language, stats: LevelStats, *, bars: bool) -> Html:
 
 
 def _bar(games: int, most: int) -> str:
-    """Blocks for a number, and a gap; nothing for none."""
+    """Return a bar followed by a space, or nothing for zero."""
     return f"{_BAR * max(1, round(_WIDEST * games / most))} " if games else ""
 
 
 def _played(language: Language, number: int, game: PlayedGame) -> Html:
-    """One game: how it ended, its level, its day, and what it did to the rating."""
+    """Return one row of the history: the result, the level or kind of game, the day and the rating change."""
     result = language.say("played-cracked", game.guesses) if game.cracked else language.say("played-missed")
-    said = [result, Html(options.name(language, game.level)), Html(language.day(game.closed_at.date()))]
+    kind, day = Html(options.name(language, game.level)), game.closed_at.date()
+    if game.day is not None:  # a daily is closed after midnight
+        kind, day = language.say("played-daily"), date.fromisoformat(game.day)
+    elif game.challenge:
+        kind = language.say("played-challenge")
+    said = [result, kind, Html(language.day(day))]
     if game.moved is not None:
         said.append(Html(f"{game.moved:+}".replace("-", "−")))
     return Html(f"{language.say('board-rank', rank=number)} {_DOT.join(said)}")
@@ -235,7 +242,7 @@ def _row(language: Language, row: Leader | PointsRow) -> Html:
 
 
 def _marked(label: str, on: bool) -> str:
-    """The label of a button, marked where it is what is shown."""
+    """Mark a button's label if it is the current choice."""
     return f"• {label}" if on else label
 
 

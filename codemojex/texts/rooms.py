@@ -3,92 +3,130 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from typing import Any
 
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.rooms import Room
+from codemojex.texts.buttons import menu, share_url
 from codemojex.texts.language import Language, Topic, rows
-from codemojex.texts.markup import Html, plain
+from codemojex.texts.markup import Html
 
 _SHOWN = 10  # names
+_MAX_REMOVE_BUTTONS = 20
+_OFFERED_SIZES = range(2, 6)
+_START = "/invite start"
 
 
 class RoomTexts(Topic):
-    """Inviting, coming and going."""
+    """Invitations, and members joining and leaving."""
 
     def invite(self, code: str, link: str) -> Html:
-        """How friends come in; ``link`` opens the bot with the code."""
+        """Explain how friends join; ``link`` opens the bot with the room's code."""
         return self._say("invite", code=code, link=link)
 
     def in_room(
         self, here: Sequence[Member], busy: Collection[int], awaits: int | None, *, decides: bool
     ) -> Html:
-        """Who is in the reader's room, and when a game begins there.
+        """List the members of the reader's room, and say when a game starts.
 
         Args:
-            busy: who of them is at the puzzle of the day.
-            awaits: how many have to be there for a game to begin by itself; None: nobody has said.
-            decides: the reader may say so, with the buttons below.
+            busy: the ids of the members who are playing the daily.
+            awaits: the number of members at which a game starts automatically, if set.
+            decides: the reader is the owner, and may set that number.
         """
         names = [self._language.name(each.name, each.player_id) for each in here]
         marked = [
             self._say("room-busy", name=name) if each.player_id in busy else name
             for name, each in zip(names, here, strict=True)
         ]
-        waits = self._say("room-begins-or" if decides else "room-begins")
-        return rows(
-            self._say("room-here", names=_listed(self._language, marked)),
-            waits if awaits is None else self._say("room-awaits", awaits),
-        )
+        said = [self._say("room-here", names=_listed(self._language, marked))]
+        if awaits is not None:
+            said.append(self._say("room-awaits", awaits))
+        elif decides and _sizes(here):
+            said.append(self._say("room-auto-start"))
+        return rows(*said)
 
-    def friends(self, count: int, *, chosen: bool = False) -> str:
-        """The button that has a game begin when so many are there; ``chosen``: it does."""
-        said = self._say("room-friends", count)
-        return plain(self._say("setting-chosen", word=said) if chosen else said)
-
-    def new_code(self) -> str:
-        """The button that changes a room's code."""
-        return plain(self._say("room-new-code"))
-
-    def put_out(self, name: str | None, player_id: int) -> str:
-        """The button that puts somebody out of a room."""
-        return plain(self._say("room-put-out", name=self._language.name(name, player_id)))
+    def lobby_buttons(
+        self, link: str, here: Sequence[Member], awaits: int | None, *, owner: bool
+    ) -> dict[str, Any]:
+        """Return Send, Start and Leave, and for the owner the buttons that manage the room."""
+        send = self._say("room-send"), share_url(self._say("room-invitation"), link)
+        first, leave = [send, (self._say("room-start"), _START)], (self._say("room-leave"), "/leave")
+        if not owner:
+            return menu(first, [leave])
+        sizes = [
+            (self._say("setting-chosen", word=self._say("room-friends", size)), "/invite 0")
+            if size == awaits
+            else (self._say("room-friends", size), f"/invite {size}")
+            for size in _sizes(here)
+        ]
+        removals = [
+            [
+                (
+                    self._say("room-put-out", name=self._language.name(each.name, each.player_id)),
+                    f"/invite out {each.player_id}",
+                )
+            ]
+            for each in here[1 : 1 + _MAX_REMOVE_BUTTONS]
+        ]
+        return menu(first, sizes, *removals, [(self._say("room-new-code"), "/invite new"), leave])
 
     def was_put_out(self) -> Html:
-        """The reader was put out of a room."""
+        """Tell the reader that the owner has removed them."""
         return self._say("room-was-put-out")
 
     def joined(self, room: Room, others: Sequence[Member], playing: bool = False) -> Html:
-        """The reader is in ``room`` now.
+        """Welcome the reader to a room.
 
         Args:
-            others: who else is there.
-            playing: a game is on there.
+            playing: the room has an open game.
         """
         said = [self._say("joined", code=room.code or room.title), _with(self._language, others)]
         if playing:
             said.append(self._say("joined-playing"))
         elif room.awaits is None:
             said.append(self._say("joined-idle"))
-        elif len(others) + 1 < room.awaits:
+        else:
             said.append(self._say("room-awaits", room.awaits))
-        return rows(*said)  # else the game begins by itself, right now
+        return rows(*said)
+
+    def joined_buttons(self, *, playing: bool) -> dict[str, Any]:
+        """Return Leave, and Start unless a game is open."""
+        start = [] if playing else [(self._say("room-start"), _START)]
+        return menu([*start, (self._say("room-leave"), "/leave")])
 
     def left(self, room: Room | None) -> Html:
-        """The reader has left ``room``; None: they were in none."""
+        """Confirm that the reader has left ``room``, or with None say that they are in no room."""
         return self._say("left-none") if room is None else self._say("left", code=room.code or room.title)
+
+    def room_dormant(self, room: Room) -> Html:
+        """Explain why the reader's new game is solo."""
+        return self._say("room-dormant", code=room.code or room.title)
+
+    def room_dormant_button(self) -> dict[str, Any]:
+        """Return the button that opens the reader's room again."""
+        return menu([(self._say("room-open"), "/invite")])
 
     def member_joined(
         self, name: str | None, player_id: int, here: int = 0, awaits: int | None = None
     ) -> Html:
-        """Somebody came into the reader's room; ``here`` are there now, and a game ``awaits`` so many."""
+        """Announce a new member; the room now has ``here`` of the ``awaits`` members that start a game."""
         said = self._say("member-joined", name=self._language.name(name, player_id))
         if awaits is None or here >= awaits:
             return said
         return Html(f"{said} {self._say('member-joined-of', here=here, awaits=awaits)}")
 
+    def member_joined_button(self, awaits: int | None) -> dict[str, Any] | None:
+        """Return Start, unless the game starts automatically."""
+        return menu([(self._say("room-start"), _START)]) if awaits is None else None
+
     def member_left(self, name: str | None, player_id: int) -> Html:
-        """Somebody left the reader's room."""
+        """Announce that a member has left."""
         return self._say("member-left", name=self._language.name(name, player_id))
+
+
+def _sizes(here: Sequence[Member]) -> list[int]:
+    return [size for size in _OFFERED_SIZES if size > len(here)]
 
 
 def _with(language: Language, others: Sequence[Member]) -> Html:
@@ -99,6 +137,6 @@ def _with(language: Language, others: Sequence[Member]) -> Html:
 
 
 def _listed(language: Language, names: Sequence[Html]) -> Html:
-    """Names one after the other, and how many more there are."""
+    """List the first names, and count the rest."""
     shown, more = Html(", ".join(names[:_SHOWN])), len(names) - _SHOWN
     return language.say("joined-more", more, names=shown) if more > 0 else shown

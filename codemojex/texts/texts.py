@@ -10,7 +10,7 @@ from codemojex.game.keyboards import Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.people.languages import IN_WORDS, language_for
-from codemojex.texts import challenges, coach, daily, endings, refusals, reminders, results
+from codemojex.texts import coach, daily, endings, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
 from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
@@ -75,7 +75,9 @@ class Texts(
             "left": lambda data: self.member_left(data["name"], data["id"]),
             "put_out": lambda _: self.was_put_out(),
             "in_daily": lambda _: self.in_daily(),
-            "duel": lambda data: challenges.duel(said, data),
+            "duel": self.duel,
+            "rematch": self.rematch_offered,
+            "rematch_sent": self.rematch_sent,
             "daily_done": lambda data: daily.done(said, data),
             "coach_helps": lambda data: coach.helps(said, data),
             "coach_reviews": lambda data: coach.reviews(said, data),
@@ -93,6 +95,8 @@ class Texts(
             "reminder": lambda _: self.reminder_answers(),
             "ranked": lambda _: self.ranked_buttons(),
             "vote": self.vote_button,
+            "joined": lambda data: self.member_joined_button(data.get("awaits")),
+            "put_out": lambda _: self.steps("new", "daily"),
         }
 
     @property
@@ -132,6 +136,8 @@ class Texts(
         if kind == "ended":
             share = self.share_buttons(None if data.get("day") else game_id)
             return endings.steps(self._language, data, share)
+        if kind in ("duel", "rematch"):
+            return self.rematch_button(kind, data, game_id)
         made = self._buttons.get(kind)
         return None if made is None else made(data)
 

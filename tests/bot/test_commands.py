@@ -39,7 +39,7 @@ async def test_board_shows_the_game_that_is_on_or_the_last_one(desk):
     said = await desk.hears(ADA)
     assert "No game in progress" in said[0]
     assert "[card]" in said
-    assert "The last game" in said[-1]
+    assert "Last game" in said[-1]
     assert SECRET in said[-1]
 
 
@@ -199,16 +199,16 @@ async def test_stats_and_top_count_what_was_settled(desk):
 
     # then: Bo won
     chat, everybody, today, month, mine = (await desk.hears(FRUIT))[-5:]
-    assert all("Fruit · this month" in said and "1. Bo · 🥇 1" in said for said in (chat, month))
+    assert all("Fruit · this month" in said and "1. Bo · 1 win" in said for said in (chat, month))
     assert "Fruit · today" in today
-    assert all("1. Bo · 600 points · 🥇 1" in said for said in (chat, everybody, today, month))
-    assert "Everybody · all time" in everybody
-    assert "first in 1 of one game" in mine
+    assert all("1. Bo · 600 points · 1 win" in said for said in (chat, everybody, today, month))
+    assert "Leaderboard · all time" in everybody
+    assert "won 1 of 1" in mine
 
 
 async def test_in_private_top_is_the_board_of_everybody(desk):
     await desk.private(ADA, "/top chat last")
-    assert "Everybody" in await desk.last(ADA)
+    assert "Leaderboard" in await desk.last(ADA)
 
 
 @pytest.mark.parametrize("words", ["/invite", "/join ABCDEF", "/leave", "/privacy"])

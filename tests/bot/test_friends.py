@@ -143,7 +143,7 @@ async def test_who_leaves_plays_alone_again_and_the_others_hear_of_it(desk, room
 
     # then
     assert "Bo left" in await desk.last(ADA)
-    assert "in no room" in await desk.last(BO)
+    assert "not in a room" in await desk.last(BO)
     assert (await desk.game(BO)).room_id == (await desk.games())[1].room_id
     assert await desk.guesses() == [SECRET]
 

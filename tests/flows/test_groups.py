@@ -239,7 +239,7 @@ async def test_the_board_says_what_works_here(game):
     await group.ada.says("/new")
 
     # then
-    assert "Guess: send 6 different emojis, or use the buttons." in await group.board()
+    assert "tap the buttons or send 6 different emojis" in await group.board()
     assert "/guess" not in await group.board()
 
 
@@ -256,7 +256,7 @@ async def test_a_bot_that_was_made_an_admin_says_that_six_emojis_are_enough(game
     board = await group.board()
 
     # then: what it says is true
-    assert "Guess: send 6 different emojis, or use the buttons." in board
+    assert "tap the buttons or send 6 different emojis" in board
     assert FAR in board
 
     # when

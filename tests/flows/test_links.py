@@ -204,20 +204,20 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     here = ada.last
 
     # when: three of them are wanted, and the third comes
-    await ada.presses("3 of us")
+    await ada.presses("👥 3")
     waits, chosen = ada.last, ada.chat.buttons
     refused = await bo.forges("/invite 2")
     before = len([each for each in game.games if each.kind == "link"])
     await cy.starts(f"r_{code}")
 
     # then
-    assert "Here: Ada, Bo (at the daily)" in here
-    assert "as soon as you are 3" in waits
-    assert "✓ 3 of us" in chosen
+    assert "Players: Ada, Bo (playing the daily puzzle)" in here
+    assert "once 3 players have joined" in waits
+    assert "✓ 👥 3" in chosen
     assert "host" in refused
-    assert ada.saw("Cy joined your room. That's") is False  # it has begun
-    assert cy.saw("You're in room")
-    assert not cy.saw("/new starts a game")
+    assert ada.saw("3 of 3 players") is False  # it has begun
+    assert cy.saw("You joined room")
+    assert not cy.saw("tap Start game")
     assert (before, len([each for each in game.games if each.kind == "link"])) == (0, 1)
     assert all(each.saw("Crack the code") for each in (ada, bo, cy))
 
@@ -241,9 +241,9 @@ async def test_who_has_been_there_the_longest_puts_somebody_out_and_the_old_code
 
     # then
     assert "host" in refused
-    assert "You were put out" in bo.last
+    assert "You were removed" in bo.last
     assert old not in ada.last
     await bo.says(f"/join {old}")
-    assert "You're in room" not in bo.last
+    assert "You joined room" not in bo.last
     await bo.says("/join " + ada.last.split("/join ")[1][:6])
-    assert "You're in room" in bo.last
+    assert "You joined room" in bo.last

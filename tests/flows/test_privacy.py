@@ -110,7 +110,7 @@ async def test_who_comes_back_begins_anew(game):
     await ada.guesses(NEAR)
 
     # then
-    assert "Nothing has counted yet" in stats
+    assert "No finished games yet" in stats
     assert "560/600" in ada.last
 
 

@@ -34,7 +34,7 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
     await ada.says("/stats")
     before = ada.last
     await ada.says("/top")
-    assert "finish ten games" in ada.last
+    assert "Finish ten games" in ada.last
 
     # when
     await cracks(ada, "easy", "pegs")
@@ -42,10 +42,10 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
     unnamed = bo.last
 
     # then
-    assert "provisional for one more game" in before
-    assert "Secret player" in unnamed
+    assert "1 more game to get ranked" in before
+    assert "Anonymous" in unnamed
     assert "Ada" not in unnamed
-    assert "⭐ Your rating is settled" in ada.last
+    assert "You're ranked" in ada.last
 
     # when
     await ada.presses("Yes, show my name")
@@ -55,7 +55,7 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
     # then
     assert "1. Ada" in bo.last
     assert ada.saw("1. Ada")
-    assert "Your rating is settled" not in ada.last
+    assert "You're ranked" not in ada.last
 
 
 async def test_fewer_guesses_and_harder_codes_are_worth_more_and_giving_up_alone_is_a_loss(game):
@@ -101,9 +101,9 @@ async def test_in_a_group_nobodys_rating_moves_and_the_board_counts_who_was_firs
 
     # then
     assert rating(group.bo.alone.last) == before
-    assert "first in 0 of 2 games" in group.bo.alone.last
+    assert "won 0 of 2" in group.bo.alone.last
     assert f"1. Bo · {before}?" in group.last
-    assert "2. Ada · 🥇 1" in group.last
+    assert "2. Ada · 1 win" in group.last
 
 
 async def test_boards_go_by_months_and_change_in_place(game):
@@ -118,21 +118,21 @@ async def test_boards_go_by_months_and_change_in_place(game):
     december, messages = group.last, len(group.messages)
     await group.ada.presses("Last month")
     november = group.last
-    await group.ada.presses("Everybody")
+    await group.ada.presses("All players")
 
     # then
     assert "Fruit · this month" in december
     assert "Ada" not in december
     assert "Fruit · last month" in november
-    assert "1. Ada · 🥇 1" in november
-    assert "Everybody · last month" in group.last
+    assert "1. Ada · 1 win" in november
+    assert "Leaderboard · last month" in group.last
     assert len(group.messages) == messages
 
     # when: the week began in November
     await group.ada.says("/top week")
 
     # then
-    assert group.last == "🏆 Fruit · this week\n1. Ada · 600 points · 🥇 1"
+    assert group.last == "🏆 Fruit · this week\n1. Ada · 600 points · 1 win"
 
 
 async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
@@ -151,20 +151,25 @@ async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
     easy, messages = ada.last, len(ada.chat.messages)
     await ada.presses("first")
     first = ada.last
-    await ada.presses("📜 Last games")
+    await ada.presses("📜 History")
     games = ada.last
     await ada.presses("▶ 1")
 
     # then
-    assert "Codes cracked: 4 of 5 (80 %)" in easy
-    assert "Fastest: one guess (easy)" in easy
-    assert easy.splitlines()[-4:] == [" 1 ██████ 1", " 2 0", " 3 ████████████ 2", " × ██████ 1"]
-    assert first.splitlines()[-1] == " 2 ████████████ 1"
+    assert "Cracked 4 of 5 (80%)" in easy
+    assert "Fastest win: 1 guess (easy)" in easy
+    assert easy.split("\n\n")[1].splitlines()[1:] == [
+        " 1 ██████ 1",
+        " 2 0",
+        " 3 ████████████ 2",
+        " × ██████ 1",
+    ]
+    assert first.split("\n\n")[1].splitlines()[-1] == " 2 ████████████ 1"
     assert [line.split(" · ")[0] for line in games.splitlines()[1:]] == [
-        "1. ❌ not cracked",
+        "1. ❌ Not cracked",
         "2. ✅ 3 guesses",
         "3. ✅ 3 guesses",
-        "4. ✅ one guess",
+        "4. ✅ 1 guess",
         "5. ✅ 2 guesses",
     ]
     assert code in ada.last
@@ -182,7 +187,7 @@ async def test_nobody_sees_an_open_game_or_one_of_others_by_its_number(game):
     # when, then
     for played in (ada.chat.played, bo.chat.played):
         await bo.says(f"/stats game {played.id}")
-        assert "I can't show that game" in bo.last
+        assert "only show games you've finished" in bo.last
         assert played.secret not in bo.last
 
 
@@ -198,8 +203,7 @@ async def test_points_and_totals_are_shown_in_russian(game):
     await ada.says("/stats")
 
     # then
-    assert today == "🏆 Все игроки · сегодня\n1. Ada · 400 очков · 🥇 1"
+    assert today == "🏆 Таблица лидеров · сегодня\n1. Ada · 400 очков · 1 победа"
     assert (
-        "400 очков\n1 игра · 1 победа\n2 попытки · 1 взломанный код\nЛучшая игра: 400 · В среднем: 400"
-        in ada.last
+        "Игр: 1 · Разгадано кодов: 1\nОчков: 400 · Лучшая игра: 400 · В среднем: 400\nПопыток: 2" in ada.last
     )

@@ -49,9 +49,8 @@ async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went
         assert getattr(second, same) == getattr(first, same)
     assert "Ada" in bo.chat.texts[0]
     assert bo.saw("В игре с друзьями – без советов")
-    assert bo.saw("Ada позади")
-    assert ada.saw("Bo was better")
-    assert ada.last.splitlines()[1:] == ["You: 2 guesses", "Bo: one guess"]
+    assert "Ada позади" in bo.last
+    assert ada.last.splitlines()[:3] == ["⚔️ Bo wins this round.", "You: 2 guesses", "Bo: 1 guess"]
 
 
 async def test_nobody_gets_a_code_twice_and_a_challenge_waits_for_the_game_that_is_on(game):
@@ -64,19 +63,19 @@ async def test_nobody_gets_a_code_twice_and_a_challenge_waits_for_the_game_that_
 
     # when / then
     await ada.starts(payload)
-    assert "You've played this code" in ada.last
+    assert "already played this code" in ada.last
     await bo.says("/new")
     await bo.starts(payload)
-    assert "Finish the game you have on first" in bo.last
+    assert bo.saw("Finish your current game first")
     await bo.says("/giveup yes")
-    await bo.presses("Play the code now")
+    await bo.presses("⚔️ Start challenge")
     assert bo.chat.played.commitment == ada.chat.played.commitment
     await bo.guesses(bo.chat.secret)
     await bo.says("/share")
     await ada.starts(link_in(bo.last))
-    assert "You've played this code" in ada.last
+    assert "already played this code" in ada.last
     await ada.starts("c_NOSUCH")
-    assert "isn't passed on" in ada.last
+    assert "no longer available" in ada.last
 
 
 async def test_who_was_forgotten_challenges_nobody(game):
@@ -93,7 +92,7 @@ async def test_who_was_forgotten_challenges_nobody(game):
 
     # then
     await cy.starts(payload)
-    assert "isn't passed on" in cy.last
+    assert "no longer available" in cy.last
     await bo.guesses(bo.chat.secret)
     assert not bo.saw("You beat")
 

@@ -12,13 +12,14 @@ from bench.growth.game import OF_WHAT_WAITS
 from codemojex.play.admission import drafts, enqueued, hints, routing, updates
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.daily import daily, reminders, streaks
+from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import addressees, once, outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.people import players
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
 from codemojex.play.results import points
-from codemojex.play.rooms import games, members, preferences, rooms
+from codemojex.play.rooms import challenges, games, members, preferences, rivalries, rooms
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import ChatRef
@@ -173,6 +174,7 @@ async def _people(table):
         room = members.open_link(tx, table.ada, T0, random.Random(1))
         members.chats_of(tx, room.id)
         members.join(tx, table.ada, room.code, T0)
+        members.active_room(tx, ADA.id, T0)
         members.leave(tx, table.ada, T0)
         addressees.languages_of(tx, [ADA.id, -1])
         preferences.choose(tx, ADA.id, PERSONAL["language"], "ru")
@@ -181,6 +183,22 @@ async def _people(table):
         once.first_time(tx, ADA.id, "edited", T0)
 
     await table.store.transact(ask)
+
+
+async def _rivals(table):
+    await table.score(*await table.admit((SECRET, ADA)))
+    await table.settle()
+
+    def accept(tx):
+        code = challenges.code_of(tx, table.ada, table.game, T0, random.Random(1))
+        room = rooms.enter(tx, ChatRef(BO.id, "private", "Bo"), T0)
+        game = challenges.accept(tx, players.seen(tx, BO, T0), room, code, T0, random.Random(1)).game
+        challenges.code_behind(tx, game.id)
+        settlement.settle(tx, game.id, T0, mint, EndReason.GAVE_UP)
+        assert rivalries.latest(tx, ADA.id, 5)
+        rivalries.pending_rematches(tx, ADA.id, BO.id)
+
+    await table.store.transact(accept)
 
 
 async def _forgotten(table):
@@ -200,6 +218,7 @@ RUNS = [
     _company,
     _day,
     _people,
+    _rivals,
     _forgotten,
 ]
 

@@ -41,18 +41,18 @@ def test_a_board_of_thousands_is_a_few_messages_that_end_with_ones_own_place() -
     assert len(said) <= 3
     assert all(fits(message) for message in said)
     assert "100. Player 100" in said[-1]
-    assert "… and 4900 more players" in said[-1]
+    assert "…and 4900 more players" in said[-1]
     assert "4321st of 5000" in said[-1]
 
 
 @pytest.mark.parametrize(
     ("seconds", "said"),
     [
-        (0, "⏳ 15 minutes are left on the clock."),
-        (1, "⏳ 15 minutes are left on the clock."),
-        (14 * 60, "⏳ One minute is left on the clock."),
-        (14 * 60 + 1, "⏳ Less than a minute is left on the clock."),
-        (15 * 60 - 0.001, "⏳ Less than a minute is left on the clock."),
+        (0, "⏳ 15 minutes left."),
+        (1, "⏳ 15 minutes left."),
+        (14 * 60, "⏳ 1 minute left."),
+        (14 * 60 + 1, "⏳ Less than a minute left!"),
+        (15 * 60 - 0.001, "⏳ Less than a minute left!"),
         (15 * 60, "⏰ Time's up!"),
         (16 * 60, "⏰ Time's up!"),
     ],

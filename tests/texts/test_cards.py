@@ -72,7 +72,7 @@ def test_in_a_group_it_names_leaders_guesses_clock_and_how_to_guess() -> None:
         "\n"
         f"{GUESS} ▰▰▰▱▱ 420 – Bob\n"
         "\n"
-        "Guess: /guess and 6 different emojis, a reply to this message, or the buttons."
+        "To guess, tap the buttons, reply with 6 different emojis, or use /guess."
     )
 
 
@@ -169,7 +169,7 @@ def test_players_who_do_not_fit_are_counted() -> None:
 
     # then
     assert len(re.findall(r"^\d+\. P\d+ ·", said, re.MULTILINE)) == 30
-    assert "… and 70 more players" in said
+    assert "…and 70 more players" in said
 
 
 @given(name=st.text(min_size=1, max_size=80), code=st.sampled_from(LANGUAGES), mode=st.sampled_from(Mode))

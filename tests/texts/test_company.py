@@ -33,10 +33,10 @@ def test_an_invitation_holds_code_and_link() -> None:
 
 
 def test_who_joins_is_told_who_is_there_and_what_is_on() -> None:
-    assert "Nobody else is here yet" in TEXTS.joined(ROOM, [])
-    assert "With you: Ada, &lt;Bob&gt;." in TEXTS.joined(ROOM, [Member(1, "Ada"), Member(2, "<Bob>")])
-    assert "and 3 more." in TEXTS.joined(ROOM, [Member(1, "Ada")] * 13)
-    assert "A game is on" in TEXTS.joined(ROOM, [], playing=True)
+    assert "the only one here" in TEXTS.joined(ROOM, [])
+    assert "Also here: Ada, &lt;Bob&gt;" in TEXTS.joined(ROOM, [Member(1, "Ada"), Member(2, "<Bob>")])
+    assert "and 3 more" in TEXTS.joined(ROOM, [Member(1, "Ada")] * 13)
+    assert "The race is on" in TEXTS.joined(ROOM, [], playing=True)
 
 
 def test_a_group_is_told_how_to_guess_in_privacy_mode() -> None:

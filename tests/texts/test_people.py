@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.streaks import Streak
 from codemojex.play.views.leaderboards import RANKED, Leader, LeaderBoard, Period
-from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
-from codemojex.texts import texts_in
+from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
+from codemojex.texts import daily, texts_in
+from codemojex.texts.language import language
 from codemojex.texts.markup import plain
 from tests.texts import makers
 
@@ -22,19 +24,36 @@ def seen(markup: str) -> str:
 
 
 EASY = LevelStats(Level.EASY, {3: 2, 4: 12, 6: 1}, 3)
-VIEW = StatsView(1_642, 23, (LevelStats(Level.FIRST, {2: 1}, 0), EASY), 12, 3, Streak(2, 11))
+VIEW = StatsView(
+    1_642,
+    23,
+    (LevelStats(Level.FIRST, {2: 1}, 0), EASY),
+    12,
+    3,
+    Streak(2, 11),
+    Totals(31, 17, 19, 90, 6_200, 500),
+    duels=DuelScore(3, 1),
+)
 
 
 def test_a_players_numbers_stand_above_a_bar_for_each_number_of_guesses() -> None:
-    assert seen(TEXTS.stats(VIEW)).splitlines() == [
-        "📊 Your games",
-        "⭐ Rating 1642 · 📈 up 23 in ten games",
-        "🎯 Codes cracked: 16 of 19 (84 %)",
-        "⚡ Fastest: 2 guesses (first)",
-        "👥 In groups: first in 3 of 12 games",
-        "🔥 2-day streak! Your best is 11 days.",
-        "",
-        "easy: pick 5 out of 8 emojis",
+    headline, chart, totals = seen(TEXTS.stats(VIEW)).split("\n\n")
+    streak = seen(daily.streak(language("en"), 2, 11))
+    assert headline.splitlines() == [
+        "📊 Your stats",
+        "⭐ Rating 1642 · 📈 +23 in your last ten games",
+        "🎯 Cracked 16 of 19 (84%)",
+        streak,
+        "⚔️ Challenges: 3 won, 1 lost",
+        "👥 Group games: won 3 of 12",
+    ]
+    assert totals.splitlines()[1:] == [
+        "Games: 31 · Codes cracked: 19",
+        "Points: 6200 · Best game: 500 · Average: 200",
+        "Guesses: 90 · First-place finishes: 17",
+        "Fastest win: 2 guesses (first)",
+    ]
+    assert chart.splitlines()[1:] == [
         " 3 ██ 2",
         " 4 ████████████ 12",
         " 5 0",
@@ -46,7 +65,7 @@ def test_a_players_numbers_stand_above_a_bar_for_each_number_of_guesses() -> Non
 def test_a_screen_reader_gets_words_for_bars() -> None:
     said = seen(TEXTS.stats(VIEW, bars=False))
     assert "█" not in said
-    assert said.endswith("Cracked with 4 guesses: 12\nCracked with 6 guesses: 1\nNot cracked: 3")
+    assert "Games won in 4 guesses: 12\nGames won in 6 guesses: 1\nGames lost: 3" in said
 
 
 def test_another_level_is_shown_when_it_was_played() -> None:
@@ -61,14 +80,14 @@ def test_another_level_is_shown_when_it_was_played() -> None:
 
 def test_a_rating_is_provisional_until_ten_games_have_counted() -> None:
     young = StatsView(1_512, 12, (LevelStats(Level.FIRST, {2: 9}, 0),))
-    assert "1512, provisional for one more game" in seen(TEXTS.stats(young))
-    assert "предварительный: ещё 1 игра" in seen(RUSSIAN.stats(young))
+    assert "1512 · play 1 more game to get ranked" in seen(TEXTS.stats(young))
+    assert "ещё 1 игра" in seen(RUSSIAN.stats(young))
 
 
 def test_who_has_nothing_that_counts_is_told_so_beside_their_streak() -> None:
     """Who has finished the day's puzzle has finished no game yet: that ends with the day."""
     said = TEXTS.stats(StatsView(streak=Streak(1, 1)))
-    assert "Nothing has counted yet" in said
+    assert "No finished games yet" in said
     assert "🔥 Day 1 of your streak" in said
 
 
@@ -77,7 +96,7 @@ def test_the_last_games_say_how_each_ended_and_what_it_was_worth() -> None:
     lost = replace(game, cracked=False, moved=None)
     assert seen(TEXTS.played([game, lost])).splitlines()[1:] == [
         "1. ✅ 5 guesses · easy · November 29 · −4",
-        "2. ❌ not cracked · easy · November 29",
+        "2. ❌ Not cracked · easy · November 29",
     ]
 
 
@@ -89,17 +108,17 @@ def test_a_board_lists_the_best_and_who_asks() -> None:
 
     # then
     assert seen(TEXTS.top(board, None, Period.MONTH)) == (
-        "🏆 Everybody · this month\n1. <Ada> · 1642\n2. 🎭 Secret player · 1600\n\nYou: 31. Bob · 1400"
+        "🏆 Leaderboard · this month\n\n⭐ Rating\n1. <Ada> · 1642\n2. 🎭 Anonymous · 1600\n\nYou: 31. Bob · 1400"
     )
     far = LeaderBoard(board.rows, replace(board.rows[0], rank=RANKED + 1))
     assert f"You: {RANKED}+. " in seen(TEXTS.top(far, None, Period.LAST))
-    assert "No ratings yet" in TEXTS.top(LeaderBoard(()), None, Period.ALL)
+    assert "No one has a rating yet" in TEXTS.top(LeaderBoard(()), None, Period.ALL)
 
 
 def test_a_group_reads_who_was_first_there_and_what_the_numbers_are() -> None:
     board = LeaderBoard((Leader(1, 5, "Ada", 1_540, provisional=True), Leader(2, 6, "Bo", None, wins=3)))
     said = seen(TEXTS.top(board, "<Gang>", Period.ALL))
-    assert said.startswith("🏆 <Gang> · all time\n1. Ada · 1540?\n2. Bo · 🥇 3\n\n🥇 counts")
+    assert said.startswith("🏆 <Gang> · all time\n\n⭐ Rating\n1. Ada · 1540?\n2. Bo · 3 wins\nA “?” marks")
     buttons = TEXTS.top_buttons(Period.ALL, grouped=True, here=True)["inline_keyboard"]
     assert [[button["callback_data"] for button in row] for row in buttons] == [
         ["/top today", "/top week"],

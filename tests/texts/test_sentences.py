@@ -220,12 +220,12 @@ def test_the_board_lists_players_and_what_is_left_to_the_reader() -> None:
 
     # then
     assert seen(said) == (
-        "📋 The game so far\n"
+        "📋 Standings\n"
         "1. Ada · 480/600 · 3 guesses\n"
         "2. <3</a> · 420/600 · 4 guesses\n"
         "– Player 1234 · 1 guess\n"
         "\n"
-        "You are 2nd of 2. You have 8 guesses left."
+        "You're 2nd of 2. You have 8 guesses left."
     )
 
 
@@ -255,9 +255,9 @@ def test_the_board_of_a_pegs_game_shows_pegs_and_of_a_blind_one_nothing() -> Non
     [blind_board] = TEXTS.board(makers.board(makers.game(Mode.BLIND), blind_row), makers.NOON)
 
     # then
-    assert "1. Ada · 3 in place, 2 elsewhere · 3 guesses" in seen(pegs_board)
+    assert "1. Ada · 3 in the right spot, 2 in the wrong spot · 3 guesses" in seen(pegs_board)
     assert "– Ada · 3 guesses" in seen(blind_board)
-    assert "points show at its end" in blind_board
+    assert "revealed at the end" in blind_board
 
 
 def test_the_board_of_a_closed_game_names_winner_and_code() -> None:

@@ -1,20 +1,48 @@
-"""Challenge links."""
+"""Challenge links and ``/rematch``."""
 
 from __future__ import annotations
 
+import re
+
+from codemojex.bot.commands import Menu, command, only_in_private
 from codemojex.bot.deep_links import challenge_payload
 from codemojex.bot.turn import Turn
-from codemojex.game.refusals import GameRunning
-from codemojex.play.actions import sharing
+from codemojex.game.refusals import UnknownArgument
+from codemojex.play.actions import challenges, records
+from codemojex.play.actions.challenges import Accepted, RematchPending, RematchStarted, StillPlaying
+
+_GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
 
 
 def accept_challenge(turn: Turn, code: str) -> None:
     """Start a friend's challenge, or offer to start it after the player's current game."""
-    try:
-        accepted = sharing.accept_challenge(turn.ctx, code)
-    except GameRunning:
-        turn.reply(turn.texts.challenge_waits(), turn.texts.challenge_again(challenge_payload(code)))
-        return
-    if accepted.left_room is not None:
-        turn.reply(turn.texts.left(accepted.left_room))
-    turn.reply(turn.texts.challenged(accepted.challenge))
+    _reply(turn, challenges.accept(turn.ctx, code), retry=f"/start {challenge_payload(code)}")
+
+
+@command("rematch", aliases=["rivals"], menu=Menu.HIDDEN, in_groups=only_in_private)
+def rematch(turn: Turn) -> None:
+    """Continue the rivalry of the given game. Without a game, list the player's rivals."""
+    match turn.args:
+        case []:
+            rivals = records.rivals(turn.ctx)
+            turn.show(turn.texts.rivals(rivals), turn.texts.rivals_buttons(rivals))
+        case [game_id] if _GAME_ID.fullmatch(game_id):
+            _reply(turn, challenges.rematch(turn.ctx, int(game_id)), retry=f"/rematch {game_id}")
+        case _:
+            raise UnknownArgument(turn.command, turn.args[-1])
+
+
+def _reply(turn: Turn, result: Accepted | RematchStarted | RematchPending | StillPlaying, retry: str) -> None:
+    """Say what happened. ``retry`` is the command to offer if another game must be finished first."""
+    texts = turn.texts
+    if not isinstance(result, RematchPending) and result.left_room is not None:
+        turn.reply(texts.left(result.left_room))
+    match result:
+        case Accepted(challenge):
+            turn.show(texts.challenged(challenge))
+        case RematchStarted(rivalry):
+            turn.show(texts.rematch_started(rivalry))
+        case RematchPending(rivalry):
+            turn.reply(texts.rematch_pending(rivalry), texts.steps("new", "daily"))
+        case StillPlaying(same=False):
+            turn.show(texts.challenge_waits(), texts.challenge_again(retry))

@@ -55,11 +55,13 @@ def new(turn: Turn) -> None:
     match games.start(turn.ctx, wishes, _if_running(turn)):
         case Queued(options):
             turn.show(turn.texts.is_next(options.level))
-        case Started(room=room, left_daily=left_daily):
+        case Started(room=room, left_daily=left_daily, dormant_room=dormant):
             if INSTEAD in turn.args and turn.pressed is not None and room.alone:
                 turn.show(turn.texts.instead())
             if left_daily:
                 turn.reply(turn.texts.daily_left())
+            if dormant is not None:
+                turn.reply(turn.texts.room_dormant(dormant), turn.texts.room_dormant_button())
 
 
 @command("board", menu=Menu.GROUPS, order=40, senders=ANYONE, takes_arguments=False)

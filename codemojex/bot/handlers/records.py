@@ -35,7 +35,7 @@ def stats(turn: Turn) -> None:
             view = records.statistics(turn.ctx)
             turn.show(
                 texts.stats(view, level, _name(turn), bars=not texts.in_words),
-                texts.stats_buttons(view, level),
+                texts.stats_buttons(view, level, private=turn.private),
             )
 
 

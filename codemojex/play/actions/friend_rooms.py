@@ -1,6 +1,6 @@
 """Rooms that friends join by a code. Each member plays the same secret in their private chat.
 
-The member who has been in a room longest owns it. An owner's action raises `RoomNotYours` for anyone else.
+The member who has been in a room longest owns it. An owner's action raises `RoomNotYours` for other members.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from codemojex.game.refusals import RoomNotYours, UnknownArgument
 from codemojex.play.actions.action import action
-from codemojex.play.actions.games import Started, open_game
+from codemojex.play.actions.games import Resumed, Started, open_game
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.daily import daily
@@ -45,7 +45,7 @@ class Joined:
     """The room that the player is now in.
 
     Attributes:
-        playing: a game was already open there.
+        playing: a game is open there, or has started because the player joined.
     """
 
     room: Room
@@ -64,28 +64,54 @@ class Left:
 @action(private_only=True)
 def invite(ctx: Context) -> Lobby | Started:
     """Return the player's room, creating one if they are in none. Their guesses go there from now on."""
-    room = members.open_link(ctx.tx, ctx.player(), ctx.now, ctx.rules.dice)
-    daily.end(ctx.tx, ctx.actor.id)
-    return _lobby(ctx, room)
+    return _lobby(ctx, _enter_own(ctx))
+
+
+@action(private_only=True)
+def start(ctx: Context) -> Started | Resumed | None:
+    """Start a game for everyone in the player's room, even if it is dormant, or return to its open game.
+
+    Returns:
+        None if the player is in no room.
+    """
+    player = ctx.player()
+    room = members.joined(ctx.tx, player.id)
+    if room is None:
+        return None
+    if (game := ctx.running(room)) is not None:
+        daily.end(ctx.tx, player.id)
+        ctx.deal(game, player.id)
+        return Resumed(game)
+    return open_game(ctx, room, player, complete_wishes(ctx.tx, Wishes(), room, player, ctx.rules.usual))
 
 
 @action(private_only=True)
 def wait_for(ctx: Context, friends: int) -> Lobby | Started:
     """As the owner, start a game once the room has this many members. 0 cancels that.
 
+    A player who is in no room gets a new one, as with `invite`.
+
     Raises:
         UnknownArgument: ``friends`` is neither 0 nor between 2 and `MAX_AWAITED`.
     """
     if friends != 0 and not 2 <= friends <= MAX_AWAITED:
         raise UnknownArgument("/invite", str(friends))
+    if members.joined(ctx.tx, ctx.player().id) is None:
+        _enter_own(ctx)
     room = replace(_owned(ctx)[0], awaits=friends or None)
     members.wait_for(ctx.tx, room, room.awaits)
     return _lobby(ctx, room)
 
 
 @action(private_only=True)
-def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started:
-    """As the owner, replace the room's code, after removing the member with the id ``remove`` if given."""
+def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started | None:
+    """As the owner, replace the room's code, after removing the member with the id ``remove`` if given.
+
+    Returns:
+        None if the player is in no room.
+    """
+    if members.joined(ctx.tx, ctx.player().id) is None:
+        return None
     room, others = _owned(ctx)
     if remove is not None and remove in {other.player_id for other in others}:
         members.put_out(ctx.tx, remove, ctx.now)
@@ -113,9 +139,8 @@ def join(ctx: Context, code: str) -> Joined:
             _notify(ctx, members.present(ctx.tx, before.id), "left")
     if game is not None:
         ctx.deal(game, player.id)
-    else:
-        _start_if_complete(ctx, room, present)
-    return Joined(room, others, playing=game is not None)
+    playing = game is not None or _start_if_complete(ctx, room, present) is not None
+    return Joined(room, others, playing)
 
 
 @action(private_only=True)
@@ -133,6 +158,13 @@ def leave_room(ctx: Context) -> Room | None:
     room = members.leave(ctx.tx, ctx.player(), ctx.now)
     if room is not None:
         _notify(ctx, members.present(ctx.tx, room.id), "left")
+    return room
+
+
+def _enter_own(ctx: Context) -> Room:
+    """Open the player's room, creating it if necessary, and route their guesses there."""
+    room = members.open_link(ctx.tx, ctx.player(), ctx.now, ctx.rules.dice)
+    daily.end(ctx.tx, ctx.actor.id)
     return room
 
 

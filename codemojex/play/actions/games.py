@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 from dataclasses import dataclass, replace
+from datetime import datetime
 from enum import Flag, auto
 from functools import partial
 
@@ -21,6 +22,7 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, members, preferences
 from codemojex.play.rooms.game_options import Wishes, complete_wishes
 from codemojex.play.rooms.games import EndReason, GameOptions, GameView
+from codemojex.play.rooms.members import Membership
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views import boards
 from codemojex.play.views.boards import BoardView
@@ -46,11 +48,13 @@ class Started:
 
     Attributes:
         left_daily: the actor had not finished the daily, and their guesses now go to this game.
+        dormant_room: their room of friends, if this is their first solo game since it went dormant.
     """
 
     game: GameView
     room: Room
     left_daily: bool = False
+    dormant_room: Room | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +75,7 @@ class Queued:
 def start(
     ctx: Context, wishes: Wishes, if_running: IfRunning = IfRunning.REFUSE
 ) -> Started | Resumed | Queued:
-    """Open a game in the group, in the player's room of friends, or alone.
+    """Open a game in the group, in the player's room of friends unless it is dormant, or alone.
 
     Raises:
         OpenedByAdmins: the group lets only admins start games.
@@ -79,7 +83,8 @@ def start(
         BadOption, BadMinutes: the options are invalid. An open game is left as it is.
     """
     wishes.check()
-    player, room = ctx.player(), _room_to_open(ctx)
+    player = ctx.player()
+    room, dormant = _room_to_open(ctx)
     if IfRunning.RESUME in if_running and ctx.actor.private and (game := ctx.running(room)) is not None:
         if player.daily is not None:
             daily.end(ctx.tx, player.id)
@@ -93,14 +98,18 @@ def start(
         _give_up(ctx, room, player)
     elif IfRunning.REPLACE_UNPLAYED in if_running and room.alone:
         _discard_unplayed(ctx, room)
-    return open_game(ctx, room, player, options)
+    started = open_game(ctx, room, player, options)
+    if dormant is not None and not _played_solo_since(ctx, room, dormant.used_at):
+        return replace(started, dormant_room=dormant.room)
+    return started
 
 
 @action()
 def preview(ctx: Context, wishes: Wishes) -> GameOptions:
     """Return the options that `start` would use. Refuses non-admins and invalid options as `start` does."""
     wishes.check()
-    player, room = ctx.player(), _room_to_open(ctx)
+    player = ctx.player()
+    room, _ = _room_to_open(ctx)
     return complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
 
 
@@ -144,6 +153,8 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
     game = games.open_game(ctx.tx, room, opener, options, ctx.now, rules.dice, nonce, rules.limits)
     if room.awaits is not None:
         members.wait_for(ctx.tx, room, None)
+    if room.kind is RoomKind.LINK:
+        members.wake(ctx.tx, room, ctx.actor.id, ctx.now)
     if room.group_id is None:
         return Started(game, room, left_daily=_deal_to_members(ctx, room, game, opener))
     languages.adopt_language(ctx.tx, room.group_id, opener.language)
@@ -168,14 +179,24 @@ def _deal_to_members(ctx: Context, room: Room, game: GameView, opener: Player) -
     return actor_id in in_daily
 
 
-def _room_to_open(ctx: Context) -> Room:
-    """Return the room for the actor's new game, if they may open one. It is never the daily's."""
+def _room_to_open(ctx: Context) -> tuple[Room, Membership | None]:
+    """Return the room for the actor's new game, which is never the daily's, and their membership if it is dormant.
+
+    Raises:
+        OpenedByAdmins: the group lets only admins start games.
+    """
     room = ctx.room()
     if room.group_id is None:
-        return members.joined(ctx.tx, ctx.actor.id) or room
+        joined = members.membership(ctx.tx, ctx.actor.id)
+        return (room, joined) if joined is None or joined.is_dormant(ctx.now) else (joined.room, None)
     if not ctx.actor.admin and preferences.opened_by_admins(ctx.tx, [room.group_id]):
         raise OpenedByAdmins
-    return room
+    return room, None
+
+
+def _played_solo_since(ctx: Context, room: Room, since: datetime) -> bool:
+    last = games.latest(ctx.tx, room)
+    return last is not None and last.opened_at > since
 
 
 def _give_up(ctx: Context, room: Room, player: Player) -> None:

@@ -8,8 +8,9 @@ from codemojex.game.refusals import NotASetting
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.results.periods import EVERYBODY
-from codemojex.play.rooms import preferences
+from codemojex.play.rooms import preferences, rivalries
 from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.play.views import leaderboards, stats
 from codemojex.play.views.boards import FeedLine
 from codemojex.play.views.leaderboards import LeaderBoard, Period
@@ -17,6 +18,7 @@ from codemojex.play.views.points import PointsBoard, points_board
 from codemojex.play.views.stats import PlayedGame, StatsView
 
 _LAST_PAGE = 1_000
+_RIVALS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +56,12 @@ def history(ctx: Context, page: int = 1) -> History:
 def replay(ctx: Context, game_id: int) -> tuple[GameView, list[FeedLine]] | None:
     """Return a game that the player has finished, with their guesses; None for any other game."""
     return stats.replay(ctx.tx, ctx.player().id, game_id, private=ctx.actor.private)
+
+
+@action(private_only=True)
+def rivals(ctx: Context) -> list[Rivalry]:
+    """Return the player's score against each of their five most recent rivals."""
+    return rivalries.latest(ctx.tx, ctx.player().id, _RIVALS)
 
 
 @action()

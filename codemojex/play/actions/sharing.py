@@ -7,15 +7,13 @@ from dataclasses import dataclass
 from codemojex.game.calendar import day_before
 from codemojex.game.refusals import NothingToShare
 from codemojex.play.actions.action import action
-from codemojex.play.actions.friend_rooms import leave_room
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.daily import daily
 from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.people import players
 from codemojex.play.rooms import challenges
-from codemojex.play.rooms.challenges import Challenge, FinishedGame
-from codemojex.play.rooms.rooms import Room
+from codemojex.play.rooms.challenges import FinishedGame
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,14 +26,6 @@ class Shared:
 
     result: SharedDaily | FinishedGame
     challenge_code: str | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class Accepted:
-    """A challenge that the player has started, and the room of friends they left for it."""
-
-    challenge: Challenge
-    left_room: Room | None
 
 
 @action()
@@ -78,14 +68,3 @@ def shareable(ctx: Context) -> list[Shared]:
     if (puzzle := daily.shared(ctx.tx, player.id, ctx.today)) is not None:
         found.append(Shared(puzzle))
     return found
-
-
-@action(cost=(Act.WORD, Act.CODE), private_only=True)
-def accept_challenge(ctx: Context, code: str) -> Accepted:
-    """Start a solo game with a friend's secret, leaving the daily and any room. See `challenges.accept`."""
-    player = ctx.player()
-    challenge = challenges.accept(ctx.tx, player, ctx.room(), code, ctx.now, ctx.rules.dice)
-    daily.end(ctx.tx, player.id)
-    left_room = leave_room(ctx)
-    ctx.deal(challenge.game, player.id, fresh=True)
-    return Accepted(challenge, left_room)

@@ -22,7 +22,7 @@ class Destination(Enum):
     DAILY = auto()
     """The daily that the player has started. It takes guesses until they finish it."""
     FRIENDS = auto()
-    """The room of friends that the player has joined."""
+    """The room of friends that the player has joined, unless it is dormant."""
     CHAT = auto()
     """The room of the chat that the guess was sent in."""
 
@@ -56,7 +56,7 @@ def find_room(
         if destination is Destination.DAILY:
             room = daily.in_progress(tx, player_id, local_day(at, tz))
         elif destination is Destination.FRIENDS:
-            room = members.joined(tx, player_id)
+            room = members.active_room(tx, player_id, at)
         if room is not None:
             return room
     return chat

@@ -19,11 +19,10 @@ from sqlalchemy import Connection, bindparam, delete, func, select, union, updat
 from codemojex.game.calendar import day_end
 from codemojex.play.daily import puzzles
 from codemojex.play.daily.daily import GRACE
-from codemojex.play.lifecycle import schedules
+from codemojex.play.lifecycle import duels, schedules
 from codemojex.play.lifecycle.scores import RESULTS, result_data, result_drafts, score_rest, stored_result
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
-from codemojex.play.people.players import full_name
 from codemojex.play.results import seasons
 from codemojex.play.results.result import Result
 from codemojex.play.results.seasons import Ended
@@ -34,14 +33,11 @@ from codemojex.store.locks import lock_finishers
 from codemojex.store.predicates import IS_OPEN, is_crack
 from codemojex.store.schema import (
     AnyRow,
-    challenges,
     chats,
-    finishes,
     games,
     guesses,
     members,
     notices,
-    players,
     pseudonyms,
     rooms,
 )
@@ -342,13 +338,13 @@ def settle_all(
         crack = cracks.get(game.id)
         winner = None if crack is None else tables[game.id].of(crack.player_id)
         drafts += endings(tx, game, causes[game.id], winner, tables[game.id], followed=game.id in followed)
-        drafts += _duel_endings(tx, game, tables[game.id], game.id in cracks)
         last = latest.get(game.id, now)
         over_at = _over_at(game, causes[game.id], last, now)
         winner_id = None if crack is None else crack.player_id
         ended.append(Ended(game, winner_id, over_at, max(now, last), tables[game.id], causes[game.id]))
     recorded = seasons.record(tx, ended, tz)
     drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
+    drafts += [draft for game in games for draft in duels.endings(tx, game, tables[game.id])]
     refs = cards.retire(tx, mint, now, causes)  # before the endings, which stand below the cards
     refs += outbox.write_many(tx, mint, now, drafts)
     return SettledGames(causes, {id: crack.player_id for id, crack in cracks.items()}, refs)
@@ -410,51 +406,3 @@ def _last_scores(
 def _ends_at_once(game: AnyRow, cracks: Mapping[int, AnyRow]) -> bool:
     """Whether a crack ended it, so that guesses may have come too late."""
     return game.kind != RoomKind.DAILY and game.id in cracks
-
-
-def _duel_endings(tx: Connection, game: AnyRow, table: Standings, cracked: bool) -> list[Draft]:
-    """What both are told when a game ends that a challenge led to; nothing of any other game.
-
-    Args:
-        game: its row.
-        table: its standings with every guess scored.
-        cracked: by its one player.
-    """
-    if game.challenge_id is None:
-        return []
-    rival = tx.execute(_RIVAL, {"challenge": game.challenge_id}).one_or_none()
-    if rival is None:  # they were forgotten
-        return []
-    friend = tx.execute(_NAMED, {"player": game.opened_by}).one()
-    place = table.of(friend.id)
-    new = _result(cracked, place.guesses if place else 0)
-    old = _result(rival.won, rival.guesses)
-    return [
-        _told(friend.id, rival, new, old, game.id),
-        _told(rival.id, friend, old, new, game.id),
-    ]
-
-
-def _result(cracked: bool, guesses: int) -> dict[str, Any]:
-    return {"cracked": cracked, "guesses": guesses}
-
-
-def _told(chat_id: int, other: AnyRow, mine: dict[str, Any], theirs: dict[str, Any], game_id: int) -> Draft:
-    named = {"name": full_name(other.first_name, other.last_name), "id": other.id}
-    return Draft(
-        chat_id, "duel", {**named, "mine": mine, "theirs": theirs}, player_id=other.id, game_id=game_id
-    )
-
-
-_NAMED = select(players.c.id, players.c.first_name, players.c.last_name).where(
-    players.c.id == bindparam("player")
-)
-_RIVAL = (
-    select(players.c.id, players.c.first_name, players.c.last_name, finishes.c.won, finishes.c.guesses)
-    .join(challenges, challenges.c.player_id == players.c.id)
-    .join(
-        finishes,
-        (finishes.c.game_id == challenges.c.game_id) & (finishes.c.player_id == challenges.c.player_id),
-    )
-    .where(challenges.c.id == bindparam("challenge"), players.c.id > 0)
-)

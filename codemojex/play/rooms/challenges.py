@@ -12,6 +12,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, exists, or_, select, update
 
+from codemojex.game.duels import DuelResult
 from codemojex.game.keyboards import keyboard
 from codemojex.game.refusals import CodeKnown, NoSuchChallenge
 from codemojex.game.secret import Dice
@@ -53,8 +54,7 @@ class Challenge:
     game: GameView
     player_id: int
     name: str
-    cracked: bool
-    guesses: int
+    result: DuelResult
 
 
 def finished(tx: Connection, player_id: int, game_id: int | None = None) -> FinishedGame | None:
@@ -91,6 +91,11 @@ def code_of(tx: Connection, player: Player, game: GameView, now: datetime, dice:
     raise TryAgain("cannot generate an unused challenge code")
 
 
+def code_behind(tx: Connection, game_id: int) -> str | None:
+    """Return the code of the challenge that a game was opened from, if any."""
+    return tx.execute(_ROOT.with_only_columns(challenges.c.code), {"game": game_id}).scalar_one_or_none()
+
+
 def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime, dice: Dice) -> Challenge:
     """Open a solo game without a time limit, with the secret of a challenge.
 
@@ -119,7 +124,7 @@ def accept(tx: Connection, player: Player, room: Room, code: str, now: datetime,
     game = games_.open_game(tx, room, player, options, now, dice, sealed.nonce, limits)
     tx.execute(_ACCEPT, {"opened": game.id, "challenge": row.id})
     name = full_name(row.first_name, row.last_name)
-    return Challenge(game, row.player_id, name, row.won, row.guesses)
+    return Challenge(game, row.player_id, name, DuelResult(row.won, row.guesses, row.hints))
 
 
 _FINISHED: AnySelect = (
@@ -143,7 +148,9 @@ _ROOT = (
 )
 _CHALLENGE = (
     select(challenges.c.id, challenges.c.game_id, challenges.c.root_id, challenges.c.player_id)
-    .add_columns(players.c.first_name, players.c.last_name, finishes.c.won, finishes.c.guesses)
+    .add_columns(
+        players.c.first_name, players.c.last_name, finishes.c.won, finishes.c.guesses, finishes.c.hints
+    )
     .join(players, players.c.id == challenges.c.player_id)
     .join(
         finishes,

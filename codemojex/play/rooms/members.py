@@ -1,9 +1,13 @@
-"""Membership of link rooms, which friends join by a code. A player is in one at most."""
+"""Membership of link rooms, which friends join by a code. A player is in one at most.
+
+A room goes dormant for a member who has not used it for `IDLE`. They remain a member, but play solo until a game is
+started there or they open the room again.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import cache
 from typing import Any
 
@@ -14,12 +18,14 @@ from codemojex.game.secret import Dice
 from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store.engine import TryAgain
-from codemojex.store.schema import AnySelect, games, members, players, rooms
+from codemojex.store.predicates import IS_OPEN
+from codemojex.store.schema import AnySelect, finishes, games, members, players, rooms
 from codemojex.store.statements import upsert
 
 # Without the easily confused 0, O, 1, I and L.
 ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
+IDLE = timedelta(hours=24)
 _DRAWS = 5
 
 
@@ -31,11 +37,30 @@ class Member:
     name: str
 
 
+@dataclass(frozen=True, slots=True)
+class Membership:
+    """A player's place in a link room.
+
+    Attributes:
+        playing: the room has an open game.
+        used_at: when the player last joined or opened the room, or started or finished a game there.
+    """
+
+    room: Room
+    playing: bool
+    used_at: datetime
+
+    def is_dormant(self, now: datetime) -> bool:
+        """Return whether the player's new games and guesses are solo."""
+        return not self.playing and now - self.used_at >= IDLE
+
+
 def open_link(tx: Connection, player: Player, now: datetime, dice: Dice) -> Room:
     """Return the player's link room, creating and joining one if they are in none."""
     _lock(tx, player.id)
     present = joined(tx, player.id)
     if present is not None:
+        wake(tx, present, player.id, now)
         return present
     room = _open(tx, now, dice)
     _enter(tx, room, player.id, now)
@@ -64,7 +89,15 @@ def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
         _enter(tx, room, player.id, now)
         if present is not None:
             _close_unused(tx, present)
+    else:
+        wake(tx, room, player.id, now)
     return room
+
+
+def wake(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
+    """Record that a member has used their room, which keeps it from being dormant for them."""
+    theirs = members.c.room_id == room.id, members.c.player_id == player_id
+    tx.execute(update(members).where(*theirs).values(active_at=now))
 
 
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
@@ -131,6 +164,21 @@ def joined(tx: Connection, player_id: int) -> Room | None:
     return None if row is None else as_room(row)
 
 
+def membership(tx: Connection, player_id: int) -> Membership | None:
+    """Return the link room that a player is in, with the facts that decide whether it is dormant."""
+    row = tx.execute(_MEMBERSHIP, {"player": player_id}).one_or_none()
+    if row is None:
+        return None
+    used_at = max(at for at in (row.joined_at, row.active_at, row.played_at) if at is not None)
+    return Membership(as_room(row), row.playing, used_at)
+
+
+def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
+    """Return the link room that a player is in, unless it is dormant for them."""
+    found = membership(tx, player_id)
+    return None if found is None or found.is_dormant(now) else found.room
+
+
 def present(tx: Connection, room_id: int) -> list[Member]:
     """Return the members of a link room, in the order in which they joined."""
     query = (
@@ -151,6 +199,17 @@ _PRESENT = members.c.left_at.is_(None)
 _LINK: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
 _JOINED = _LINK.join(members, members.c.room_id == rooms.c.id).where(
     members.c.player_id == bindparam("player"), _PRESENT
+)
+_MEMBERSHIP = _JOINED.add_columns(
+    members.c.joined_at,
+    members.c.active_at,
+    exists().where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN).label("playing"),
+    select(finishes.c.closed_at)
+    .join(games, games.c.id == finishes.c.game_id)
+    .where(games.c.room_id == rooms.c.id, finishes.c.player_id == members.c.player_id)
+    .order_by(games.c.id.desc())
+    .limit(1)
+    .label("played_at"),
 )
 
 

@@ -8,8 +8,9 @@ from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from functools import reduce
 
-from sqlalchemy import Connection, bindparam, func, or_, select, union_all
+from sqlalchemy import Connection, bindparam, func, literal, or_, select, union_all
 
+from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.rating import PROVISIONAL, START
@@ -19,6 +20,7 @@ from codemojex.play.daily.unsettled import UnsettledDaily
 from codemojex.play.results import trend
 from codemojex.play.results.periods import EVER, EVERYBODY
 from codemojex.play.rooms import games as games_
+from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import FeedLine, told_guesses
@@ -45,11 +47,11 @@ class Totals:
 
 @dataclass(frozen=True, slots=True)
 class LevelStats:
-    """Games of one level that count for the rating.
+    """A player's rated games and challenge games on one level.
 
     Attributes:
-        cracked: by the number of guesses, how many codes it took so many for.
-        missed: codes that were not found.
+        cracked: the number of cracked codes, keyed by the guesses that they took.
+        missed: the number of codes that were not cracked.
     """
 
     level: Level
@@ -58,7 +60,7 @@ class LevelStats:
 
     @property
     def games(self) -> int:
-        """How many there were."""
+        """The number of games."""
         return sum(self.cracked.values()) + self.missed
 
 
@@ -69,9 +71,11 @@ class StatsView:
     Attributes:
         rating: None before the first game that counts.
         pending_rating: the change that such a daily is expected to make when its day ends; None without one.
-        trend: by how much the last ten of them moved it.
-        levels: those that were played, the easiest first.
-        together, first: games in groups, and how many of these they were the first to crack.
+        trend: the net change over the last ten rated games.
+        levels: the levels played, the easiest first.
+        together, first: the number of group games played, and won.
+        duels: the score over all challenges, sent or accepted.
+        unrated: how many of the games in ``levels`` were friends' challenges, which are not rated.
     """
 
     rating: int | None = None
@@ -82,15 +86,22 @@ class StatsView:
     streak: Streak = field(default_factory=lambda: Streak(0, 0))
     totals: Totals = field(default_factory=Totals)
     pending_rating: int | None = None
+    duels: DuelScore = field(default_factory=DuelScore)
+    unrated: int = 0
 
     @property
     def games(self) -> int:
-        """How many count for the rating."""
+        """The number of games on all levels."""
         return sum(each.games for each in self.levels)
 
     @property
+    def rated(self) -> int:
+        """The number of rated games."""
+        return self.games - self.unrated
+
+    @property
     def cracked(self) -> int:
-        """Of how many of them they found the code."""
+        """The number of those games in which the code was cracked."""
         return self.games - sum(each.missed for each in self.levels)
 
     @property
@@ -102,11 +113,11 @@ class StatsView:
     @property
     def missing(self) -> int:
         """Games until the rating is no longer provisional."""
-        return max(0, PROVISIONAL - self.games)
+        return max(0, PROVISIONAL - self.rated)
 
 
 def stats(tx: Connection, player_id: int, today: str) -> StatsView:
-    """A person's numbers.
+    """Return a player's statistics.
 
     Args:
         today: the local day; a streak that ended before yesterday is broken.
@@ -115,7 +126,8 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     played = tx.execute(_EVER, who).all()
     groups = [row for row in played if row.scope != EVERYBODY]
     levels: dict[Level, tuple[dict[int, int], list[int]]] = {}
-    for row in tx.execute(_BY_LEVEL, who):
+    by_level = tx.execute(_BY_LEVEL, who).all()
+    for row in by_level:
         cracked, missed = levels.setdefault(Level(row.level), ({}, []))
         if row.cracked:
             cracked[row.guesses] = cracked.get(row.guesses, 0) + row.games
@@ -131,10 +143,12 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         first=sum(row.wins for row in groups),
         streak=streaks.of(tx, player_id, today),
         totals=Totals(*tx.execute(_TOTALS, who).one_or_none() or ()),
+        duels=rivalries.total(tx, player_id),
+        unrated=sum(row.unrated for row in by_level),
     )
     if dailies := unsettled.of(tx, player_id):
         view = replace(
-            view, pending_rating=unsettled.rating_change(dailies, view.rating or START, view.games)
+            view, pending_rating=unsettled.rating_change(dailies, view.rating or START, view.rated)
         )
     return reduce(_with_daily, dailies, view)
 
@@ -165,7 +179,8 @@ class PlayedGame:
         guesses, of: how many they used of those they had.
         won: they were first; in a group nobody else cracks it.
         moved: their rating, by so much; None where the game does not count for it.
-        day: of the puzzle of a day.
+        day: the day of a daily puzzle.
+        challenge: the code came from a friend, or was sent to one as a rematch.
     """
 
     game_id: int
@@ -178,6 +193,7 @@ class PlayedGame:
     moved: int | None
     closed_at: datetime
     day: str | None
+    challenge: bool = False
 
 
 PAGE = 6
@@ -245,11 +261,12 @@ _EVER = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.win
 )
 _BY_LEVEL = union_all(
     select(games.c.level, finishes.c.cracked, finishes.c.guesses, func.count().label("games"))
+    .add_columns(func.count().filter(finishes.c.moved.is_(None)).label("unrated"))
     .join(games, games.c.id == finishes.c.game_id)
-    .where(_THEIRS, finishes.c.moved.is_not(None))
+    .where(_THEIRS, finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None))
     .group_by(games.c.level, finishes.c.cracked, finishes.c.guesses),
-    # Those that are folded.
-    select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games).where(
+    # Games that retention has deleted. It keeps challenge games.
+    select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games, literal(0)).where(
         sums.c.scope == EVERYBODY, sums.c.player_id == bindparam("player")
     ),
 ).order_by("guesses")
@@ -261,6 +278,7 @@ _HISTORY = (
     .add_columns(
         finishes.c.closed_at, games.c.level, games.c.mode, games.c.guess_limit.label("of"), rooms.c.day
     )
+    .add_columns(or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None)).label("challenge"))
     .join(games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(_THEIRS)

@@ -19,6 +19,7 @@ from codemojex.game.refusals import (
     UnknownArgument,
 )
 from codemojex.play.actions import (
+    challenges,
     chats,
     coach,
     daily,
@@ -77,7 +78,7 @@ async def test_a_code_that_the_database_cannot_store_is_unknown(runner):
         with pytest.raises(NoSuchRoom):
             await runner.run(ADA, friend_rooms.join, code)
         with pytest.raises(NoSuchChallenge):
-            await runner.run(ADA, sharing.accept_challenge, code)
+            await runner.run(ADA, challenges.accept, code)
 
 
 async def test_a_page_number_is_clamped_before_it_reaches_the_outbox(runner):

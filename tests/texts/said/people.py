@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import product
 
+from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.streaks import Streak
@@ -26,7 +27,19 @@ def samples(texts: Texts, name: str) -> list[Html]:
         StatsView(1_512, 12, (LevelStats(Level.EASY, {1: 1}, missed),)) for missed in (0, 5, 8)
     ]
     games = [
-        PlayedGame(n, level, mode, n, 14, n % 2 == 0, False, moved, makers.NOON, None)
+        PlayedGame(
+            n,
+            level,
+            mode,
+            n,
+            14,
+            n % 2 == 0,
+            False,
+            moved,
+            makers.NOON,
+            None if n % 3 else "2026-11-29",
+            n == 1,
+        )
         for n, (level, mode, moved) in enumerate(product(Level, Mode, (None, -9)), 1)
     ]
     over, whose = makers.game(closed=True), (None, texts.name(name, 5))
@@ -39,6 +52,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
             for who in whose
             for bars in (True, False)
         ),
+        *(texts.stats(StatsView(duels=DuelScore(3, 1, drawn))) for drawn in (0, 2)),
         texts.stats(StatsView()),
         *(texts.played(games[:most], who) for most in (0, 6) for who in whose),
         texts.replay(over, [makers.line(name, n) for n in range(30)]),

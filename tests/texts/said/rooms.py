@@ -22,7 +22,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         ),
         texts.member_joined(name, 5, 2, 3),
         texts.notice("put_out", {}),
-        *(texts.new_code(), texts.put_out("Bo", 7)),
+        texts.room_dormant(ROOM),
         *(
             texts.joined(ROOM, [Member(5, name)] * n, playing)
             for n in (0, 1, 200)

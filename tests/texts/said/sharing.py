@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.play.daily.daily import SharedDaily
-from codemojex.play.rooms.challenges import Challenge, FinishedGame
+from codemojex.play.rooms.challenges import FinishedGame
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.texts import makers
@@ -19,18 +19,10 @@ def samples(texts: Texts, name: str) -> list[Html]:
         for guesses in (1, 21, 30)
     ]
     days = [SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), cracked, 3, 3) for cracked in (True, False)]
-    results = [{"cracked": cracked, "guesses": guesses} for cracked in (True, False) for guesses in (1, 22)]
     return [
         texts.share(SharedDaily("2026-11-29", 8, 6, ((1, 2),) * 8, False, 0, 3)),
         texts.share(SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 3)),
         *(texts.shared(each, words=words) for each in (*found, *days) for words in (True, False)),
-        *(texts.challenged(Challenge(game, 5, name, cracked, 21)) for cracked in (True, False)),
-        texts.challenge_waits(),
-        *(
-            texts.notice("duel", {"name": name, "id": 5, "mine": mine, "theirs": theirs})
-            for mine in results
-            for theirs in results
-        ),
         texts.notice("picture", {"text": "Codemojex"}),
         *(
             Html(offer["input_message_content"]["message_text"])
@@ -46,5 +38,4 @@ def samples(texts: Texts, name: str) -> list[Html]:
             for row in texts.share_menu("x", LINK, 7, "marks")["inline_keyboard"]
             for button in row
         ),
-        *(Html(row[0]["text"]) for row in texts.challenge_again("c_K7QP3M")["inline_keyboard"]),
     ]

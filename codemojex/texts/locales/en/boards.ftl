@@ -1,13 +1,13 @@
-### How games stand: the board of one, the boards of many, a player's numbers.
+### The standings of one game.
 
-board-running = 📋 <b>The game so far</b>
-board-closed = 📋 <b>The last game</b>
-board-nobody = No guess yet. Send { $places } emojis!
-board-nobody-did = Nobody guessed.
+board-running = 📋 <b>Standings</b>
+board-closed = 📋 <b>Last game</b>
+board-nobody = No guesses yet. Send { $places } emojis to start!
+board-nobody-did = No one made a guess.
 board-code = The code was { $symbols }.
-board-new = /new starts another.
-board-mine = You are { $rank }.
-board-blind = The game is blind: points show at its end.
+board-new = Send /new to play again.
+board-mine = You're { $rank }.
+board-blind = Blind game: results are revealed at the end.
 board-rank = { $rank }.
 board-rank-far = { $rank }+.
 board-winner = 🏆
@@ -15,20 +15,20 @@ board-unplaced = –
 board-points = { $best }/{ $most }
 board-hints = 💡 −{ $cost }
 board-hinted = 💡×{ $hints }
-board-pegs = { $exact } in place, { $misplaced } elsewhere
+board-pegs = { $exact } in the right spot, { $misplaced } in the wrong spot
 board-left =
     { $n ->
-        [1] You have one guess left.
+        [one] You have { $n } guess left.
        *[other] You have { $n } guesses left.
     }
-board-none-left = You have no guesses left.
+board-none-left = You're out of guesses.
 board-minutes =
     { $n ->
-        [1] ⏳ One minute is left on the clock.
-       *[other] ⏳ { $n } minutes are left on the clock.
+        [one] ⏳ { $n } minute left.
+       *[other] ⏳ { $n } minutes left.
     }
-board-under-a-minute = ⏳ Less than a minute is left on the clock.
-board-time-up = ⏰ Time's up! The code follows in a moment.
+board-under-a-minute = ⏳ Less than a minute left!
+board-time-up = ⏰ Time's up! Revealing the code…
 board-guesses =
     { $n ->
         [1] { $n } guess
@@ -36,16 +36,16 @@ board-guesses =
     }
 board-more =
     { $n ->
-        [1] … and one more player
-       *[other] … and { $n } more players
+        [one] …and { $n } more player
+       *[other] …and { $n } more players
     }
 
-## The card of a group
+## A group's board
 
 live-each =
     { $n ->
-        [1] One guess each.
+        [one] { $n } guess each.
        *[other] { $n } guesses each.
     }
-live-how = Guess: /guess and { $places } different emojis, a reply to this message, or the buttons.
-live-how-sees-all = Guess: send { $places } different emojis, or use the buttons.
+live-how = To guess, tap the buttons, reply with { $places } different emojis, or use /guess.
+live-how-sees-all = To guess, tap the buttons or send { $places } different emojis.

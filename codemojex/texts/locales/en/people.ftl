@@ -1,103 +1,93 @@
-### A player's rating and games in numbers, and the boards of the best.
+### A player's stats and game history, and the leaderboards.
 
-stats = 📊 <b>Your games</b>
-stats-of = 📊 <b>{ $name }</b>
-stats-none = Nothing has counted yet. /new starts a game.
+stats = 📊 <b>Your stats</b>
+stats-of = 📊 <b>Stats for { $name }</b>
+stats-none = No finished games yet. Send /new to play!
 stats-rating = ⭐ Rating <b>{ $rating }</b>
 stats-provisional =
     { $n ->
-        [1] ⭐ Rating <b>{ $rating }</b>, provisional for one more game
-       *[other] ⭐ Rating <b>{ $rating }</b>, provisional for { $n } more games
+        [one] ⭐ Rating <b>{ $rating }</b> · play { $n } more game to get ranked
+       *[other] ⭐ Rating <b>{ $rating }</b> · play { $n } more games to get ranked
     }
-stats-up = 📈 up { $by } in ten games
-stats-down = 📉 down { $by } in ten games
-stats-cracked = 🎯 Codes cracked: { $n } of { $games } ({ $percent } %)
-stats-fastest =
-    { $n ->
-        [1] ⚡ Fastest: one guess ({ $level })
-       *[other] ⚡ Fastest: { $n } guesses ({ $level })
-    }
-stats-together =
-    { $n ->
-        [1] 👥 In groups: first in { $first } of one game
-       *[other] 👥 In groups: first in { $first } of { $n } games
-    }
+stats-up = 📈 +{ $by } in your last ten games
+stats-down = 📉 −{ $by } in your last ten games
+stats-cracked = 🎯 Cracked <b>{ $n } of { $games }</b> ({ $percent }%)
+stats-duels = ⚔️ Challenges: { $won } won, { $lost } lost
+stats-duels-drawn = ⚔️ Challenges: { $won } won, { $lost } lost, { $drawn } tied
+stats-together = 👥 Group games: won { $first } of { $n }
+stats-guesses-needed = Guesses needed · { $level }
 stats-took =
     { $n ->
-        [1] Cracked with one guess: { $games }
-       *[other] Cracked with { $n } guesses: { $games }
+        [one] Games won in { $n } guess: { $games }
+       *[other] Games won in { $n } guesses: { $games }
     }
-stats-missed = Not cracked: { $games }
-stats-totals = 🧮 <b>All games</b>: { $points }
-stats-games =
+stats-missed = Games lost: { $games }
+stats-totals =
+    <b>All-time totals</b>
+    Games: { $games } · Codes cracked: { $cracks }
+    Points: { $points } · Best game: { $best } · Average: { $average }
+    Guesses: { $guesses } · First-place finishes: { $wins }
+stats-fastest =
     { $n ->
-        [1] { $n } game
-       *[other] { $n } games
+        [one] Fastest win: { $n } guess ({ $level })
+       *[other] Fastest win: { $n } guesses ({ $level })
     }
-stats-wins =
-    { $n ->
-        [1] { $n } win
-       *[other] { $n } wins
-    }
-stats-guesses =
-    { $n ->
-        [1] { $n } guess
-       *[other] { $n } guesses
-    }
-stats-cracks =
-    { $n ->
-        [1] { $n } code cracked
-       *[other] { $n } codes cracked
-    }
-stats-best = Best game: { $best }
-stats-average = Average: { $average }
-stats-button-games = 📜 Last games
-stats-button-top = 🏆 The best
+stats-button-games = 📜 History
+stats-button-rivals = ⚔️ Rivals
+stats-button-top = 🏆 Leaderboard
 
-played = 📜 <b>Your last games</b>
-played-of = 📜 <b>{ $name }: the last games</b>
+played = 📜 <b>Your recent games</b>
+played-of = 📜 <b>Recent games by { $name }</b>
 played-cracked =
     { $n ->
-        [1] ✅ one guess
+        [one] ✅ { $n } guess
        *[other] ✅ { $n } guesses
     }
-played-missed = ❌ not cracked
+played-missed = ❌ Not cracked
+played-daily = 📅 Daily
+played-challenge = ⚔️ Challenge
 played-newer = ◀ Newer
 played-older = Older ▶
-played-back = 📊 Back
+played-back = ◀ Back
 replay = 🎬 <b>{ $about }</b>
-replay-none = I can't show that game: you haven't played it, or it isn't over. /stats games has your last ones.
+replay-none = I can only show games you've finished. Find them with /stats games.
 
-top-unnamed = 🎭 Secret player
+top-unnamed = 🎭 Anonymous
 top-title = 🏆 <b>{ $scope } · { $period }</b>
-top-global = Everybody
+top-leaderboard = Leaderboard
+top-global = All players
 top-here = This group
 top-today = today
 top-week = this week
 top-month = this month
 top-last = last month
 top-all = all time
+top-by-rating = ⭐ <b>Rating</b>
 top-by-points = 🧮 <b>Points</b>
 top-points =
     { $n ->
-        [1] { $n } point
+        [one] { $n } point
        *[other] { $n } points
     }
-top-no-points = No points yet. Start a game with /new.
-top-none = No ratings yet. To get one, finish ten games: solo, with friends (/invite) or the /daily.
-top-none-here = No game has ended here in that time. /new starts one.
-top-wins = 🥇 { $n }
+top-wins =
+    { $n ->
+        [one] { $n } win
+       *[other] { $n } wins
+    }
+top-no-points = No points yet. Send /new and be the first!
+top-none = No one has a rating yet. Finish ten games to get yours!
+top-none-here = No games finished here in this period. Send /new to start one!
 top-mine = You: { $place }
-top-how = 🥇 counts who was first in a game here. The number is a rating: it comes from games in which each has only their own guesses, alone, with friends (/invite) and the /daily. With a “?” it is provisional.
+top-provisional = A “?” marks a provisional rating (fewer than ten games).
 
-ranked = ⭐ <b>Your rating is settled: { $rating }.</b> You have a place on everybody's board now. May others read your name there?
+ranked = ⭐ <b>You're ranked, with a rating of { $rating }!</b> Show your name on the global leaderboard?
 ranked-yes = Yes, show my name
 ranked-no = No, stay anonymous
 
 rules-rating =
-    <b>Rating</b>
-    It goes by how many guesses you need, compared with a careful player on the same level. It begins at { $start } and is settled after { $games } games.
-    What counts: games alone, in a room of friends, and the daily. A hint counts as a guess, and giving up alone is a loss. Whatever others end costs you nothing that wasn't lost already.
-    Each level lifts you only so far: the way to the top is up the levels, not through many games.
-    In a group everybody sees all guesses; there /top counts who was first.
-    /top also adds up points: your best guess in each game, minus hints. Giving up earns none.
+    <b>Rating and points</b>
+    Your rating starts at { $start } and goes up when you crack codes in fewer guesses. Finish { $games } games to get ranked.
+    Solo games, rooms and the daily puzzle are rated. Group games and challenges aren't.
+    A hint counts as one guess. If you ask the coach mid-game, you can lose rating but not gain it. Giving up a solo game is a loss.
+    Each level has a rating cap, so try harder levels to climb higher.
+    You also earn points for your best guess in each game, unless you give up. Hints cost points.

@@ -1,32 +1,31 @@
-### Rooms that friends join by a code.
+### Rooms, in which friends race to crack the same code.
 
 invite =
     👥 <b>Your room: <code>{ $code }</code></b>
-    Friends come in through this link, or with <code>/join { $code }</code>:
+    Race your friends to crack the same code! They can join with this link or with <code>/join { $code }</code>
     { $link }
-
-    You all crack the same code, each in their own chat. /leave takes you back to your own games.
-room-here = Here: { $names }
-room-busy = { $name } (at the daily)
-room-begins = /new starts the game.
-room-begins-or = /new starts the game. Or tap how many you want to be, and it starts by itself.
-room-awaits = The game starts by itself as soon as you are { $n }; /new starts it now.
-room-friends = { $n } of us
-room-new-code = 🔑 New code
-room-put-out = 🚪 Put { $name } out
-room-was-put-out = 🚪 You were put out of the room. Your next guesses are for your own games.
-joined = 👥 <b>You're in room <code>{ $code }</code>.</b>
-joined-with = With you: { $names }.
-joined-more =
-    { $n ->
-        [1] { $names } and one more
-       *[other] { $names } and { $n } more
-    }
-joined-alone = Nobody else is here yet.
-joined-playing = A game is on: send your guess, or /board to see how it stands.
-joined-idle = /new starts a game for everybody here.
-left = 👋 You left room <code>{ $code }</code>. Your next guesses are for your own games.
-left-none = You're in no room. /invite opens one for you and your friends.
+room-invitation = Race me to crack a secret emoji code!
+room-here = Players: { $names }
+room-busy = { $name } (playing the daily puzzle)
+room-auto-start = To start automatically when everyone's in, choose the number of players.
+room-awaits = The game starts once { $n } players have joined.
+room-send = 💌 Send invite
+room-start = ▶️ Start game
+room-friends = 👥 { $n }
+room-new-code = 🔑 New link
+room-leave = 🚪 Leave room
+room-open = 👥 Back to the room
+room-put-out = ✖️ Remove { $name }
+room-was-put-out = 🚪 You were removed from the room. You're back to playing solo.
+room-dormant = 💤 You haven't played in room <code>{ $code }</code> for a while, so this is a solo game.
+joined = 👥 <b>You joined room <code>{ $code }</code>!</b>
+joined-with = Also here: { $names }
+joined-more = { $names } and { $n } more
+joined-alone = You're the only one here so far.
+joined-playing = The race is on. Make your first guess!
+joined-idle = When everyone's here, tap Start game.
+left = 👋 You left room <code>{ $code }</code>. You're back to playing solo.
+left-none = You're not in a room. Send /invite to create one.
 member-joined = 👋 <b>{ $name }</b> joined your room.
-member-joined-of = That's { $here } of { $awaits }.
+member-joined-of = { $here } of { $awaits } players are here.
 member-left = 👋 <b>{ $name }</b> left your room.

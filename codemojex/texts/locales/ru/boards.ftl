@@ -1,13 +1,13 @@
-### Кто где: табло одной игры, таблицы многих, числа одного игрока.
+### Положение игроков в одной игре.
 
-board-running = 📋 <b>Как идёт игра</b>
+board-running = 📋 <b>Положение игроков</b>
 board-closed = 📋 <b>Последняя игра</b>
-board-nobody = Попыток ещё нет. Пришли { $places } эмодзи!
+board-nobody = Попыток пока нет. Пришли { $places } эмодзи!
 board-nobody-did = Попыток не было.
-board-code = Код был { $symbols }.
-board-new = /new начинает новую.
+board-code = Был загадан код { $symbols }.
+board-new = Сыграть ещё: /new
 board-mine = У тебя { $rank }.
-board-blind = Игра идёт вслепую: очки откроются в конце.
+board-blind = Игра вслепую: результаты откроются в конце.
 board-rank = { $rank }.
 board-rank-far = { $rank }+.
 board-winner = 🏆
@@ -15,21 +15,21 @@ board-unplaced = –
 board-points = { $best }/{ $most }
 board-hints = 💡 −{ $cost }
 board-hinted = 💡×{ $hints }
-board-pegs = { $exact } на месте, { $misplaced } не на месте
+board-pegs = { $exact } на месте, { $misplaced } на другом месте
 board-left =
     { $n ->
         [one] У тебя осталась { $n } попытка.
         [few] У тебя осталось { $n } попытки.
        *[many] У тебя осталось { $n } попыток.
     }
-board-none-left = У тебя не осталось попыток.
+board-none-left = Попытки закончились.
 board-minutes =
     { $n ->
-        [one] ⏳ На часах осталась { $n } минута.
-        [few] ⏳ На часах осталось { $n } минуты.
-       *[many] ⏳ На часах осталось { $n } минут.
+        [one] ⏳ Осталась { $n } минута.
+        [few] ⏳ Осталось { $n } минуты.
+       *[many] ⏳ Осталось { $n } минут.
     }
-board-under-a-minute = ⏳ На часах осталось меньше минуты.
+board-under-a-minute = ⏳ Осталось меньше минуты!
 board-time-up = ⏰ Время вышло! Сейчас покажу код.
 board-guesses =
     { $n ->
@@ -44,7 +44,7 @@ board-more =
        *[many] … и ещё { $n } игроков
     }
 
-## Карточка группы
+## Поле в группе
 
 live-each =
     { $n ->
@@ -52,5 +52,5 @@ live-each =
         [few] У каждого { $n } попытки.
        *[many] У каждого { $n } попыток.
     }
-live-how = Попытка: /guess и { $places } разных эмодзи, ответ на это сообщение или кнопки.
-live-how-sees-all = Попытка: { $places } разных эмодзи одним сообщением или кнопки.
+live-how = Собери попытку кнопками или пришли { $places } разных эмодзи в ответ либо после /guess.
+live-how-sees-all = Собери попытку кнопками или пришли { $places } разных эмодзи.

@@ -1,0 +1,138 @@
+"""Accept a friend's challenge, or play a rematch."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from codemojex.game.refusals import GameRunning, NoSuchChallenge
+from codemojex.play.actions.action import action
+from codemojex.play.actions.friend_rooms import leave_room
+from codemojex.play.actions.games import open_game
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.daily import daily
+from codemojex.play.people import players
+from codemojex.play.rooms import challenges, games, members, rivalries
+from codemojex.play.rooms.challenges import Challenge
+from codemojex.play.rooms.games import GameOptions, GameView
+from codemojex.play.rooms.rivalries import Rivalry
+from codemojex.play.rooms.rooms import Room
+
+
+@dataclass(frozen=True, slots=True)
+class Accepted:
+    """The player has started a friend's code.
+
+    Attributes:
+        left_room: the room of friends that they left for it.
+    """
+
+    challenge: Challenge
+    left_room: Room | None
+
+
+@dataclass(frozen=True, slots=True)
+class RematchStarted:
+    """The player has started a new code, which goes to the rival when the game ends."""
+
+    rivalry: Rivalry
+    left_room: Room | None
+
+
+@dataclass(frozen=True, slots=True)
+class RematchPending:
+    """The rival has not yet opened the player's last rematch. No game was started."""
+
+    rivalry: Rivalry
+
+
+@dataclass(frozen=True, slots=True)
+class StillPlaying:
+    """The player's solo game is still open, and its card is sent again.
+
+    Attributes:
+        same: it is the game that they asked for.
+    """
+
+    same: bool
+    left_room: Room | None
+
+
+@action(cost=(Act.WORD, Act.CODE), private_only=True)
+def accept(ctx: Context, code: str) -> Accepted | StillPlaying:
+    """Start a solo game with a friend's secret, leaving the daily and any active room.
+
+    Raises:
+        NoSuchChallenge: there is no challenge with this code.
+        CodeKnown: the player has already played this secret.
+    """
+    ctx.player()
+    running = ctx.running(ctx.room())
+    if running is not None and challenges.code_behind(ctx.tx, running.id) == code.upper():
+        return _resume(ctx, running, same=True)
+    try:
+        return _accept(ctx, code)
+    except GameRunning:
+        running = games.running(ctx.tx, ctx.room())
+        if running is None:
+            raise
+        return _resume(ctx, running, same=False)
+
+
+@action(private_only=True)
+def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPending | StillPlaying:
+    """Continue a rivalry: play the rival's pending code if there is one, and otherwise a new code to send them.
+
+    Args:
+        game_id: any duel or rematch between the two, so that the buttons of earlier rounds keep working.
+
+    Raises:
+        NoSuchChallenge: the player has no rival in that game, or the rival was forgotten.
+    """
+    player, room = ctx.player(), ctx.room()
+    rival_id = rivalries.rival_in(ctx.tx, game_id, player.id)
+    rivalry = None if rival_id is None else rivalries.between(ctx.tx, player.id, rival_id)
+    if rivalry is None:
+        raise NoSuchChallenge(str(game_id))
+    if (running := ctx.running(room)) is not None:
+        return _resume(ctx, running, same=rivalries.rival_in(ctx.tx, running.id, player.id) == rival_id)
+    pending = rivalries.pending_rematches(ctx.tx, player.id, rivalry.rival_id)
+    if rivalry.rival_id in pending:
+        return _accept(ctx, _code_of(ctx, rivalry.rival_id, pending[rivalry.rival_id]))
+    if player.id in pending:
+        return RematchPending(rivalry)
+    last = _game(ctx, rivalry.last_duel)
+    started = open_game(ctx, room, player, GameOptions(last.level, last.mode, last.theme))
+    rivalries.mark_rematch(ctx.tx, started.game.id, rivalry)
+    return RematchStarted(rivalry, _go_solo(ctx))
+
+
+def _accept(ctx: Context, code: str) -> Accepted:
+    challenge = challenges.accept(ctx.tx, ctx.player(), ctx.room(), code, ctx.now, ctx.rules.dice)
+    ctx.deal(challenge.game, ctx.actor.id, fresh=True)
+    return Accepted(challenge, _go_solo(ctx))
+
+
+def _resume(ctx: Context, game: GameView, *, same: bool) -> StillPlaying:
+    ctx.deal(game, ctx.actor.id)
+    return StillPlaying(same, _go_solo(ctx))
+
+
+def _go_solo(ctx: Context) -> Room | None:
+    """Route the player's guesses to their solo game, and return the room that they had to leave for that."""
+    daily.end(ctx.tx, ctx.actor.id)
+    return None if members.active_room(ctx.tx, ctx.actor.id, ctx.now) is None else leave_room(ctx)
+
+
+def _code_of(ctx: Context, rival_id: int, game_id: int) -> str:
+    rival = players.known_player(ctx.tx, rival_id)
+    if rival is None:
+        raise NoSuchChallenge(str(game_id))
+    return challenges.code_of(ctx.tx, rival, _game(ctx, game_id), ctx.now, ctx.rules.dice)
+
+
+def _game(ctx: Context, game_id: int) -> GameView:
+    game = games.game(ctx.tx, game_id)
+    if game is None:  # retention has just deleted it
+        raise NoSuchChallenge(str(game_id))
+    return game

@@ -1,0 +1,196 @@
+"""Rivalries: the duels between two players, their running score, and rematches.
+
+A duel is a finished game that was opened from a challenge. Retention keeps both games of a duel, so scores are
+computed from their results and are not stored.
+
+A rematch is an ordinary solo game whose `rematch_of` names a duel. When it ends, it is offered to the rival as a
+challenge. It remains pending until the rival opens it, and a player can have only one pending rematch per rival.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cache
+from typing import Any
+
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    FromClause,
+    Subquery,
+    bindparam,
+    exists,
+    false,
+    func,
+    select,
+    union_all,
+    update,
+)
+
+from codemojex.game.duels import DuelResult, DuelScore, Outcome, outcome
+from codemojex.play.people.players import full_name
+from codemojex.play.rooms.games import is_valid_id
+from codemojex.store.predicates import IS_CLOSED
+from codemojex.store.schema import AnyRow, AnySelect, challenges, finishes, games, players
+
+
+@dataclass(frozen=True, slots=True)
+class Rivalry:
+    """A player's record against one rival.
+
+    Attributes:
+        name: the rival's name. It is untrusted text and must be escaped.
+        last_duel: the game id of their latest duel.
+    """
+
+    rival_id: int
+    name: str
+    score: DuelScore
+    last_duel: int
+
+
+def rival_in(tx: Connection, game_id: int, player_id: int) -> int | None:
+    """Return the player's opponent in a challenge game or a rematch.
+
+    Returns:
+        None if the game is neither, the player is not one of its two sides, or the opponent was forgotten.
+    """
+    if not is_valid_id(game_id):
+        return None
+    sides = tx.execute(_SIDES, {"game": game_id}).one_or_none()
+    if sides is None or player_id not in sides or min(sides) < 0:
+        return None
+    return int(sides.challenger if sides.friend == player_id else sides.friend)
+
+
+def between(tx: Connection, player_id: int, rival_id: int) -> Rivalry | None:
+    """Return a player's record against a rival, or None if they have not finished a duel."""
+    rows = tx.execute(_grouped(pair=True), {"player": player_id, "rival": rival_id}).all()
+    name = tx.execute(_NAME, {"rival": rival_id}).one_or_none()
+    if not rows or name is None:
+        return None
+    return Rivalry(rival_id, full_name(*name), _score(rows), max(row.last for row in rows))
+
+
+def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
+    """Return up to ``limit`` rivalries, the most recently played first. Forgotten rivals are left out."""
+    rivals = tx.execute(_latest(), {"player": player_id, "limit": limit}).scalars().all()
+    return [found for rival_id in rivals if (found := between(tx, player_id, rival_id)) is not None]
+
+
+def total(tx: Connection, player_id: int) -> DuelScore:
+    """Return a player's score over all their duels, whoever sent the challenge."""
+    return _score(tx.execute(_grouped(pair=False), {"player": player_id}).all())
+
+
+def results(tx: Connection, game_id: int, player_id: int, rival_id: int) -> tuple[DuelResult, DuelResult]:
+    """Return the player's result and the rival's in one of their duels."""
+    return _results(tx.execute(_one(), {"player": player_id, "rival": rival_id, "game": game_id}).one())
+
+
+def pending_rematches(tx: Connection, player_id: int, rival_id: int) -> dict[int, int]:
+    """Return the game ids of a pair's pending rematches, keyed by the player who sent them."""
+    rows = tx.execute(_pending(), {"player": player_id, "rival": rival_id})
+    return {row.opened_by: row.id for row in rows}
+
+
+def mark_rematch(tx: Connection, game_id: int, rivalry: Rivalry) -> None:
+    """Make a newly opened solo game a rematch."""
+    tx.execute(update(games).where(games.c.id == game_id).values(rematch_of=rivalry.last_duel))
+
+
+def _results(row: AnyRow) -> tuple[DuelResult, DuelResult]:
+    return (
+        DuelResult(row.my_cracked, row.my_guesses, row.my_hints),
+        DuelResult(row.their_cracked, row.their_guesses, row.their_hints),
+    )
+
+
+def _score(rows: Sequence[AnyRow]) -> DuelScore:
+    outcomes: Counter[Outcome] = Counter()
+    for row in rows:
+        outcomes[outcome(*_results(row))] += row.duels
+    return DuelScore.of(outcomes)
+
+
+def _result_columns(finish: FromClause, prefix: str) -> list[ColumnElement[Any]]:
+    """A player who gave up without guessing has no row in `finishes`."""
+    return [
+        func.coalesce(finish.c.cracked, false()).label(f"{prefix}_cracked"),
+        func.coalesce(finish.c.guesses, 0).label(f"{prefix}_guesses"),
+        func.coalesce(finish.c.hints, 0).label(f"{prefix}_hints"),
+    ]
+
+
+def _duels(*, pair: bool) -> Subquery:
+    """Build the query for a player's duels as seen from their side; with ``pair``, against one rival only."""
+    sent, answered = finishes.alias("sent"), finishes.alias("answered")
+    tables = (
+        games.join(challenges, challenges.c.id == games.c.challenge_id)
+        .outerjoin(sent, sent.c.game_id == challenges.c.game_id)
+        .outerjoin(answered, answered.c.game_id == games.c.id)
+    )
+    challenger, friend = (challenges.c.player_id, sent), (games.c.opened_by, answered)
+    sides = []
+    for (me, mine), (rival, theirs) in ((challenger, friend), (friend, challenger)):
+        side = (
+            select(games.c.id.label("game_id"), rival.label("rival_id"))
+            .add_columns(*_result_columns(mine, "my"), *_result_columns(theirs, "their"))
+            .select_from(tables)
+            .where(me == bindparam("player"), games.c.state == IS_CLOSED, games.c.challenge_id.is_not(None))
+        )
+        sides.append(side.where(rival == bindparam("rival")) if pair else side)
+    return union_all(*sides).subquery()
+
+
+@cache
+def _grouped(*, pair: bool) -> AnySelect:
+    """Group duels by their results, which bounds the rows however many friends play a link."""
+    duels = _duels(pair=pair)
+    same = [column for column in duels.c if column.name not in ("game_id", "rival_id")]
+    return select(*same, func.count().label("duels"), func.max(duels.c.game_id).label("last")).group_by(*same)
+
+
+@cache
+def _one() -> AnySelect:
+    duels = _duels(pair=True)
+    return select(duels).where(duels.c.game_id == bindparam("game"))
+
+
+@cache
+def _latest() -> AnySelect:
+    duels = _duels(pair=False)
+    return (
+        select(duels.c.rival_id)
+        .where(duels.c.rival_id > 0)
+        .group_by(duels.c.rival_id)
+        .order_by(func.max(duels.c.game_id).desc())
+        .limit(bindparam("limit"))
+    )
+
+
+@cache
+def _pending() -> AnySelect:
+    rematch, answer = games.alias("rematch"), games.alias("answer")
+    opened = exists().where(
+        challenges.c.root_id == rematch.c.id,
+        answer.c.challenge_id == challenges.c.id,
+        answer.c.opened_by.in_([bindparam("player"), bindparam("rival")]),
+    )
+    return (
+        select(rematch.c.id, rematch.c.opened_by)
+        .join(finishes, finishes.c.game_id == rematch.c.id)
+        .where(rematch.c.rematch_of.in_(select(_duels(pair=True).c.game_id)), ~opened)
+    )
+
+
+_duel = games.alias("duel")
+_SIDES = (
+    select(challenges.c.player_id.label("challenger"), _duel.c.opened_by.label("friend"))
+    .join_from(games, _duel, _duel.c.id == func.coalesce(games.c.rematch_of, games.c.id))
+    .join(challenges, challenges.c.id == _duel.c.challenge_id)
+    .where(games.c.id == bindparam("game"))
+)
+_NAME = select(players.c.first_name, players.c.last_name).where(players.c.id == bindparam("rival"))

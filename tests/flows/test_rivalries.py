@@ -1,0 +1,252 @@
+"""Challenges and rematches: the running score, the statistics, and what forgetting and retention do to them."""
+
+from __future__ import annotations
+
+import json
+from datetime import timedelta
+from urllib.parse import parse_qs, urlsplit
+
+import pytest
+
+from codemojex.game.duels import DuelScore
+from codemojex.play.upkeep import retention
+from codemojex.play.views import stats
+from codemojex.testing.leaks import LeakScan
+from codemojex.texts import texts_in
+from codemojex.texts.markup import plain
+from tests.flows.test_privacy import LEFT
+
+pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
+
+TEXTS = texts_in("en")
+
+
+def said(key, n=None, /, **values):
+    return plain(TEXTS.say(key, n, **values))
+
+
+def buttons(seat):
+    """Return the commands and links below the last message."""
+    rows = seat.chat.messages[-1].keyboard
+    return [button.get("callback_data") or button["url"] for row in rows for button in row]
+
+
+async def press(seat, start):
+    """Press the newest button whose command starts with ``start``."""
+    found = [
+        data
+        for message in seat.chat.messages
+        for row in message.keyboard
+        for button in row
+        if (data := button.get("callback_data", "")).startswith(start)
+    ]
+    await seat.presses(found[-1])
+
+
+async def crack(seat, guesses=1, *, by_buttons=False):
+    code = seat.chat.secret
+    for guess in [*(code[n:] + code[:n] for n in range(1, guesses)), code]:
+        await (seat.composes(guess) if by_buttons else seat.guesses(guess))
+
+
+async def challenge_link(seat):
+    """Share the last game, and return the ``/start`` payload that Send passes to a friend."""
+    await press(seat, "/share")
+    [link] = parse_qs(urlsplit(buttons(seat)[0]).query)["url"]
+    return link.partition("start=")[2]
+
+
+async def duel(game, first=2, second=1):
+    """Ada cracks a code in ``first`` guesses, and Bo answers her challenge in ``second``."""
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.says("/new")
+    await crack(ada, first)
+    await bo.starts(await challenge_link(ada))
+    await crack(bo, second)
+    return ada, bo
+
+
+async def stats_of(game, seat):
+    return await game.app.store.read(lambda tx: stats.stats(tx, seat.id, "2000-01-01"))
+
+
+async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only(game):
+    # given: Bo has never used the bot
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.starts()
+    await press(ada, "/new")
+    await crack(ada, 2, by_buttons=True)
+
+    # when
+    await bo.starts(await challenge_link(ada))
+    await crack(bo, 1, by_buttons=True)
+
+    # then
+    assert bo.last.splitlines()[-1] == said("duel-score", won=1, lost=0, name="Ada")
+    assert ada.last.splitlines()[-1] == said("duel-score", won=0, lost=1, name="Bo")
+    assert buttons(ada) == buttons(bo) == [f"/rematch {bo.chat.played.id}"]
+
+    # when: Ada plays a new code first, and Bo accepts it
+    await press(ada, "/rematch")
+    await crack(ada, 1, by_buttons=True)
+    await bo.presses(said("rematch-accept"))
+    await crack(bo, 2, by_buttons=True)
+
+    # then
+    assert ada.chat.games[0].commitment != ada.chat.played.commitment == bo.chat.played.commitment
+    assert ada.last.splitlines()[-1] == said("duel-score", won=1, lost=1, name="Bo")
+    assert any(text.startswith(said("duel-lost", name="Bo")) for text in ada.chat.texts)
+
+
+async def test_challenges_count_in_both_players_stats_and_in_the_history(game):
+    ada, bo = await duel(game)
+
+    theirs, mine = await stats_of(game, ada), await stats_of(game, bo)
+    await bo.says("/stats")
+    summary = bo.last
+    await press(bo, "/rivals")
+    rivals = buttons(bo)
+    await bo.says("/stats games")
+
+    assert (theirs.duels, mine.duels) == (DuelScore(lost=1), DuelScore(won=1))
+    assert (mine.games, mine.cracked, mine.rated, mine.rating) == (1, 1, 0, None)
+    assert said("stats-duels", won=1, lost=0) in summary
+    assert rivals == [f"/rematch {bo.chat.played.id}", "/stats"]
+    assert said("played-challenge") in bo.last
+
+
+async def test_a_hint_counts_as_a_guess_and_giving_up_unplayed_loses(game):
+    # given
+    ada, bo = await duel(game, 1, 1)
+    await press(ada, "/rematch")
+    await crack(ada, 2)
+
+    # when
+    await press(bo, "/rematch")
+    await bo.says("/hint")
+    await crack(bo, 1)
+    await press(ada, "/rematch")
+    await crack(ada, 3)
+    await press(bo, "/rematch")
+    await bo.says("/giveup yes")
+
+    # then
+    assert (await stats_of(game, ada)).duels == DuelScore(won=1, drawn=2)
+    assert (await stats_of(game, bo)).duels == DuelScore(lost=1, drawn=2)
+
+
+async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
+    # given
+    ada, bo = await duel(game)
+    command, scan = buttons(ada)[0], LeakScan(game)
+
+    # when: she presses twice, asks the coach, finishes, and presses again
+    await ada.presses(command)
+    await ada.presses(command)
+    await ada.says("/coach yes")
+    refused = ada.last
+    await crack(ada)
+    await ada.presses(command)
+
+    # then
+    assert refused == said("refused-not-coached-link")
+    assert len(ada.chat.games) == 2
+    assert ada.last == said("rematch-pending", name="Bo")
+
+    # when: Bo's button from the first round
+    await bo.presses(command)
+
+    # then
+    assert bo.chat.played.commitment == ada.chat.played.commitment
+    assert await scan.look() == []
+
+
+async def test_rematches_started_at_the_same_time_are_both_played(game):
+    ada, bo = await duel(game)
+    for seat in (ada, bo):
+        await press(seat, "/rematch")
+    for seat in (ada, bo):
+        await crack(seat, 2)
+
+    for seat in (ada, bo):
+        await press(seat, "/rematch")
+        await crack(seat, 1)
+
+    assert (await stats_of(game, ada)).duels == DuelScore(won=1, lost=2)
+
+
+async def test_a_rematch_waits_for_the_open_game_and_is_not_sent_unplayed(game):
+    # given
+    ada, bo = await duel(game)
+    await ada.says("/new")
+    messages = len(bo.chat.messages)
+
+    # when
+    await press(ada, "/rematch")
+    waiting = len(ada.chat.games)
+    await crack(ada)
+    await ada.presses(said("challenge-again"))
+    await ada.says("/giveup yes")
+
+    # then
+    assert (waiting, len(ada.chat.games)) == (2, 3)
+    assert len(bo.chat.messages) == messages
+
+
+async def test_only_the_two_rivals_can_ask_for_a_rematch(game):
+    ada, bo = await duel(game)
+    cy = await game.person("Cy")
+
+    for seat, game_id in ((cy, bo.chat.played.id), (ada, ada.chat.played.id), (ada, 10**17)):
+        await seat.says(f"/rematch {game_id}")
+        assert seat.last == said("refused-no-such-challenge")
+
+    assert len(game.games) == 2
+
+
+async def test_a_forgotten_rival_leaves_the_score_but_no_name_and_gets_no_rematch(game):
+    # given
+    ada, bo = await duel(game)
+    await press(ada, "/rematch")
+
+    # when
+    await bo.says("/privacy forget", "/privacy forget yes")
+    messages = len(bo.chat.messages)
+    await crack(ada)
+    await ada.says("/rivals")
+
+    # then
+    assert len(bo.chat.messages) == messages
+    assert set(await game.mentions(bo.id)) <= LEFT
+    assert said("rivals-none") in ada.last
+    assert (await stats_of(game, ada)).duels == DuelScore(lost=1)
+
+
+async def test_a_rematch_is_exported_and_retention_keeps_the_score(game):
+    # given: an unanswered rematch, followed by another game
+    ada, bo = await duel(game)
+    await press(ada, "/rematch")
+    await crack(ada)
+    await ada.says("/new")
+    await crack(ada)
+    await ada.says("/privacy export")
+    exported = json.loads(game.document(ada.chat.messages[-1]))
+    before = await stats_of(game, ada)
+
+    # when
+    cutoff = ada.chat.played.opened_at + timedelta(days=100)
+    folded = await game.app.store.transact(lambda tx: retention.fold_games(tx, cutoff, 10))
+
+    # then
+    assert [each["rematch_of"] for each in exported["games"]] == [None, bo.chat.played.id, None]
+    assert folded.gone == 1
+    assert await stats_of(game, ada) == before
+
+
+def test_a_duel_notice_of_the_previous_release_renders_with_a_rematch_button():
+    data = {"name": "Bo", "id": 5, "mine": {"cracked": True, "guesses": 3}}
+    data["theirs"] = {"cracked": False, "guesses": 10}
+
+    assert plain(TEXTS.notice("duel", data)).startswith(said("duel-won", name="Bo"))
+    [[button]] = TEXTS.buttons("duel", data, 7)["inline_keyboard"]
+    assert button["callback_data"] == "/rematch 7"

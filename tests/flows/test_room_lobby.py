@@ -1,0 +1,110 @@
+"""A room's invitation, and rooms that go dormant."""
+
+from __future__ import annotations
+
+from urllib.parse import parse_qs, urlsplit
+
+import pytest
+
+from tests.flows.test_rivalries import buttons, crack, said
+
+pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
+
+
+async def room(game, command="/invite"):
+    """Ada sends Bo an invitation with its Send button, and he opens it."""
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.says(command)
+    [link] = parse_qs(urlsplit(buttons(ada)[0]).query)["url"]
+    await bo.starts(link.partition("start=")[2])
+    return ada, bo
+
+
+async def race(game, *seats):
+    """Everyone guesses once; the last player cracks the code."""
+    code = game.games[-1].secret
+    for seat in seats[:-1]:
+        await seat.guesses(code[::-1])
+    await seats[-1].guesses(code)
+
+
+def kinds(game):
+    return [each.kind for each in game.games]
+
+
+async def test_start_opens_one_game_however_many_members_press_it(game):
+    ada, bo = await room(game)
+
+    for seat in (ada, bo):
+        await seat.presses(said("room-start"))
+    await race(game, ada, bo)
+
+    assert kinds(game) == ["link"]
+    assert game.games[0].winner_id == bo.id
+
+
+async def test_invite_with_a_number_creates_the_room_and_waits_for_that_many(game):
+    await room(game, "/invite 2")
+    assert kinds(game) == ["link"]
+
+
+@pytest.mark.parametrize("command", ["/invite new", "/invite out 5", "/invite start"])
+async def test_room_commands_outside_a_room_say_so(game, command):
+    ada = await game.person("Ada")
+    await ada.says(command)
+    assert (ada.last, buttons(ada)) == (said("left-none"), ["/invite"])
+
+
+async def test_play_means_solo_in_a_dormant_room_and_disturbs_nobody(game):
+    # given
+    ada, bo = await room(game)
+    await ada.says("/new")
+    await race(game, ada, bo)
+    await game.pass_time(days=30)
+    events = len(bo.chat.events)
+
+    # when
+    for _ in range(2):
+        await ada.presses("/new")
+        await crack(ada)
+
+    # then
+    assert kinds(game) == ["link", "private", "private"]
+    assert [each.winner_id for each in ada.chat.games] == [ada.id, ada.id]
+    assert len(bo.chat.events) == events
+    assert sum(text.startswith("💤") for text in ada.chat.texts) == 1
+
+
+async def test_a_room_stays_awake_only_for_those_who_use_it(game):
+    # given: Ada has played there within the last day, and Bo has not
+    ada, bo = await room(game)
+    await game.pass_time(hours=20)
+    await ada.says("/new")
+    await race(game, ada)
+    await game.pass_time(hours=20)
+
+    # when
+    await bo.says("/new")
+    await crack(bo)
+    await ada.says("/new")
+
+    # then: a game that is open in the room is everyone's
+    await race(game, bo)
+    assert kinds(game) == ["link", "private", "link"]
+    assert game.games[-1].winner_id == bo.id
+
+
+async def test_opening_a_dormant_room_wakes_it_without_interrupting_a_solo_game(game):
+    # given
+    ada, bo = await room(game)
+    await game.pass_time(days=30)
+    await bo.says("/new")
+
+    # when
+    await ada.says("/invite")
+    await crack(bo)
+    await ada.says("/new")
+
+    # then
+    assert bo.chat.winner == "Bo"
+    assert kinds(game) == ["private", "link"]
