@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
-from functools import lru_cache
+from functools import cache
 from itertools import combinations
 from math import comb
 from typing import Final
@@ -67,7 +67,7 @@ def advice(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
     rest = "".join(symbol for symbol in keyboard if symbol not in last.symbols)
     if len(rest) == last.absent:
         return Advice(Lesson.REST, rest)
-    certain = _newly_certain(tuple(keyboard), tuple(answers))
+    certain = _newly_certain(keyboard, answers)
     if certain is not None:
         return certain
     if last.exact and last.misplaced:
@@ -75,27 +75,42 @@ def advice(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
     return Advice(Lesson.KEEP if last.exact else Lesson.MOVE)
 
 
-@lru_cache(maxsize=4_096)
-def _newly_certain(keyboard: tuple[str, ...], answers: tuple[Told, ...]) -> Advice | None:
-    """Find a symbol of the last guess that its result, with the earlier ones, proves to be in or out of the code."""
+def _newly_certain(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
+    """Find a symbol of the last guess that its result, with the earlier ones, proves to be in or out of the code.
+
+    A candidate is a set of symbols that the code may consist of. An integer holds many candidates, one bit for each.
+    """
     *earlier, last = answers
     places = len(last.symbols)
-    if not earlier or comb(len(keyboard), places) > _MAX_SETS:
+    total = comb(len(keyboard), places)
+    if not earlier or total > _MAX_SETS:
         return None
-    before = [frozenset(each) for each in combinations(keyboard, places)]
+    having = dict(zip(keyboard, _candidates_by_key(len(keyboard), places), strict=True))
+    before = (1 << total) - 1
     for answer in earlier:
-        before = _matching(before, answer)
-    now = _matching(before, last)
+        before = _matching(before, having, answer)
+    now = _matching(before, having, last)
     # Prefer a symbol that the player has just brought in, because the deduction is easier to follow.
     for symbol in sorted(last.symbols, key=lambda symbol: symbol in earlier[-1].symbols):
-        was, still = ({symbol in code for code in codes} for codes in (before, now))
-        if len(was) > len(still) == 1:
-            return Advice(Lesson.IN if True in still else Lesson.OUT, symbol)
+        was_open = before & having[symbol] not in (0, before)
+        if was_open and now and now & having[symbol] in (0, now):
+            return Advice(Lesson.IN if now & having[symbol] else Lesson.OUT, symbol)
     return None
 
 
-def _matching(codes: Sequence[frozenset[str]], answer: Told) -> list[frozenset[str]]:
-    """Return the sets of symbols that have as many in common with the guess as its result says."""
-    return [
-        code for code in codes if len(code.intersection(answer.symbols)) == answer.exact + answer.misplaced
-    ]
+@cache
+def _candidates_by_key(keys: int, places: int) -> tuple[int, ...]:
+    """Return, for each key of a keyboard, the candidates that contain its symbol."""
+    candidates = list(combinations(range(keys), places))
+    return tuple(sum(1 << bit for bit, each in enumerate(candidates) if key in each) for key in range(keys))
+
+
+def _matching(candidates: int, having: Mapping[str, int], answer: Told) -> int:
+    """Return the candidates that have as many symbols in common with the guess as its result says."""
+    sharing = [candidates]  # sharing[n]: those that contain n of the symbols seen so far
+    for symbol in answer.symbols:
+        has = having[symbol]
+        sharing = [
+            same & ~has | fewer & has for same, fewer in zip([*sharing, 0], [0, *sharing], strict=True)
+        ]
+    return sharing[answer.exact + answer.misplaced]

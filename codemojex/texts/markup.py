@@ -60,7 +60,10 @@ def folded(text: str) -> Html:
 
 def plain(markup: str) -> str:
     """The text of ``markup`` without its tags, for a chat whose markup Telegram would not parse."""
-    return html.unescape(regex.sub(r"</?[a-z][^<>]*>", "", markup))
+    return html.unescape(_ANY_TAG.sub("", markup))
+
+
+_ANY_TAG = regex.compile(r"</?[a-z][^<>]*>")
 
 
 @lru_cache(maxsize=_NAMES_KEPT)
