@@ -22,4 +22,4 @@ def fetch(tx: Connection, query: Executable, parameters: Mapping[str, Any] | Non
 
 @lru_cache(maxsize=256)
 def _record_maker(columns: tuple[str, ...]) -> Callable[[Iterable[Any]], Any]:
-    return partial(tuple.__new__, namedtuple("Record", columns))  # type: ignore[misc]
+    return partial(tuple.__new__, namedtuple("Record", columns))
