@@ -13,7 +13,7 @@ from functools import cache
 from statistics import median_high
 from typing import Any
 
-from sqlalchemy import Connection, Integer, String, bindparam, func, select, update
+from sqlalchemy import Connection, Integer, String, bindparam, select, update
 from sqlalchemy.types import TypeEngine
 
 from codemojex.game import zones
@@ -21,15 +21,14 @@ from codemojex.game.calendar import at_minute, day_before, day_end, local_date, 
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
-from codemojex.play.outbox.outbox import WAITS, Draft, Mint, NoticeRef
-from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, notices, players, reminders
+from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
+from codemojex.play.outbox.priority import Priority
+from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, players, reminders
 from codemojex.store.statements import given, upsert
 
 KIND = "reminder"
 MOST_UNANSWERED = 3
 """Reminders stop after this many in a row were not followed by a finished puzzle."""
-BUSY = 50
-"""No reminder is sent while this many messages are pending."""
 
 _DAY = 24 * 60
 _DAWN = 4 * 60  # a puzzle finished before this time belongs to the player's previous evening
@@ -134,17 +133,11 @@ def _next(tx: Connection, player_id: int, choice: _Choice, now: datetime, tz: st
 
 
 def any_due(tx: Connection, now: datetime) -> bool:
-    """Whether somebody is to be reminded, and nothing more urgent is being told."""
+    """Return whether a reminder is due and the outbox has room for more bulk messages."""
     due = select(reminders.c.player_id).where(reminders.c.due_at <= now).limit(1)
     if tx.execute(due).first() is None:
         return False
-    return not is_busy(tx)
-
-
-def is_busy(tx: Connection) -> bool:
-    """Whether so much is being told that what can wait has to."""
-    waiting = select(notices.c.id).where(WAITS).limit(BUSY).subquery()
-    return tx.execute(select(func.count()).select_from(waiting)).scalar_one() >= BUSY
+    return outbox.bulk_room(tx) > 0
 
 
 def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
@@ -190,7 +183,7 @@ def _look(
         "ends_at": int(day_end(today, tz).timestamp()),
         "last": unanswered + 1 == MOST_UNANSWERED,
     }
-    reminder = Draft(row.player_id, KIND, data, player_id=row.player_id)
+    reminder = Draft(row.player_id, KIND, data, player_id=row.player_id, priority=Priority.BULK)
     return after | {"reminded": today, "unanswered": unanswered + 1}, reminder
 
 

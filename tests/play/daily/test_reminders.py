@@ -14,6 +14,7 @@ from codemojex.play.daily import reminders, streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft
+from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.players import seen
 from codemojex.store import schema
 from tests.play.makers import ADA, T0, Person, finish_days, mint, rows
@@ -54,18 +55,14 @@ async def test_everybody_hears_of_it_once_however_many_look(store):
     assert sorted(told) == [person.id for person in CROWD]
 
 
-async def test_nobody_is_reminded_while_results_wait(store):
-    # given
+@pytest.mark.parametrize(("priority", "due"), [(Priority.REPLY, True), (Priority.BULK, False)])
+async def test_only_a_backlog_of_bulk_messages_postpones_reminders(store, priority, due):
     await _want(store, ADA)
-    draft = Draft(ADA.id, "text", {"text": "a result"})
+    backlog = [Draft(ADA.id, "text", {"text": "pending"}, priority=priority)] * outbox.MAX_PENDING_BULK
 
-    # when
-    before = await store.read(lambda tx: reminders.any_due(tx, EVENING))
-    await store.transact(lambda tx: outbox.write_many(tx, mint, T0, [draft] * reminders.BUSY))
+    await store.transact(lambda tx: outbox.write_many(tx, mint, T0, backlog))
 
-    # then
-    assert before
-    assert not await store.read(lambda tx: reminders.any_due(tx, EVENING))
+    assert await store.read(lambda tx: reminders.any_due(tx, EVENING)) is due
 
 
 async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
