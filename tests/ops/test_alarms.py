@@ -219,6 +219,8 @@ FIGURES: dict[tuple[str, ...], Provoke] = {
     ("codemojex_messages_total", "vanished"): _set("outbound.notifier.counts.vanished", 1),
     ("codemojex_reactions_total",): _set("outbound.notifier.counts.reactions", 1),
     ("codemojex_reassured_total",): _set("bot.outage_notifier.told", 1),
+    ("codemojex_send_backoffs_total",): _set("outbound.notifier.throttle.backoffs", 1),
+    ("codemojex_send_rate_limit",): _set("outbound.notifier.throttle.limit", lambda: lambda: 25.0),
     ("codemojex_sweep_mended_total", "game"): _set("sweeper.counts.settled", 1),
     ("codemojex_sweep_mended_total", "notice"): _set("sweeper.counts.noticed", 1),
     ("codemojex_taps_total", "dropped"): _set("bot.answers.dropped", 1),
