@@ -1,158 +1,164 @@
-"""Draw a game's result as a picture. It uses only shapes, so it needs no fonts and looks the same everywhere.
+"""Draw a result as a picture to share.
 
-A disc is a symbol in the right place, a ring one in the wrong place, and a dot one that is not in the code. The text is
-in the caption, where a screen reader can read it. Without Pillow, only the text is sent.
+Each guess is a column that fills towards the top: green for symbols in the right spot, orange for those in the wrong
+spot. Both parts carry a count on the shape of their mark, so the picture can be read without colour vision. It has no
+words except the game's name, so it suits every language; the caption describes it. Drawing needs Pillow.
 """
 
 from __future__ import annotations
 
 import asyncio
-import io
 from collections import OrderedDict
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
 from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from PIL import Image, ImageDraw
+    from codemojex.outbound.canvas import Canvas
 
-_SHARP = 2  # drawn so much larger, then made smaller: soft edges
-_WIDTH = 720
-_MARGIN, _HEAD, _FOOT = 64, 200, 60
-_ROWS, _TALLEST = 620, 92  # all rows, and one of few
-_SKY, _DUSK = (92, 80, 226), (44, 38, 138)
-_INK, _SOFT, _FAINT = (255, 255, 255), (203, 199, 255), (126, 118, 226)
-_GOLD = (255, 209, 102)
+_WIDTH, _HEIGHT, _MARGIN = 1080, 900, 64
+_CHART_TOP, _CHART_BOTTOM, _MOST_COLUMNS = 350, 810, 14
+_WIN_SKY, _LOSS_SKY = ("#4b36c9", "#171046"), ("#3a4266", "#14172b")
+_WHITE, _SOFT, _DARK, _GLASS = "#ffffff", "#c9c5f5", "#1b1640", "#ffffff1c"
+_GREEN, _ORANGE, _GOLD, _FIRE = "#2fd27a", "#ff9f2e", "#ffd75e", "#ff6a3d"
 _MOST_KEPT = 5_000
 
 
 @dataclass(frozen=True, slots=True)
 class ResultCard:
-    """What a picture shows.
+    """The contents of a picture. Notices written by earlier releases have only the first five fields.
 
     Attributes:
-        rows: of each guess, how many symbols were in their place and how many belong elsewhere.
-        places: symbols of the code.
-        limit: guesses there were.
-        cracked: by the last of them.
-        note: a line below the result, in digits and signs: a date.
+        rows: the numbers of exact and misplaced symbols in each guess.
+        places: the length of the code.
+        limit: the number of guesses allowed; None for a group's game.
+        note: digits and signs for the top corner, such as the number of a daily.
+        skipped: the number of guesses before ``rows``.
     """
 
     rows: tuple[tuple[int, int], ...]
     places: int
-    limit: int
+    limit: int | None
     cracked: bool
     note: str = ""
+    skipped: int = 0
+    hints: int = 0
+    streak: int = 0
 
     @classmethod
     def read(cls, data: Mapping[str, Any]) -> ResultCard:
-        """From the data of a notice."""
+        """Read the data of a notice."""
         return cls(**{**data, "rows": tuple((exact, misplaced) for exact, misplaced in data["rows"])})
 
 
 class Uploads:
-    """The pictures that Telegram has already: each is uploaded once, and then named by its id."""
+    """Remembers Telegram's file ids, so that each picture is drawn and uploaded once."""
 
     def __init__(self) -> None:
         self._ids: OrderedDict[ResultCard, str] = OrderedDict()
 
     async def show(self, card: ResultCard) -> bytes | str:
-        """What to send: the id of the picture, or the picture itself."""
+        """Return the picture's file id if it is known, else the picture."""
         known = self._ids.get(card)
         return await asyncio.to_thread(draw, card) if known is None else known
 
     def keep(self, card: ResultCard, file_id: str) -> None:
-        """Telegram has it under this id."""
+        """Remember the file id of an uploaded picture."""
         self._ids[card] = file_id
         while len(self._ids) > _MOST_KEPT:
             self._ids.popitem(last=False)
 
 
 def can_draw() -> bool:
-    """Whether Pillow is installed."""
+    """Return whether Pillow is installed."""
     return find_spec("PIL") is not None
 
 
 def draw(card: ResultCard) -> bytes:
-    """The picture of a result, as PNG."""
-    from PIL import Image, ImageDraw
+    """Return the picture of a result as a PNG file."""
+    from codemojex.outbound.canvas import Canvas
 
-    tall = min(_TALLEST, _ROWS // max(1, len(card.rows)))
-    height = _HEAD + tall * len(card.rows) + _FOOT
-    image = _evening(Image.new("RGB", (1, 2)), height)
-    pen = ImageDraw.Draw(image)
-    _head(pen, card)
-    for number, guess in enumerate(card.rows):
-        best = card.cracked and number == len(card.rows) - 1
-        _row(pen, guess, card.places, (_HEAD + tall * number, tall), best=best)
-    small = image.resize((_WIDTH, height), Image.Resampling.LANCZOS)
-    file = io.BytesIO()
-    small.save(file, "PNG", compress_level=4)
-    return file.getvalue()
+    canvas = Canvas(_WIDTH, _HEIGHT, _WIN_SKY if card.cracked else _LOSS_SKY)
+    _header(canvas, card)
+    _badges(canvas, card)
+    _chart(canvas, card)
+    return canvas.png()
 
 
-def _evening(two: Image.Image, height: int) -> Image.Image:
-    """A sky that darkens downwards."""
-    from PIL import Image
-
-    two.putdata([_SKY, _DUSK])
-    return two.resize((_WIDTH * _SHARP, height * _SHARP), Image.Resampling.BICUBIC)
-
-
-def _head(pen: ImageDraw.ImageDraw, card: ResultCard) -> None:
-    used = str(len(card.rows)) if card.cracked else "X"
-    _write(pen, (_MARGIN, 50), "codemojex", 32, _SOFT)
-    if card.note:
-        _write(pen, (_WIDTH - _MARGIN, 50), card.note, 32, _SOFT, right=True)
-    end = _write(pen, (_MARGIN - 3, 92), used, 84, _GOLD if card.cracked else _INK)
-    _write(pen, (end + 10, 126), f"/ {card.limit}", 46, _SOFT)
-
-
-def _row(
-    pen: ImageDraw.ImageDraw, guess: Sequence[int], places: int, where: tuple[int, int], *, best: bool
-) -> None:
-    """One guess, from the top of its row and as tall as that is."""
-    (exact, misplaced), (top, tall) = guess, where
-    radius = tall * 0.35
-    step = (_WIDTH - 2 * (_MARGIN + radius)) / (places - 1)
-    for place in range(places):
-        x, y = _MARGIN + radius + step * place, top + tall / 2
-        if place < exact:
-            _disc(pen, x, y, radius, _GOLD if best else _INK)
-        elif place < exact + misplaced:
-            _disc(pen, x, y, radius, None, _INK, round(radius / 4))
-        else:
-            _disc(pen, x, y, radius / 4, _FAINT)
+def _header(canvas: Canvas, card: ResultCard) -> None:
+    """Draw the game's name, the hidden code and the score."""
+    canvas.disc(_MARGIN + 19, 84, 19, _GREEN)
+    canvas.diamond(_MARGIN + 64, 84, 22, _ORANGE)
+    end = canvas.text(_MARGIN + 102, 102, "Codemojex", 52, _WHITE)
+    canvas.text(end + 18, 102, card.note, 52, _SOFT)
+    for place in range(card.places):
+        x = _WIDTH - _MARGIN - 54 - 62 * place
+        canvas.box(x, 56, 54, 56, 14, _GLASS)
+        canvas.text(x + 27, 84, "?", 36, _SOFT, "mm")
+    score = str(card.skipped + len(card.rows)) if card.cracked else "X"
+    end = canvas.text(_MARGIN - 4, 296, score, 190, _GOLD if card.cracked else _WHITE)
+    if card.limit is not None:
+        canvas.text(end + 14, 296, f"/{card.limit}", 96, _SOFT)
+        return
+    for x, y, colour in ((end + 140, 206, _SOFT), (end + 76, 212, _WHITE)):  # two players
+        canvas.disc(x, y, 22, colour)
+        canvas.box(x - 38, y + 30, 76, 54, 26, colour)
 
 
-def _disc(
-    pen: ImageDraw.ImageDraw,
-    x: float,
-    y: float,
-    radius: float,
-    fill: tuple[int, int, int] | None,
-    outline: tuple[int, int, int] | None = None,
-    width: int = 0,
-) -> None:
-    box = [(x - radius) * _SHARP, (y - radius) * _SHARP, (x + radius) * _SHARP, (y + radius) * _SHARP]
-    pen.ellipse(box, fill=fill, outline=outline, width=width * _SHARP)
+def _badges(canvas: Canvas, card: ResultCard) -> None:
+    """Draw the streak and the number of hints, from the right edge."""
+    right = _WIDTH - _MARGIN
+    for count, icon in ((card.streak, _flame), (card.hints, _bulb)):
+        if count:
+            width = 122 + 35 * len(str(count))
+            canvas.box(right - width, 200, width, 96, 48, _GLASS)
+            icon(canvas, right - width + 54, 248)
+            canvas.text(right - width + 92, 248, str(count), 60, _WHITE, "lm")
+            right -= width + 16
 
 
-def _write(
-    pen: ImageDraw.ImageDraw,
-    at: tuple[float, float],
-    text: str,
-    size: int,
-    colour: tuple[int, int, int],
-    *,
-    right: bool = False,
-) -> float:
-    """Write a line in Pillow's own font, which has Latin letters, digits and signs; where it ends."""
-    from PIL import ImageFont
+def _flame(canvas: Canvas, x: float, y: float) -> None:
+    canvas.disc(x, y + 9, 23, _FIRE)
+    canvas.polygon(
+        [(x - 23, y + 6), (x - 17, y - 20), (x - 8, y - 11), (x + 4, y - 35), (x + 22, y + 2)], _FIRE
+    )
+    canvas.disc(x, y + 17, 11, _GOLD)
+    canvas.polygon([(x - 10, y + 12), (x + 1, y - 6), (x + 10, y + 12)], _GOLD)
 
-    font = ImageFont.load_default(size * _SHARP)
-    length = pen.textlength(text, font)
-    x = at[0] * _SHARP - (length if right else 0)
-    pen.text((x, at[1] * _SHARP), text, colour, font)
-    return (x + length) / _SHARP
+
+def _bulb(canvas: Canvas, x: float, y: float) -> None:
+    canvas.disc(x, y - 10, 22, _GOLD)
+    canvas.polygon([(x - 18, y + 2), (x + 18, y + 2), (x + 9, y + 19), (x - 9, y + 19)], _GOLD)
+    canvas.box(x - 9, y + 22, 18, 10, 4, _SOFT)
+
+
+def _chart(canvas: Canvas, card: ResultCard) -> None:
+    """Draw a column for each guess, and an empty one for each guess that was left."""
+    columns = max(len(card.rows), min(card.limit or 6, _MOST_COLUMNS))
+    gap, height = 12, _CHART_BOTTOM - _CHART_TOP
+    width = (_WIDTH - 2 * _MARGIN + gap) / columns - gap
+    for column in range(columns):
+        left = _MARGIN + column * (width + gap)
+        canvas.box(left, _CHART_TOP, width, height, 18, _GLASS)
+        if column < len(card.rows):
+            _column(canvas, left, width, card.rows[column], card.places)
+            canvas.text(left + width / 2, _CHART_BOTTOM + 38, str(card.skipped + column + 1), 30, _SOFT, "mm")
+
+
+def _column(canvas: Canvas, left: float, width: float, row: tuple[int, int], places: int) -> None:
+    exact, misplaced = row
+    unit, middle = (_CHART_BOTTOM - _CHART_TOP) / places, left + width / 2
+    green, orange = _CHART_BOTTOM - exact * unit, _CHART_BOTTOM - (exact + misplaced) * unit
+    size = min(width, unit) * 0.36
+    if misplaced:
+        canvas.box(left, orange, width, misplaced * unit - (5 if exact else 0), 18, _ORANGE)
+        canvas.diamond(middle, orange + unit / 2 - 2, size * 1.2, _WHITE)
+        canvas.text(middle, orange + unit / 2 - 2, str(misplaced), size * 1.25, _DARK, "mm")
+    if exact:
+        canvas.box(left, green, width, exact * unit, 18, _GREEN)
+    if exact == places:
+        canvas.star(middle, green + unit / 2 + 4, size * 1.25, _WHITE)
+    elif exact:
+        canvas.disc(middle, green + unit / 2, size, _WHITE)
+        canvas.text(middle, green + unit / 2, str(exact), size * 1.25, _DARK, "mm")

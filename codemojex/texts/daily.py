@@ -1,23 +1,19 @@
-"""Messages about the daily, including the result that a player can share."""
+"""Messages about the daily: its result, the streak and the calendar."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from datetime import date
 from typing import Any
 
-from codemojex.play.daily.puzzles import SharedDaily
 from codemojex.play.daily.streaks import WEEKS, Mark
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html
 
-# By shape: nobody has to tell colours apart.
-_EXACT, _ELSEWHERE, _MISS = "●", "○", "·"
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
 _OTHER = "⬜"  # a day before they played, or one to come; smaller signs would shift the columns
 _FIRST = date(2026, 1, 1)
-_DOT = " · "
 _SATURDAY = 5
 
 
@@ -40,17 +36,9 @@ class DailyTexts(Topic):
         """The daily is played in private; ``link`` leads there."""
         return self._say("daily-in-group", link=link)
 
-    def share(self, shared: SharedDaily) -> Html:
-        """How a day went, without a symbol of it: a row for each guess, whose order says nothing of the places."""
-        used = len(shared.guesses) if shared.cracked else "✗"
-        head = [self._say("share", number=number(shared.day), result=f"{used}/{shared.limit}")]
-        if shared.streak:
-            head.append(self._say("share-streak", shared.streak))
-        return rows(Html(_DOT.join(head)), *shapes(shared.guesses, shared.places))
-
     def daily_next(self, data: Mapping[str, Any]) -> dict[str, Any]:
         """Return the buttons of a ``daily_done`` notice."""
-        share = "/share"
+        share = f"/share {data['day']}" if "day" in data else "/share"
         if data.get("reminded", True):
             remind = self._say("button-reminder"), "/daily remind"
         else:
@@ -127,16 +115,6 @@ def streak(language: Language, days: int, best: int) -> Html:
 def pending(language: Language, moved: int | None) -> list[Html]:
     """Return the line of `/stats` about the rating change of an unsettled daily, if there is one."""
     return [language.say("daily-pending", change=f"{moved:+}".replace("-", "−"))] if moved else []
-
-
-def shapes(guesses: Sequence[Sequence[int]], places: int) -> list[Html]:
-    """A row for each guess."""
-    return [Html(peg_row(exact, elsewhere, places)) for exact, elsewhere in guesses]
-
-
-def peg_row(exact: int, elsewhere: int, places: int) -> str:
-    """A peg for each place, told apart by shape; their order says nothing of the positions."""
-    return _EXACT * exact + _ELSEWHERE * elsewhere + _MISS * (places - exact - elsewhere)
 
 
 def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:

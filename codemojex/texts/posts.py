@@ -41,4 +41,5 @@ class PostTexts(Topic):
 
 def _row(language: Language, entrant: Entrant, limit: int) -> Html:
     name = small(language, entrant.name, entrant.player_id)
-    return Html(f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · ✗/{limit}")
+    result = f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · X/{limit}"
+    return daily.noting_hints(language, result, entrant.hints)

@@ -134,7 +134,7 @@ class Texts(
             game_id: of the game that it is about.
         """
         if kind == "ended":
-            share = self.share_buttons(None if data.get("day") else game_id)
+            share = self.share_buttons(data.get("day") or game_id)
             return endings.steps(self._language, data, share)
         if kind in ("duel", "rematch"):
             return self.rematch_button(kind, data, game_id)

@@ -260,7 +260,7 @@ async def test_a_day_with_all_guesses_used_is_finished_too(game):
     await ada.says("/share")
 
     # then
-    assert "✗" in ada.last
+    assert "X/10" in ada.last
     assert "🔥 1\n" in ada.last
 
 

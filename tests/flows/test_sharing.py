@@ -44,7 +44,7 @@ async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went
 
     # then
     assert not set(challenge) & set(first.keyboard)
-    assert f"{'●' * len(rest)}○○" in challenge
+    assert f"🟢{len(rest)} 🔶2" in challenge
     for same in ("secret", "nonce", "commitment", "level", "mode", "theme", "keyboard"):
         assert getattr(second, same) == getattr(first, same)
     assert "Ada" in bo.chat.texts[0]
@@ -108,19 +108,19 @@ async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(ga
     # when
     await ada.says("/share")
     (send, *_), _ = ada.chat.messages[-1].keyboard
-    await ada.presses("In words")
+    await ada.presses("📝 Words")
     words = ada.last
-    await ada.presses("As a picture")
+    await ada.presses("🖼 Picture")
     await ada.says("/share picture")
 
     # then
     asked = parse_qs(urlsplit(send["url"]).query)
-    assert "●" in asked["text"][0]
+    assert "🟢" in asked["text"][0]
     assert "start=c_" in asked["url"][0]
-    assert "Cracked with 2 guesses of" in words
+    assert "I cracked it in 2 guesses" in words
     first, again = ada.chat.messages[-2:]
     assert first.text == words
-    assert [button["text"] for row in first.keyboard for button in row] == ["Send to a friend"]
+    assert [button["text"] for row in first.keyboard for button in row] == ["📤 Send to a friend"]
     assert again.file_id == first.file_id
     assert game.document(first).startswith(b"\x89PNG")
     uploads = [each for each in game.telegram.requests if each.method == "sendPhoto"]

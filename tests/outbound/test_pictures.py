@@ -47,22 +47,26 @@ async def test_without_pillow_the_words_are_sent_alone(desk: Desk, monkeypatch: 
     assert desk.sent_to(ada.id) == ["Cracked"]
 
 
-@pytest.mark.parametrize("rows", [1, 6, 12])
-@pytest.mark.parametrize("places", [4, 6])
-def test_a_card_of_any_game_fits_a_phone(rows: int, places: int) -> None:
-    image = pytest.importorskip("PIL.Image")
-    card = ResultCard(((1, 2),) * rows, places, 12, cracked=False)
-    width, height = image.open(io.BytesIO(draw(card))).size
-    assert width == 720
-    assert 300 < height < 900
+def _area(card: ResultCard, colour: tuple[int, int, int]) -> int:
+    """Return the number of pixels of a colour below the header."""
+    image = pytest.importorskip("PIL.Image").open(io.BytesIO(draw(card)))
+    chart = image.crop((0, 340, *image.size))
+    return sum(count for count, each in chart.getcolors(chart.width * chart.height) if each == colour)
 
 
-def test_what_is_right_is_seen_without_colours() -> None:
-    """A full disc, a ring and a dot differ in how much they cover."""
-    image = pytest.importorskip("PIL.Image")
-    card = ResultCard(((1, 1),), 3, 8, cracked=False)
-    grey = image.open(io.BytesIO(draw(card))).convert("L")
-    boxes = [(x, 200, x + 70, 292) for x in (62, 325, 588)]
-    light = [sum(value > 200 for value in grey.crop(box).tobytes()) for box in boxes]
-    full, ring, dot = light
-    assert full > 2 * ring > 4 * dot
+def test_the_green_and_orange_areas_follow_the_marks() -> None:
+    green, orange = (0x2F, 0xD2, 0x7A), (0xFF, 0x9F, 0x2E)
+    close, far = (ResultCard((row,), 6, 12, cracked=False) for row in ((4, 1), (0, 4)))
+    assert _area(close, green) > 3 * _area(close, orange) > 0
+    assert _area(far, orange) > _area(far, green) == 0
+
+
+@pytest.mark.parametrize(
+    "card",
+    [
+        ResultCard((), 4, 10, cracked=False),
+        ResultCard(((1, 2),) * 14, 6, None, cracked=True, note="#1000", skipped=986, hints=2, streak=1000),
+    ],
+)
+def test_an_empty_or_a_full_card_is_drawn_at_the_same_size(card: ResultCard) -> None:
+    assert pytest.importorskip("PIL.Image").open(io.BytesIO(draw(card))).size == (1080, 900)

@@ -11,6 +11,7 @@ from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import Room, RoomKind
+from codemojex.play.views.scorecards import of_daily
 from codemojex.texts import Texts, texts_in
 from tests.texts import makers
 from tests.texts.test_sentences import seen
@@ -86,15 +87,15 @@ def test_the_end_of_a_day_names_it_and_who_cracked_it_first() -> None:
     )
 
 
-def test_a_shared_day_shows_pegs_and_no_symbol() -> None:
+def test_a_shared_day_shows_counts_and_no_symbol() -> None:
     # given
-    cracked = SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 7)
-    missed = SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7)
+    cracked = of_daily(SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 7))
+    missed = of_daily(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
 
     # then
-    assert seen(TEXTS.share(cracked)) == "Codemojex #333 · 2/8 · 🔥 3\n●○○···\n●●●●●●"
-    assert seen(RUSSIAN.share(cracked)).startswith("Codemojex № 333 · 2/8 · 🔥 3\n")
-    assert seen(TEXTS.share(missed)) == "\n".join(["Codemojex #333 · ✗/8", *["○" * 5] * 8])
+    assert TEXTS.shared(cracked).startswith("Codemojex #333 · 2/8 · 🔥 3\n🟢1 🔶2\n🟢🟢🟢🟢🟢🟢\n\n")
+    assert RUSSIAN.shared(cracked).startswith("Codemojex № 333 · 2/8 · 🔥 3\n")
+    assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🟢0 🔶5"] * 8]
 
 
 def test_who_finishes_a_day_hears_of_their_streak() -> None:

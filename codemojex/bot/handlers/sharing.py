@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import re
-from enum import StrEnum
-from typing import Any
+from functools import partial
 
 from codemojex.bot.commands import command
 from codemojex.bot.deep_links import bot_link, challenge_link, daily_link
@@ -13,34 +12,26 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import sharing
 from codemojex.play.actions.sharing import Shared
-from codemojex.play.actions.types import FinishedGame, Offers, SharedDaily
-from codemojex.texts import Texts
-from codemojex.texts.markup import Html
+from codemojex.play.actions.types import Offers
+from codemojex.texts.language import rows
+from codemojex.texts.sharing import ShareFormat
 
-_MAX_PICTURE_ROWS = 12
-_GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
-
-
-class ShareFormat(StrEnum):
-    """How a result is shown."""
-
-    MARKS = "marks"
-    WORDS = "words"
-    PICTURE = "picture"
+_GAME = re.compile(r"(?P<id>[1-9][0-9]{0,17})|[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
 @command("share", order=150, players_only=True)
 def share(turn: Turn) -> None:
-    """Show a result with a button that sends it to a friend. The arguments are a format and a game id."""
-    look, game_id = None, None
+    """Show a result with a button that sends it to a friend. The arguments are a format, and a game id or a date."""
+    look: ShareFormat | None = None
+    game: int | str | None = None
     for typed, word in zip(turn.args, turn.words, strict=True):
         if word in set(ShareFormat):
             look = ShareFormat(word)
-        elif _GAME_ID.fullmatch(word):
-            game_id = int(word)
+        elif found := _GAME.fullmatch(word):
+            game = int(word) if found["id"] else word
         else:
-            raise UnknownArgument("/share", typed)
-    shared = sharing.share(turn.ctx, game_id)
+            raise UnknownArgument("/share", typed, tuple(ShareFormat))
+    shared = sharing.share(turn.ctx, game)
     if shared is None:
         turn.reply(turn.texts.share_not_yet())
     else:
@@ -52,22 +43,18 @@ def inline_query(turn: Turn) -> None:
     query, texts = turn.update.inline_query, turn.texts
     if query is None:
         return
-    offers = [
-        texts.offer_daily(each.result, _link(turn, each))
-        if isinstance(each.result, SharedDaily)
-        else texts.offer_game(each.result, _link(turn, each))
-        for each in sharing.shareable(turn.ctx)
-    ]
+    offers = [texts.offer_result(each.card, _link(turn, each)) for each in sharing.shareable(turn.ctx)]
     turn.answer(Offers(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
 
 
 def _show(turn: Turn, shared: Shared, asked: ShareFormat | None) -> None:
-    result, link, look = shared.result, _link(turn, shared), asked or ShareFormat.MARKS
-    summary = turn.texts.shared(result, words=look is not ShareFormat.MARKS)
-    game_id = None if isinstance(result, SharedDaily) else result.game.id
-    text, markup = Html(f"{summary}\n{link}"), turn.texts.share_menu(summary, link, game_id, look)
+    texts, card, link, look = turn.texts, shared.card, _link(turn, shared), asked or ShareFormat.MARKS
+    summary = partial(texts.shared, card, challenge=shared.challenge_code is not None)
+    text = rows(summary(words=look is not ShareFormat.MARKS), link)
+    # A link can send only text, so the button under a picture sends the marks.
+    markup = texts.share_menu(card, summary(words=look is ShareFormat.WORDS), link, look)
     if look is ShareFormat.PICTURE:
-        turn.send("picture", {"text": text, "card": _picture(turn.texts, result), "markup": markup})
+        turn.send("picture", {"text": text, "card": texts.picture(card), "markup": markup})
     elif asked is None:  # a button without a format is under a message that must stay
         turn.reply(text, markup)
     else:
@@ -75,23 +62,9 @@ def _show(turn: Turn, shared: Shared, asked: ShareFormat | None) -> None:
 
 
 def _link(turn: Turn, shared: Shared) -> str:
-    if isinstance(shared.result, SharedDaily):
-        return daily_link(turn.bot)
-    return (
-        bot_link(turn.bot)
-        if shared.challenge_code is None
-        else challenge_link(turn.bot, shared.challenge_code)
-    )
-
-
-def _picture(texts: Texts, result: SharedDaily | FinishedGame) -> dict[str, Any]:
-    """Return the data that `outbound.pictures` draws."""
-    if isinstance(result, SharedDaily):
-        places, limit, note = result.places, result.limit, texts.short_day(result.day)
-    else:
-        places, limit, note = result.game.places, result.game.guess_limit, ""
-    rows = result.guesses[-_MAX_PICTURE_ROWS:]
-    return {"rows": rows, "places": places, "limit": limit, "cracked": result.cracked, "note": note}
+    if shared.challenge_code is not None:
+        return challenge_link(turn.bot, shared.challenge_code)
+    return daily_link(turn.bot) if shared.card.day else bot_link(turn.bot)
 
 
 def handlers() -> list[Handler]:

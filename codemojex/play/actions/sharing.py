@@ -10,10 +10,12 @@ from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.daily import daily
-from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.people import players
-from codemojex.play.rooms import challenges
+from codemojex.play.people.players import Player
+from codemojex.play.rooms import challenges, games
 from codemojex.play.rooms.challenges import FinishedGame
+from codemojex.play.views import scorecards
+from codemojex.play.views.scorecards import Scorecard
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,33 +26,29 @@ class Shared:
         challenge_code: lets a friend play the same secret. Only solo games have one.
     """
 
-    result: SharedDaily | FinishedGame
+    card: Scorecard
     challenge_code: str | None = None
 
 
 @action()
-def share(ctx: Context, game_id: int | None = None) -> Shared | None:
+def share(ctx: Context, game: int | str | None = None) -> Shared | None:
     """Return the player's result in a game. The default is today's daily, else yesterday's, else the last game.
+
+    Args:
+        game: a game id, or the day of a daily as YYYY-MM-DD. In a group, any member may share the group's game.
 
     Returns:
         None if no game was named and the player has finished none.
 
     Raises:
-        NothingToShare: the player has not finished ``game_id``.
+        NothingToShare: the player has not finished ``game``.
     """
-    player_id = ctx.actor.id
-    if game_id is None:
-        for day in (ctx.today, day_before(ctx.today)):
-            if (puzzle := daily.shared(ctx.tx, player_id, day)) is not None:
-                return Shared(puzzle)
-    finished = challenges.finished(ctx.tx, player_id, game_id)
-    if finished is None:
-        if game_id is not None:
-            raise NothingToShare
-        return None
-    if not finished.alone:
-        return Shared(finished)
-    return Shared(finished, challenges.code_of(ctx.tx, ctx.player(), finished.game, ctx.now, ctx.rules.dice))
+    if game is None:
+        return _daily(ctx, ctx.today) or _daily(ctx, day_before(ctx.today)) or _game(ctx, None)
+    found = _daily(ctx, game) if isinstance(game, str) else _game(ctx, game) or _watched(ctx, game)
+    if found is None:
+        raise NothingToShare
+    return found
 
 
 @action(cost=(Act.TAP,))
@@ -59,12 +57,32 @@ def shareable(ctx: Context) -> list[Shared]:
     player = players.known_player(ctx.tx, ctx.actor.id)
     if player is None:
         return []
-    found = []
     finished = challenges.finished(ctx.tx, player.id)
-    if finished is not None and finished.alone:
-        found.append(
-            Shared(finished, challenges.code_of(ctx.tx, player, finished.game, ctx.now, ctx.rules.dice))
-        )
-    if (puzzle := daily.shared(ctx.tx, player.id, ctx.today)) is not None:
-        found.append(Shared(puzzle))
-    return found
+    solo = _shared(ctx, player, finished) if finished is not None and finished.alone else None
+    return [each for each in (solo, _daily(ctx, ctx.today)) if each is not None]
+
+
+def _daily(ctx: Context, day: str) -> Shared | None:
+    puzzle = daily.shared(ctx.tx, ctx.actor.id, day)
+    return None if puzzle is None else Shared(scorecards.of_daily(puzzle))
+
+
+def _game(ctx: Context, game_id: int | None) -> Shared | None:
+    finished = challenges.finished(ctx.tx, ctx.actor.id, game_id)
+    return None if finished is None else _shared(ctx, ctx.player(), finished)
+
+
+def _shared(ctx: Context, player: Player, finished: FinishedGame) -> Shared:
+    card = scorecards.of_game(ctx.tx, finished, player.id)
+    if not finished.alone:
+        return Shared(card)
+    return Shared(card, challenges.code_of(ctx.tx, player, finished.game, ctx.now, ctx.rules.dice))
+
+
+def _watched(ctx: Context, game_id: int) -> Shared | None:
+    """Return a closed game of the actor's group in which they made no guess."""
+    game = None if ctx.actor.private or not games.is_valid_id(game_id) else games.game(ctx.tx, game_id)
+    if game is None or game.open or game.room_id != ctx.room().id:
+        return None
+    card = scorecards.of_group(ctx.tx, game, ctx.actor.id)
+    return Shared(card) if card.used else None

@@ -6,11 +6,9 @@ Front ends import them from here, because the modules that define them also writ
 from codemojex.play.admission.drafts import Key as DraftKey
 from codemojex.play.admission.drafts import Remove
 from codemojex.play.context.rate_limits import Act
-from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.outbox.buttons import Action as Key
 from codemojex.play.outbox.buttons import Offers, Removal, Tap, read_tap
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.rooms.challenges import FinishedGame
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT, GameOptions
 from codemojex.play.rooms.games import words as option_words
@@ -25,7 +23,6 @@ __all__ = [
     "PERSONAL",
     "Act",
     "DraftKey",
-    "FinishedGame",
     "GameOptions",
     "Key",
     "Offers",
@@ -34,7 +31,6 @@ __all__ = [
     "Remove",
     "RequestKind",
     "Setting",
-    "SharedDaily",
     "Tap",
     "Wishes",
     "option_words",

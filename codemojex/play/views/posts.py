@@ -17,6 +17,7 @@ from codemojex.store.schema import (
     days,
     entrants,
     games,
+    hints,
     players,
     rooms,
 )
@@ -34,6 +35,7 @@ class Entrant:
     player_id: int
     name: str
     guesses: int | None
+    hints: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,8 +66,8 @@ class PostView:
 def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
     """What the post ``card`` of the puzzle ``game`` shows."""
     found = [
-        Entrant(row.id, full_name(row.first_name, row.last_name), row.guesses)
-        for row in tx.execute(_ENTRANTS, {"card": card.id, "day": day})
+        Entrant(row.id, full_name(row.first_name, row.last_name), row.guesses, row.hints)
+        for row in tx.execute(_ENTRANTS, {"card": card.id, "game": game.id, "day": day})
     ]
     before = {"chat": card.chat_id, "thread": card.thread_id, "day": day_before(day)}
     row = tx.execute(_BEFORE, before).one_or_none() if game.open else None
@@ -78,8 +80,10 @@ def _place(entrant: Entrant) -> tuple[bool, bool]:
     return entrant.guesses is None, entrant.guesses == 0
 
 
+_hints = select(func.count()).where(hints.c.game_id == bindparam("game"), hints.c.player_id == players.c.id)
 _ENTRANTS = (
     select(players.c.id, players.c.first_name, players.c.last_name, days.c.guesses)
+    .add_columns(_hints.scalar_subquery().label("hints"))
     .join(entrants, entrants.c.player_id == players.c.id)
     .outerjoin(days, and_(days.c.player_id == players.c.id, days.c.day == bindparam("day")))
     .where(entrants.c.card_id == bindparam("card"))

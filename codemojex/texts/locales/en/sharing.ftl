@@ -1,31 +1,46 @@
-### What friends are shown, and the same code for two.
+### Results to share with friends. They never show a symbol of the code.
 
 share-button = 💌 Share
-share-send = Send to a friend
-share-picture = As a picture
-share-words = In words
-share-game = Codemojex, { $places } of { $keys } emojis: { $result }
-share-cracked =
-    { $n ->
-        [1] Cracked with the first guess!
-       *[other] Cracked with { $n } guesses of { $limit }.
-    }
-share-missed = Not cracked with { $limit } guesses.
-share-challenge = ⚔️ Same code, can you do better?
-share-play = Crack a code of emojis:
-share-daily = 📅 Today's puzzle, the same for everybody:
-offer-game = Challenge: the code I played last
-offer-daily = My puzzle of the day
-offer-puzzle = Today's puzzle
-offer-puzzle-what = The same code for everybody
-offer-accept = Play the same code
-offer-play = Play
-refused-nothing-to-share = That game isn't yours to share. /share alone shows your last one.
-share = Codemojex #{ $number } · { $result }
-share-streak = 🔥 { $n }
+share-send = 📤 Send to a friend
+share-marks = 🟢 Emojis
+share-picture = 🖼 Picture
+share-words = 📝 Words
+share-not-yet = Nothing to share yet. Try today's puzzle: /daily
+refused-nothing-to-share = I can only share games you've finished. Send /share for your latest result.
+
+## The first line of a result: Codemojex #335 · 4/10 (1 hint) · 🔥 3
+
+share-daily-title = Codemojex #{ $number }
+share-group = group game
 share-hints =
     { $n ->
         [1] (1 hint)
        *[other] ({ $n } hints)
     }
-share-not-yet = Nothing to share yet. Try today's puzzle: /daily
+
+## The result in words.
+
+share-cracked =
+    { $n ->
+        [1] I cracked it on the first guess!
+       *[other] I cracked it in { $n } guesses!
+    }
+share-missed = This one beat me!
+share-group-first = I cracked it on our group's guess #{ $n }!
+share-group-cracked = Our group cracked it on guess #{ $n }!
+share-group-missed = This one beat our whole group!
+
+## The line above the link.
+
+share-challenge = ⚔️ Try the same code. Can you beat me?
+share-play = Can you crack an emoji code?
+share-daily = 📅 Can you crack today's emoji code?
+
+## Inline mode.
+
+offer-game = Challenge a friend with your last code
+offer-daily = Share your daily result
+offer-puzzle = Invite a friend to the daily puzzle
+offer-puzzle-what = A new code every day, the same for everyone
+offer-accept = Accept challenge
+offer-play = Play

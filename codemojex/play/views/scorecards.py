@@ -1,0 +1,104 @@
+"""Read a finished game as a scorecard: the marks of each guess, without any symbols."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from sqlalchemy import Connection, bindparam, select
+
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.play.daily.puzzles import SharedDaily
+from codemojex.play.results.periods import SHARED
+from codemojex.play.rooms.challenges import FinishedGame
+from codemojex.play.rooms.games import GameView
+from codemojex.store.schema import guesses, rooms
+
+MOST_ROWS = 14
+"""A longer game shows only its last guesses."""
+
+
+@dataclass(frozen=True, slots=True)
+class Scorecard:
+    """A result that is safe to show to players who do not know the code.
+
+    Attributes:
+        rows: the numbers of exact and misplaced symbols in the last `MOST_ROWS` guesses.
+        used: the number of guesses.
+        limit: the number allowed; None for a group's game, whose rows are the guesses of all its players.
+        places: the length of the code.
+        day, streak: set for a daily.
+        game_id, level, mode: set for any other game.
+        first: the player made their group's winning guess.
+    """
+
+    rows: tuple[tuple[int, int], ...]
+    used: int
+    limit: int | None
+    places: int
+    cracked: bool
+    hints: int = 0
+    day: str | None = None
+    streak: int = 0
+    game_id: int | None = None
+    level: Level | None = None
+    mode: Mode = Mode.PEGS
+    first: bool = False
+
+
+def of_daily(daily: SharedDaily) -> Scorecard:
+    """Return the scorecard of a player's daily."""
+    return Scorecard(
+        rows=daily.guesses[-MOST_ROWS:],
+        used=len(daily.guesses),
+        limit=daily.limit,
+        places=daily.places,
+        cracked=daily.cracked,
+        hints=daily.hints,
+        day=daily.day,
+        streak=daily.streak,
+    )
+
+
+def of_game(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard:
+    """Return the scorecard of a player's game, or that of their group if they played in one."""
+    game = finished.game
+    if tx.execute(_ROOM_KIND, {"room": game.room_id}).scalar_one() in SHARED:
+        return of_group(tx, game, player_id, finished.hints)
+    return Scorecard(
+        rows=finished.guesses[-MOST_ROWS:],
+        used=len(finished.guesses),
+        limit=game.guess_limit,
+        places=game.places,
+        cracked=finished.cracked,
+        hints=finished.hints,
+        game_id=game.id,
+        level=game.level,
+        mode=game.mode,
+    )
+
+
+def of_group(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> Scorecard:
+    """Return the scorecard of a group's closed game, as one member shares it."""
+    latest = tx.execute(_LATEST, {"game": game.id}).all()
+    return Scorecard(
+        rows=tuple((row.exact, row.misplaced) for row in reversed(latest)),
+        used=latest[0].ordinal if latest else 0,
+        limit=None,
+        places=game.places,
+        cracked=game.winner_id is not None,
+        hints=hints,
+        game_id=game.id,
+        level=game.level,
+        mode=game.mode,
+        first=game.winner_id == player_id,
+    )
+
+
+_ROOM_KIND = select(rooms.c.kind).where(rooms.c.id == bindparam("room"))
+_LATEST = (
+    select(guesses.c.ordinal, guesses.c.exact, guesses.c.misplaced)
+    .where(guesses.c.game_id == bindparam("game"), guesses.c.late.is_(False))
+    .order_by(guesses.c.ordinal.desc())
+    .limit(MOST_ROWS)
+)

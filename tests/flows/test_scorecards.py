@@ -1,0 +1,88 @@
+"""A shared result is truthful about hints, group games and long games, and its links encode spaces as %20."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+from urllib.parse import unquote
+
+import pytest
+
+from codemojex.game.keyboards import Level
+from codemojex.outbound.pictures import ResultCard
+from codemojex.play.views.scorecards import Scorecard
+from codemojex.texts import texts_in
+from tests.flows.test_daily import begins, misses
+
+pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
+
+
+async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
+    # given
+    ada = await begins(game, "Ada")
+    secret = game.games[0].secret
+    await ada.says("/hint")
+    await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
+    share = ada.chat.messages[-1].keyboard[0][0]["callback_data"]
+    await game.pass_time(days=1)
+    await ada.says("/daily")
+    await ada.guesses(game.games[-1].secret)
+
+    # when
+    await ada.says(share)
+    url = ada.chat.messages[-1].keyboard[0][0]["url"]
+
+    # then
+    result = "Codemojex #335 · 2/10 (1 hint) · 🔥 1\n🟢3 🔶2\n🟢🟢🟢🟢🟢\n"
+    assert ada.last.startswith(result)
+    assert result in unquote(url)
+    assert "+" not in url
+
+
+async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
+    # given
+    group = await game.group("Fruit", "Ada", "Bo", "Cy")
+    await group.ada.says("/new normal")
+    played = game.games[0]
+    for guess in [each for each in misses(played, 15) if each != played.secret][:14]:
+        await group.ada.says(f"/guess {guess}")
+    await group.bo.says(f"/guess {played.secret}")
+
+    # when
+    shared = []
+    for member in (group.bo, group.ada, group.cy):
+        await member.says(f"/share {played.id}")
+        shared.append(group.last.splitlines())
+
+    # then
+    winner, helper, onlooker = shared
+    assert "#15" in winner[1]
+    assert "#15" in helper[1]
+    assert winner[1] != helper[1]
+    assert winner[2:] == helper[2:]
+    assert onlooker == helper
+
+
+async def test_a_game_cannot_be_shared_before_it_ends_or_from_another_chat(game):
+    # given
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new normal")
+    played = game.games[0]
+    await group.ada.says(f"/guess {misses(played, 2)[1]}")
+
+    # when
+    await group.bo.says(f"/share {played.id}")
+    early = group.last
+    await group.ada.says(f"/guess {played.secret}")
+    await group.bo.alone.says(f"/share {played.id}", "/share 2026-13-45")
+
+    # then
+    assert "Codemojex" not in early
+    assert group.bo.alone.chat.texts[-2:] == [early] * 2
+
+
+def test_a_long_game_is_shared_with_its_full_number_of_guesses():
+    card = Scorecard(((1, 2),) * 13 + ((4, 0),), 21, 30, 4, cracked=True, game_id=7, level=Level.FIRST)
+    texts = texts_in("en")
+    picture = ResultCard.read(texts.picture(card))
+    assert "21/30\n…\n🟢1 🔶2\n" in texts.shared(card)
+    assert picture.skipped + len(picture.rows) == 21
