@@ -119,9 +119,13 @@ def symbols(
 
 
 def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
-    """The one symbol that ``text`` names; ``text`` itself where it does not name one."""
+    """Return the one symbol that ``text`` names, allowing for typos; otherwise ``text`` itself."""
     said = read(text, keyboard, (1,), vocabulary)
-    return said.symbols[0] if len(said.symbols) == 1 and not said.strange else text
+    if len(said.symbols) == 1 and not said.strange:
+        return said.symbols[0]
+    lenient = _Reader(keyboard, (1,), vocabulary, joined=False, typos=True)
+    lenient.read(_tokens(text[:MAX_CODE_POINTS]))
+    return lenient.symbols[0] if len(lenient.symbols) == 1 and not lenient.strange else text
 
 
 def by_order(token: str, keyboard: Sequence[str]) -> str | None:

@@ -21,6 +21,8 @@ from codemojex.texts.buttons import MOST_BYTES, menu
 from codemojex.texts.language import Topic, language, languages
 from codemojex.texts.markup import Html, as_html, plain
 
+_SYNONYM_SIMILARITY = 0.8  # among so many synonyms, a loose match is often a coincidence
+
 Suggestion = tuple[Html, dict[str, Any]]
 """A question, and the ``reply_markup`` with the button that accepts it."""
 
@@ -30,7 +32,7 @@ class SuggestionTexts(Topic):
 
     def suggest_command(self, text: str, commands: Sequence[str]) -> Suggestion | None:
         """Suggest one of ``commands`` for a mistyped command, or for a message that only names one."""
-        known = _command_words(tuple(commands))
+        known, names = _command_words(tuple(commands)), {name: name for name in commands}
         if not text.startswith("/"):
             name = known.get(" ".join(plainly(text[:MOST_BYTES]).strip(" .!?").split()))
             return None if name is None else self._suggest([f"/{name}"])
@@ -38,7 +40,7 @@ class SuggestionTexts(Topic):
         word = plainly(word.partition("@")[0])
         if arguments and (name := known.get(f"{word} {plainly(arguments[0])}")):  # "/give up"
             arguments = arguments[1:]
-        elif (name := closest(word, known)) is None:
+        elif (name := closest(word, known, _SYNONYM_SIMILARITY) or closest(word, names)) is None:
             return None
         return self._suggest([f"/{name}", *arguments]) or self._suggest([f"/{name}"])
 
@@ -48,14 +50,16 @@ class SuggestionTexts(Topic):
             case NotAName(suggestion=symbols) if symbols:
                 return self._suggest(["/guess", "".join(symbols)], label="".join(symbols))
             case BadOption(option=wrong):
-                right = options.closest_name(wrong)
+                fixes = {wrong.lower(): options.closest_name(wrong)}
             case UnknownArgument(argument=wrong, known=known) | NotASetting(word=wrong, known=known):
-                right = closest(wrong.lower(), {word: word for word in known})
+                # Either side may be a phrase, such as "remind 20:00". Numbers are never corrected.
+                words = {word: word for phrase in known for word in phrase.split() if word.isalpha()}
+                fixes = {word: closest(word, words) for word in wrong.lower().split()}
             case _:
                 return None
-        command, *arguments = text.split() or [""]
-        fixed = [right if right and word.lower() == wrong.lower() else word for word in arguments]
-        return None if fixed == arguments else self._suggest([command.partition("@")[0].lower(), *fixed])
+        command, *arguments = text.lower().split() or [""]
+        fixed = [fixes.get(word) or word for word in arguments]
+        return None if fixed == arguments else self._suggest([command.partition("@")[0], *fixed])
 
     def _suggest(self, words: Sequence[str], label: str | None = None) -> Suggestion | None:
         """Offer the command made of ``words``; None if it does not fit on a button."""

@@ -52,6 +52,7 @@ async def test_board_shows_the_game_that_is_on_or_the_last_one(desk):
         ("/pin 3", "one emoji"),
         ("/pin 3 🍌🍎", "one emoji"),
         ("/pin 3 🐶", "doesn't use 🐶"),
+        ("/pin 3 sofa", "doesn't use sofa"),
         ("/unpin 9", "9"),
     ],
 )

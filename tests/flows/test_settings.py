@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from codemojex.local.telegram import Event, EventKind
+from codemojex.play.rooms.preferences import SHARED
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"
@@ -71,6 +72,28 @@ async def test_in_a_group_admins_choose_and_nobody_else(game):
     assert "admins" in refused
     assert group.played.mode == "blind"
     assert "Разгадай код" in await group.board()
+
+
+async def test_a_group_sees_four_settings_and_reaches_the_others_through_more(game):
+    group = await game.group("Fruit", admins=["Ada"])
+
+    def commands() -> list[str]:
+        keyboard = group.messages[-1].keyboard
+        return [
+            button["callback_data"].removeprefix("/settings").strip() for row in keyboard for button in row
+        ]
+
+    await group.ada.says("/settings")
+    first = commands()
+    await group.ada.presses("/settings more")
+    more = commands()
+    await group.ada.presses("/settings quiet")
+    await group.ada.presses("/settings quiet on")
+
+    assert first == ["level", "clock", "daily", "language", "more"]
+    assert {*first, *more} == {*SHARED, "more", ""}
+    assert commands() == more
+    assert "Quiet mode: on" in group.buttons
 
 
 async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game):

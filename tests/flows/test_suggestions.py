@@ -38,3 +38,21 @@ async def test_a_word_that_names_a_command_is_offered_as_that_command(game):
     await ada.says("помощь")
 
     assert offered(ada) == ["/help"]
+
+
+async def test_the_suggested_coach_helps_with_the_open_game(game):
+    ada = await game.person("Ada")
+    await ada.says("/new", "tip")
+
+    await ada.presses("/coach")
+
+    assert offered(ada) == ["/coach yes", "/coach no"]
+
+
+async def test_help_and_rules_forgive_typos(game):
+    ada = await game.person("Ada")
+
+    await ada.says("/help levels", "/help levles", "/rules animals", "/rules жывотные")
+
+    levels, mistyped_levels, animals, mistyped_animals = ada.chat.texts
+    assert (mistyped_levels, mistyped_animals) == (levels, animals)

@@ -179,7 +179,15 @@ def test_a_beginning_that_fits_two_names_is_none() -> None:
 
 @pytest.mark.parametrize(
     ("text", "named"),
-    [("banana", "🍌"), ("банан", "🍌"), ("b", "🍌"), ("2", "🍌"), ("🍌", "🍌"), ("hello", "hello")],
+    [
+        ("banana", "🍌"),
+        ("банан", "🍌"),
+        ("bananna", "🍌"),
+        ("b", "🍌"),
+        ("2", "🍌"),
+        ("🍌", "🍌"),
+        ("hello", "hello"),
+    ],
 )
 def test_one_symbol_is_named_the_same_way(text: str, named: str) -> None:
     assert symbol(text, FRUIT, WORDS) == named

@@ -170,7 +170,7 @@ def test_who_comes_back_is_told_how_the_game_stands(short_folder):
 def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
     # given
     bad = {
-        "/dance": "I don't know /dance.",
+        "/dance": "I don't know the command /dance.",
         f"{SECRET}🍉": "you sent 7.",
         "🍎🍎🍇🍓🍒🍍": "🍎 is in spots",
         "🐶🍌🍇🍓🍒🍍": "This game doesn't use 🐶 (spot 1).",

@@ -21,7 +21,8 @@ def ask_coach(turn: Turn) -> None:
             return
         case [number] if number.isascii() and number.isdigit() and len(number) < 19:
             result = coach.review(turn.ctx, int(number))
-        case [] if turn.pressed is not None:  # the button under a finished game, even if another has started
+        case [] if turn.pressed is not None and turn.pressed_message is None:
+            # The button under a finished game, even if another has started.
             result = coach.review(turn.ctx)
         case [] | ["yes"]:
             result = coach.ask(turn.ctx, agreed=bool(turn.args), replaces=turn.pressed_message)

@@ -11,10 +11,14 @@ from codemojex.bot.filters import ANYONE
 from codemojex.bot.handlers import challenges, daily, friend_rooms
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
+from codemojex.game.spelling import closest
 from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
 from codemojex.play.actions.types import Act
 from codemojex.texts.greetings import HelpTab
+from codemojex.texts.options import closest_name, option
+
+_HELP_PAGES = {tab.value: tab for tab in HelpTab} | {"modes": HelpTab.SCORE, "friends": HelpTab.GROUPS}
 
 
 def _greet_group(turn: Turn) -> None:
@@ -55,15 +59,16 @@ def follow_link(turn: Turn, payload: str) -> None:
 def help_(turn: Turn) -> None:
     """Show a page of the help, by default how to play."""
     word = turn.words[0] if turn.args else ""
-    tab = HelpTab(word) if word in set(HelpTab) else HelpTab.START
+    tab = closest(word, _HELP_PAGES) or HelpTab.START
     turn.show(turn.texts.help(tab, turn.menu), turn.texts.help_buttons(tab, private=turn.private))
 
 
 @command("rules", order=170, senders=ANYONE)
 def rules(turn: Turn) -> None:
     """Show the rules, with the names of the symbols in the given theme or the current game."""
-    if turn.args and turn.words[0] in THEMES:
-        text = turn.texts.rules(theme=turn.words[0])
+    named = option(closest_name(turn.args[0]) or turn.args[0]) if turn.args else None
+    if named is not None and named[1] in THEMES:
+        text = turn.texts.rules(theme=named[1])
     else:
         game = games.current(turn.ctx)
         text = turn.texts.rules(None if game is None else game.keyboard)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from codemojex.game import words
 from codemojex.game.pins import Slots
-from codemojex.game.refusals import BadPosition
+from codemojex.game.refusals import BadPosition, NotOnKeyboard
 from codemojex.game.words import Vocabulary
 from codemojex.play.actions.action import action
 from codemojex.play.admission import drafts
@@ -29,6 +29,8 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
     """
     game = ctx.playing()
     place, emoji = _place(position, game), words.symbol(symbol, game.keyboard.chars, vocabulary)
+    if emoji.isalpha():  # an unknown name, rather than several symbols
+        raise NotOnKeyboard(emoji)
     slots = drafts.pin(ctx.tx, game, ctx.player(), place, emoji, ctx.now)
     ctx.redraw(game)
     return slots

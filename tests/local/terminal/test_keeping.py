@@ -42,7 +42,7 @@ async def test_a_file_is_kept_and_its_place_is_said(echo: EchoBot, you: Person, 
 async def test_a_file_that_cannot_be_kept_is_said_so(echo: EchoBot, you: Person, tmp_path: Path) -> None:
     taken = tmp_path / "taken"
     taken.write_text("")
-    assert "(That file cannot be saved: File exists.)" in await converse(echo, you, taken)
+    assert "(Couldn't save the file: File exists.)" in await converse(echo, you, taken)
 
 
 async def test_without_a_folder_nothing_is_kept(echo: EchoBot, you: Person) -> None:

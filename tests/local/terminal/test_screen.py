@@ -118,7 +118,7 @@ def _plain_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 async def test_it_opens_with_what_this_is_and_what_to_do_first(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         assert "Crack the secret emoji code" in terminal.text
-        assert "/new starts a game" in terminal.text
+        assert "Type /new to start" in terminal.text
         assert "like abcdef" in terminal.text
         assert "a🍎 b🍌 c🍇 d🍓 e🍒 f🍍 g🥝 h🍋" in terminal.text
 
@@ -274,7 +274,7 @@ async def test_a_link_to_the_bot_is_opened_when_it_is_pasted(echo: EchoBot, you:
     link = "https://t.me/codemojex_bot?start=r_B7G6ZU"
     async with seated(echo, you) as (terminal, _):
         terminal.press(f"say {link}\r")
-        await terminal.shows("· Nobody else can open that link")
+        await terminal.shows("· This terminal is single-player")
         terminal.press(f"{link}\r/join {link}\r")
         await terminal.shows(lambda text: text.count("● you said /start r_B7G6ZU") == 2)
         assert echo.heard[1:] == ["/start r_B7G6ZU"] * 2
@@ -283,7 +283,7 @@ async def test_a_link_to_the_bot_is_opened_when_it_is_pasted(echo: EchoBot, you:
 async def test_it_speaks_the_language_of_the_player(echo: EchoBot, you: Person) -> None:
     context = ChatContext(words=lambda: console("ru"), names=vocabulary().names)
     async with seated(echo, you, context=context, ready="Enter – отправить") as (terminal, _):
-        assert "Разгадай код" in terminal.text
+        assert "Разгадай секретный код" in terminal.text
         assert "6 букв или эмодзи, или команда" in terminal.text
         terminal.press("/ne")
         await terminal.shows("начать игру")
@@ -302,7 +302,7 @@ async def test_who_comes_back_sees_how_the_game_stands(echo: EchoBot, you: Perso
     )
     async with seated(echo, you, context=context) as (terminal, _):
         assert "You have a game in progress" in terminal.text
-        assert "/new starts a game" not in terminal.text
+        assert "Type /new to start" not in terminal.text
         assert "│ 1. 🍎🍌🍇🍓🍒🍍  420/600" in terminal.text
         assert "4 letters or emojis, or a command" in terminal.text
 
