@@ -6,6 +6,8 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from typing import Any
 
+import regex
+
 from codemojex.game.refusals import (
     BadOption,
     GameRefused,
@@ -21,6 +23,7 @@ from codemojex.texts.buttons import MOST_BYTES, menu
 from codemojex.texts.language import Topic, language, languages
 from codemojex.texts.markup import Html, as_html, plain
 
+_PLAIN_COMMAND = regex.compile(r"/[a-z]+(?: (?:[\p{L}\p{N}\p{So}\ufe0f?_-]+|[0-9]+:[0-9]+))*")
 _SYNONYM_SIMILARITY = 0.8  # among so many synonyms, a loose match is often a coincidence
 
 Suggestion = tuple[Html, dict[str, Any]]
@@ -62,11 +65,11 @@ class SuggestionTexts(Topic):
         return None if fixed == arguments else self._suggest([command.partition("@")[0], *fixed])
 
     def _suggest(self, words: Sequence[str], label: str | None = None) -> Suggestion | None:
-        """Offer the command made of ``words``; None if it does not fit on a button."""
+        """Offer the command made of ``words``; None if it does not fit on a button or could carry a link."""
         command = " ".join(words)
-        if not command.startswith("/") or not command.isprintable() or len(command.encode()) > MOST_BYTES:
+        if not _PLAIN_COMMAND.fullmatch(command) or len(command.encode()) > MOST_BYTES:
             return None
-        # In a code span, Telegram does not turn the player's words into links.
+        # Outside a code span, tapping the command would send it without its arguments.
         shown = label or Html(f"<code>{as_html(command)}</code>")
         return self._say("did-you-mean", suggestion=shown), menu([(as_html(label or command), command)])
 

@@ -214,7 +214,7 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     assert "Players: Ada, Bo (playing the daily puzzle)" in here
     assert "once 3 players have joined" in waits
     assert "✓ 👥 3" in chosen
-    assert "host" in refused
+    assert "longest-standing" in refused
     assert ada.saw("3 of 3 players") is False  # it has begun
     assert cy.saw("You joined room")
     assert not cy.saw("tap Start game")
@@ -240,7 +240,7 @@ async def test_who_has_been_there_the_longest_puts_somebody_out_and_the_old_code
     await ada.presses(f"/invite out {bo.id}")
 
     # then
-    assert "host" in refused
+    assert "longest-standing" in refused
     assert "You were removed" in bo.last
     assert old not in ada.last
     await bo.says(f"/join {old}")

@@ -32,6 +32,8 @@ def button(suggestion: Suggestion | None) -> str | None:
         ("/играть сложный", "/new сложный"),
         ("/статистка", "/stats"),
         ("/nwe " + "x" * 100, "/new"),
+        ("/nwe t.me/advert", "/new"),
+        ("/dialy remind 20:00", "/daily remind 20:00"),
         ("Help!", "/help"),
         ("play", "/new"),
         ("I give up", "/giveup"),

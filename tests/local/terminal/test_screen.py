@@ -155,7 +155,7 @@ async def test_tab_completes_commands_and_names(echo: EchoBot, you: Person) -> N
     async with seated(echo, you) as (terminal, _):
         # when
         terminal.press("/n")
-        await terminal.shows("start a game")
+        await terminal.shows("Start a game")
         terminal.press("\t\r")
         await terminal.shows("you said /new")
         terminal.press("straw\t")
@@ -286,7 +286,7 @@ async def test_it_speaks_the_language_of_the_player(echo: EchoBot, you: Person) 
         assert "Разгадай секретный код" in terminal.text
         assert "6 букв или эмодзи, или команда" in terminal.text
         terminal.press("/ne")
-        await terminal.shows("начать игру")
+        await terminal.shows("Начать игру")
         terminal.press("\x15/help\r")
         await terminal.shows("Игра в терминале")
         terminal.press("\x03\x03")

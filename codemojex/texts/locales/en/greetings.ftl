@@ -86,7 +86,7 @@ help-daily =
     Get a reminder: <code>/daily remind 20:00</code>
 help-groups =
     <b>With friends</b>
-    Finish a game and tap Share to challenge a friend to the same code.
+    Finish a game and tap Share to challenge a friend to the same code. /rivals shows who's ahead.
     Or open a room with /invite and race each other, each in your own chat.
 
     <b>In a group</b>

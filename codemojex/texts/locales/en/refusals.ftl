@@ -48,7 +48,7 @@ refused-too-much = Not so fast! Wait a moment and try again.
 refused-not-a-player = To play, send messages from your own account.
 refused-admins-only = Only admins can change this group's settings.
 refused-opened-by-admins = Only admins can start games in this group.
-refused-room-not-yours = Only the room's host can do that.
+refused-room-not-yours = Only the room's longest-standing member can do that.
 
 ## Starting and ending games
 

@@ -2,7 +2,7 @@
 
 terminal-you = You
 terminal-welcome = Crack the secret emoji code! Each guess tells you how close you are.
-terminal-begin = Type /new to start a game. To guess, type letters from the row below, like { $example }, and press Enter.
+terminal-begin = Type /new to start. Guess with letters from the row below, like { $example }, and press Enter.
 terminal-on = You have a game in progress. Type letters from the row below, like { $example }, and press Enter.
 terminal-past = <b>Your guesses so far</b>
 terminal-line = codemojex: crack the secret emoji code. Type /new to play or /help for the rules. Guess with letters, like { $example }. Ctrl-D quits.
