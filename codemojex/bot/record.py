@@ -7,20 +7,29 @@ from collections.abc import Awaitable, Sequence
 from datetime import datetime
 
 import structlog
-from telegram import Bot, BotCommand, BotCommandScope, BotCommandScopeAllGroupChats, MenuButtonCommands
+from telegram import (
+    Bot,
+    BotCommand,
+    BotCommandScope,
+    BotCommandScopeAllGroupChats,
+    MenuButtonCommands,
+    MenuButtonDefault,
+)
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.background.retry import rest
+from codemojex.bot.descriptions import publish_description, publish_short_description
 from codemojex.bot.handlers import command_table
 from codemojex.bot.webhook import Webhook
 from codemojex.play.people.languages import DEFAULT, LANGUAGES
+from codemojex.store.engine import Store, StoreDown
 from codemojex.telegram_http import trouble
 from codemojex.texts import texts_in
 
 log = structlog.get_logger(__name__)
 
 
-async def introduce(bot: Bot, *, polls: bool) -> None:
+async def introduce(bot: Bot, store: Store, *, polls: bool) -> None:
     """Publish the bot's descriptions and command menus in each language, and log if privacy mode is on.
 
     Args:
@@ -37,7 +46,12 @@ async def introduce(bot: Bot, *, polls: bool) -> None:
             raise
         except TelegramError as error:
             log.warning("cannot delete the webhook", event_key="webhook.delete_failed", error=trouble(error))
-    await asyncio.gather(*(_show(bot, code) for code in LANGUAGES), _best_effort(_show_menu(bot)))
+    await asyncio.gather(
+        *(_show(bot, code) for code in LANGUAGES),
+        _best_effort(publish_description(bot, store)),
+        _best_effort(publish_short_description(bot, store)),
+        _best_effort(_show_menu(bot)),
+    )
     if not bot.bot.can_read_all_group_messages:
         log.info(
             "privacy mode is on: in groups, the bot sees only commands and replies; change it with "
@@ -47,16 +61,14 @@ async def introduce(bot: Bot, *, polls: bool) -> None:
 
 
 async def _show(bot: Bot, code: str) -> None:
-    """Publish the profile in one language, skipping the parts that are already up to date."""
-    # The profile without a language code is the fallback for all other languages.
+    """Publish the command menus in one language, skipping those that are already up to date."""
+    # The menu without a language code is the fallback for all other languages.
     spoken, texts = None if code == DEFAULT else code, texts_in(code)
     table = command_table()
     everywhere, in_groups = texts.commands(table.menu()), texts.commands(table.menu(group=True))
     await asyncio.gather(
         _best_effort(_show_commands(bot, everywhere, None, spoken)),
         _best_effort(_show_commands(bot, in_groups, BotCommandScopeAllGroupChats(), spoken)),
-        _best_effort(_show_about(bot, texts.about(), spoken)),
-        _best_effort(_show_short(bot, texts.about_in_short(), spoken)),
     )
 
 
@@ -64,7 +76,7 @@ async def _best_effort(shown: Awaitable[None]) -> None:
     """Await a profile update and log any failure, which must not prevent startup."""
     try:
         await shown
-    except TelegramError as error:
+    except (TelegramError, StoreDown) as error:
         log.warning("cannot update the bot's profile", event_key="bot.profile_failed", error=trouble(error))
 
 
@@ -76,19 +88,9 @@ async def _show_commands(
         await bot.set_my_commands(wanted, scope, spoken)
 
 
-async def _show_about(bot: Bot, about: str, spoken: str | None) -> None:
-    if (await bot.get_my_description(spoken)).description != about:
-        await bot.set_my_description(about, spoken)
-
-
-async def _show_short(bot: Bot, about: str, spoken: str | None) -> None:
-    if (await bot.get_my_short_description(spoken)).short_description != about:
-        await bot.set_my_short_description(about, spoken)
-
-
 async def _show_menu(bot: Bot) -> None:
-    """Make the chat's menu button list the commands."""
-    if not isinstance(await bot.get_chat_menu_button(), MenuButtonCommands):
+    """Make the chat's menu button list the commands, unless the operator has chosen another."""
+    if isinstance(await bot.get_chat_menu_button(), MenuButtonDefault):
         await bot.set_chat_menu_button(menu_button=MenuButtonCommands())
 
 

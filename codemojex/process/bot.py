@@ -73,7 +73,7 @@ async def open_telegram_parts(
     outbound = _outbound_parts(app, telegram) if notifier else []
     if not bot:
         return [], outbound
-    await introduce(telegram, polls=settings.webhook_url is None)
+    await introduce(telegram, app.store, polls=settings.webhook_url is None)
     return _bot_parts(app, telegram, await _source(stack, settings)), outbound
 
 

@@ -311,7 +311,7 @@ async def test_privacy_mode_is_told_at_the_start_by_doctor_and_in_the_greeting(d
 
     # when
     with capture_logs() as logged:
-        await introduce(_Silent(desk.bot), polls=True)  # type: ignore[arg-type]
+        await introduce(_Silent(desk.bot), desk.store, polls=True)  # type: ignore[arg-type]
     await desk.take(desk.member(FRUIT, ADA, "left", "member"))
     finding = privacy_finding(me["can_read_all_group_messages"])
 

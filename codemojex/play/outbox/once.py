@@ -6,7 +6,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection
+from sqlalchemy import Connection, select
 
 from codemojex.store.schema import told_once
 from codemojex.store.statements import upsert
@@ -26,6 +26,11 @@ def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> boo
     """
     values = {"chat_id": chat_id, "subject": subject, "told_at": now}
     return tx.execute(_tell(tx.dialect.name), values).one_or_none() is not None
+
+
+def subjects(tx: Connection, chat_id: int) -> set[str]:
+    """Return every subject that `first_time` has recorded for ``chat_id``."""
+    return set(tx.execute(select(told_once.c.subject).where(told_once.c.chat_id == chat_id)).scalars())
 
 
 def subject_for(subject: str, player_id: int) -> str:

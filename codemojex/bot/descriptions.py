@@ -1,0 +1,67 @@
+"""Publish the bot's description and short description, unless the operator has set their own.
+
+Telegram does not say who wrote a text, so the database keeps a digest of each one that the bot has published.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Awaitable, Callable, Mapping
+from datetime import UTC, datetime
+
+from telegram import Bot
+
+from codemojex.play.outbox import once
+from codemojex.play.people.languages import DEFAULT, LANGUAGES
+from codemojex.store.engine import Store
+from codemojex.texts import texts_in
+
+# The texts of release 2272a5b, which did not record them.
+_RELEASED = frozenset({"b0c5449dfec5fa15", "f9b4e57207046b20", "4f4d506d4cb66e19", "6ae32c1a761dfd89"})
+
+
+async def publish_description(bot: Bot, store: Store) -> None:
+    """Publish the text that an empty chat with the bot shows."""
+
+    async def read(language: str | None) -> str:
+        return (await bot.get_my_description(language)).description
+
+    texts = {code: texts_in(code).about() for code in LANGUAGES}
+    await _publish(bot.id, store, texts, read, bot.set_my_description)
+
+
+async def publish_short_description(bot: Bot, store: Store) -> None:
+    """Publish the text on the bot's profile page, which BotFather calls "About"."""
+
+    async def read(language: str | None) -> str:
+        return (await bot.get_my_short_description(language)).short_description
+
+    texts = {code: texts_in(code).about_in_short() for code in LANGUAGES}
+    await _publish(bot.id, store, texts, read, bot.set_my_short_description)
+
+
+async def _publish(
+    bot_id: int,
+    store: Store,
+    texts: Mapping[str, str],
+    read: Callable[[str | None], Awaitable[str]],
+    write: Callable[[str, str | None], Awaitable[bool]],
+) -> None:
+    """Bring each language's text up to date if it is empty or the bot's own."""
+    now, digests = datetime.now(UTC), sorted({_digest(text) for text in texts.values()})
+    await store.transact(lambda tx: [once.first_time(tx, bot_id, digest, now) for digest in digests])
+    ours = _RELEASED | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))
+
+    # The text without a language code is the fallback for all other languages.
+    fallback = await read(None)
+    customized = _digest(fallback) not in ours
+    for code, text in texts.items():
+        language = None if code == DEFAULT else code
+        shown = fallback if language is None else await read(language)
+        wanted = "" if customized else text  # our translation would hide the operator's fallback
+        if shown != wanted and _digest(shown) in ours:
+            await write(wanted, language)
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.strip().encode()).hexdigest()[:16]
