@@ -223,9 +223,9 @@ class Batch:
         if plain is not None:
             acts = guesses.submit.cost
             if not plain.symbols:
-                if plain.chat.id < 0:
+                acts, case.plain = cost_of_text(text_of(case.raw), private=plain.chat.id > 0), None
+                if not acts:
                     return Outcome.HANDLED  # conversation in a group
-                acts, case.plain = cost_of_text(text_of(case.raw), private=True), None
             case.charge = _Charge(plain.person.id, acts, plain.at)
             return None
         match = self.router.match(case.raw, self.session.now)

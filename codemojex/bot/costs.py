@@ -8,11 +8,13 @@ from telegram import Chat, Update
 from telegram.ext import CommandHandler
 
 from codemojex.bot.deep_links import has_code, pasted_code, pasted_payload
-from codemojex.bot.filters import Handler, is_reply_to_bot
+from codemojex.bot.filters import Handler, is_reply_to_bot, without_bot_mention
 from codemojex.bot.handlers import command_table
+from codemojex.game.overheard import may_hold_guess
 from codemojex.game.parsing import looks_like_guess
 from codemojex.play.actions import friend_rooms, guesses
 from codemojex.play.context.rate_limits import Act
+from codemojex.texts.symbols import vocabulary
 
 
 def cost_of(update: Update, handler: Handler) -> Sequence[Act]:
@@ -28,12 +30,12 @@ def cost_of(update: Update, handler: Handler) -> Sequence[Act]:
     if isinstance(handler, CommandHandler) and (command := command_table().find(min(handler.commands))):
         _, argument, *_ = *message.text.split(maxsplit=2), ""
         return command.cost_of(argument.lower())
-    return cost_of_text(message.text, private=private, addressed=is_reply_to_bot(message))
+    return cost_of_text(without_bot_mention(message), private=private, addressed=is_reply_to_bot(message))
 
 
 def cost_of_text(text: str, *, private: bool, addressed: bool = False) -> Sequence[Act]:
     """Return the cost of a message without a command. ``addressed`` means a reply to the bot in a group."""
-    if looks_like_guess(text):
+    if looks_like_guess(text) or (not private and may_hold_guess(text, vocabulary())):
         return guesses.submit.cost
     if private and (pasted_code(text) is not None or has_code(pasted_payload(text) or "")):
         return friend_rooms.join.cost

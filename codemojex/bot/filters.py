@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from telegram import Message, Update, ext
@@ -63,3 +64,9 @@ def is_reply_to_bot(message: Message) -> bool:
     if author is None or replied is None or replied.forum_topic_created is not None:
         return False
     return author.id == message.get_bot().id
+
+
+def without_bot_mention(message: Message) -> str:
+    """Return the text of a message without the bot's @username."""
+    text = message.text or ""
+    return re.sub(rf"(?i)@{message.get_bot().username}\b", "", text) if "@" in text else text

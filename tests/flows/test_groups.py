@@ -290,10 +290,27 @@ async def test_what_people_say_to_each_other_is_none_of_the_bots_business(game):
 
     # when
     await group.bo.says("hello", "😂😂😂😂😂😂", "🎉", "/new@another_bot", "/fold")
+    await group.bo.says("I think 🍎🍌 are in", "🍎!", "ask @codemojex_bot", "123456")
 
     # then
     assert len(group.messages) == said
     assert await group.guessed() == []
+
+
+async def test_what_is_plainly_a_guess_counts_but_a_remark_about_one_does_not(game):
+    # given
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new")
+
+    # when
+    await group.ada.says(f"maybe {NEAR} then", f"@codemojex_bot {FAR}")
+    await group.bo.says(f"nice try with {NEAR}")
+    await group.bo.replies(f"what about {MISS}?")
+    await group.bo.says(f"{group.secret}?")
+
+    # then
+    assert [each.symbols for each in await group.guessed()] == [NEAR, FAR, MISS, group.secret]
+    assert group.played.winner_id == group.bo.id
 
 
 @pytest.mark.game(privacy=True)

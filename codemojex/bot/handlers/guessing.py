@@ -2,13 +2,23 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from telegram.ext import filters
 
 from codemojex.bot.commands import command
 from codemojex.bot.deep_links import pasted_code, pasted_payload
-from codemojex.bot.filters import GROUP, PRIVATE, Handler, MessageHandler, is_reply_to_bot
+from codemojex.bot.filters import (
+    GROUP,
+    PRIVATE,
+    Handler,
+    MessageHandler,
+    is_reply_to_bot,
+    without_bot_mention,
+)
 from codemojex.bot.handlers import friend_rooms, greetings
 from codemojex.bot.turn import Turn
+from codemojex.game.overheard import may_hold_guess
 from codemojex.game.parsing import looks_like_guess
 from codemojex.game.refusals import NoSuchRoom
 from codemojex.play.actions import guesses
@@ -38,17 +48,18 @@ def private_text(turn: Turn) -> None:
 
 
 def group_text(turn: Turn) -> None:
-    """Handle emojis in a group, and words that reply to the bot. Ignore all other text."""
+    """Handle what is plainly a guess in a group, and replies to the bot. Ignore all other text."""
     if turn.text.startswith("/"):
         return
-    addressed = is_reply_to_bot(turn.message)
-    if not looks_like_guess(turn.text):
-        if addressed:
-            _submit_words(turn)
-    elif addressed:
-        guesses.submit(turn.ctx, _typed(turn))
-    else:
-        guesses.submit_overheard(turn.ctx, _typed(turn))
+    text, replies = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
+    typed = replace(_typed(turn), text=text)
+    if looks_like_guess(text):
+        addressed = replies or text != turn.text
+        (guesses.submit if addressed else guesses.submit_overheard)(turn.ctx, typed)
+        return
+    submitted = may_hold_guess(text, typed.vocabulary) and guesses.submit_overheard(turn.ctx, typed)
+    if replies and not submitted:
+        _submit_words(turn)
 
 
 def attachment(turn: Turn) -> None:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
 from codemojex.game import words
-from codemojex.game.keyboards import LENGTHS
-from codemojex.game.parsing import MAX_CODE_POINTS, clusters, looks_like_guess
+from codemojex.game.overheard import overhear
+from codemojex.game.parsing import MAX_CODE_POINTS, looks_like_guess
 from codemojex.game.pins import Slots, read_guess
 from codemojex.game.refusals import Forwarded, GameOver, NotAName
 from codemojex.game.words import Reading, Sense, Vocabulary
@@ -96,19 +96,27 @@ def submit_words(ctx: Context, typed: Typed) -> Submitted | NotAGuess:
 
 @action(cost=(Act.GUESS,), keeps_cache=True)
 def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
-    """Submit emojis sent to a group if they are meant for its game. Return None for chatter.
+    """Submit a group message if it is plainly a guess for the group's game. Return None for conversation.
 
     Raises:
-        GameOver: they fit a game that has just ended.
+        GameOver: it fits a game that has just ended.
         GuessRefused: as for `submit`.
     """
     room = ctx.room()
     game = ctx.running(room)
-    if game is not None and _is_meant(ctx, typed.text, game):
-        return _submit(ctx, typed)
-    if game is None and _came_too_late(ctx, typed, room):
-        raise GameOver
-    return None
+    if game is None:
+        if _came_too_late(ctx, typed, room):
+            raise GameOver
+        return None
+    if len(typed.text) > MAX_CODE_POINTS and looks_like_guess(typed.text):
+        return _submit(ctx, typed)  # the refusal explains how long a guess is
+    heard = overhear(typed.text, game.keyboard, typed.vocabulary)
+    if heard is None or not _is_meant(ctx, heard.symbols, game):
+        return None
+    code = "".join(heard.symbols)
+    if heard.with_words and (typed.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
+        return None  # a remark about that guess
+    return _submit(ctx, replace(typed, text=code))
 
 
 def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source) -> Submitted:
@@ -147,10 +155,7 @@ def _as_emojis(typed: Typed, game: GameView, pins: Slots) -> str:
     return "".join(reading.symbols)
 
 
-def _is_meant(ctx: Context, text: str, game: GameView) -> bool:
-    if len(text) > MAX_CODE_POINTS:
-        return True  # the refusal explains how long a guess is
-    symbols = clusters(text)
+def _is_meant(ctx: Context, symbols: tuple[str, ...], game: GameView) -> bool:
     intent = routing.intent(symbols, game.keyboard)
     if intent is not Intent.PARTIAL:
         return intent is Intent.GUESS
@@ -159,14 +164,10 @@ def _is_meant(ctx: Context, text: str, game: GameView) -> bool:
 
 
 def _came_too_late(ctx: Context, typed: Typed, room: Room) -> bool:
-    symbols = clusters(typed.text[:MAX_CODE_POINTS])
-    if len(symbols) not in LENGTHS or typed.forwarded:
+    game = None if typed.forwarded else games.latest(ctx.tx, room)
+    if game is None or game.closed_at is None or ctx.at > game.closed_at + _STILL_TYPING:
         return False
-    game = games.latest(ctx.tx, room)
-    return (
-        game is not None
-        and len(symbols) == game.places
-        and game.closed_at is not None
-        and ctx.at <= game.closed_at + _STILL_TYPING
-        and set(symbols) <= set(game.keyboard.chars)
-    )
+    heard = overhear(typed.text, game.keyboard, typed.vocabulary)
+    if heard is None or heard.with_words:
+        return False
+    return len(heard.symbols) == game.places and set(heard.symbols) <= set(game.keyboard.chars)

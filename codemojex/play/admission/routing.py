@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from enum import Enum, auto
 
-from sqlalchemy import Connection
+from sqlalchemy import Connection, exists, select
 
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Keyboard
@@ -14,6 +14,7 @@ from codemojex.play.admission.senders import Sender, senders
 from codemojex.play.daily import daily
 from codemojex.play.rooms import members
 from codemojex.play.rooms.rooms import Room
+from codemojex.store.schema import guesses
 
 
 class Destination(Enum):
@@ -78,3 +79,9 @@ def intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:
     if set(symbols).isdisjoint(keyboard.chars):
         return Intent.CHATTER
     return Intent.GUESS if len(symbols) == keyboard.places else Intent.PARTIAL
+
+
+def was_guessed(tx: Connection, game_id: int, symbols: str) -> bool:
+    """Return whether any player has made this guess in the game."""
+    same = exists().where(guesses.c.game_id == game_id, guesses.c.symbols == symbols)
+    return bool(tx.execute(select(same)).scalar_one())

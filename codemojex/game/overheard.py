@@ -1,0 +1,74 @@
+"""Tell a guess from conversation in a group message that does not address the bot."""
+
+from __future__ import annotations
+
+from itertools import groupby
+from typing import Final, NamedTuple
+
+import regex
+
+from codemojex.game import words
+from codemojex.game.keyboards import LENGTHS, Keyboard
+from codemojex.game.parsing import MAX_CODE_POINTS, clusters, is_emoji
+from codemojex.game.words import Vocabulary
+
+MAX_WORDS: Final = 5
+"""The number of words that may surround a guess."""
+
+_WORD = regex.compile(r"\p{L}[\p{L}\p{M}\p{N}_'’-]*")
+
+
+class Overheard(NamedTuple):
+    """The symbols of a possible guess, which `parsing` has yet to validate.
+
+    Attributes:
+        with_words: the message says more, so it may be a remark about an earlier guess.
+    """
+
+    symbols: tuple[str, ...]
+    with_words: bool = False
+
+
+def may_hold_guess(text: str, vocabulary: Vocabulary) -> bool:
+    """Return whether ``text`` may be a guess in some game. Most conversation fails this test."""
+    if len(text) > MAX_CODE_POINTS:
+        return False
+    return bool(_bare_emojis(text)) or len(_named(text, vocabulary)) >= min(LENGTHS)
+
+
+def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard | None:
+    """Return what a group message guesses, or None if it is conversation.
+
+    A guess is one of these:
+
+    - a valid code in one piece, beside a few words or emojis that are not on the keyboard;
+    - emojis with nothing but punctuation and numbers around them;
+    - a valid code written in full names. Letters, numbers and prefixes are too common in conversation.
+    """
+    if len(text) > MAX_CODE_POINTS:
+        return None
+    said = len(_WORD.findall(text))
+    # Punctuation and list numbers may stand between the symbols of a code.
+    marks = [each for each in clusters(text) if is_emoji(each) or each[0].isalpha()]
+    runs = [tuple(run) for known, run in groupby(marks, keyboard.chars.__contains__) if known]
+    if len(runs) == 1 and _is_code(runs[0], keyboard) and said <= MAX_WORDS:
+        return Overheard(runs[0], with_words=said > 0)
+    if bare := _bare_emojis(text):
+        return Overheard(bare)
+    reading = words.read(text, keyboard.chars, (keyboard.places,), vocabulary)
+    in_full = not reading.strange and len(_named(text, vocabulary)) == keyboard.places
+    return Overheard(reading.symbols) if in_full and _is_code(reading.symbols, keyboard) else None
+
+
+def _bare_emojis(text: str) -> tuple[str, ...]:
+    """Return the emojis of a text without words."""
+    return () if _WORD.search(text) else tuple(filter(is_emoji, clusters(text)))
+
+
+def _named(text: str, vocabulary: Vocabulary) -> tuple[str, ...]:
+    """Return the emojis that a text contains or names in full; without a keyboard, no shorthand applies."""
+    return words.read(text, (), LENGTHS, vocabulary).symbols
+
+
+def _is_code(symbols: tuple[str, ...], keyboard: Keyboard) -> bool:
+    return len(symbols) == len(set(symbols) & set(keyboard.chars)) == keyboard.places
