@@ -30,7 +30,7 @@ def sent_at(update: Update, now: datetime) -> datetime:
     return now if update.message is None else update.message.date
 
 
-def actor_of(raw: RawUpdate, update: Update, admins: AdminIds) -> Actor:
+def actor_of(raw: RawUpdate, update: Update, admins: AdminIds, post_id: int = 0) -> Actor:
     """Return who acts in an update, and where. An update without a chat counts as private."""
     user, chat, message = update.effective_user, update.effective_chat, update.message
     person = None
@@ -44,7 +44,7 @@ def actor_of(raw: RawUpdate, update: Update, admins: AdminIds) -> Actor:
     place = ChatRef(chat.id, chat.type, chat.effective_name, own_topic(raw)[1] or _topic(update))
     # Only an admin can post as the group itself.
     admin = chat.id < 0 and (sender == chat.id or sender in admins.get(chat.id, ()))
-    return Actor(sender or chat.id, place, person, admin)
+    return Actor(sender or chat.id, place, person, admin, post_id)
 
 
 def _topic(update: Update) -> int | None:

@@ -20,6 +20,7 @@ from structlog.contextvars import bound_contextvars
 from telegram import Bot, Update
 
 from codemojex.bot.actors import AdminIds, actor_of, sender_id, sent_at
+from codemojex.bot.comments import commented_post
 from codemojex.bot.costs import cost_of, cost_of_text
 from codemojex.bot.filters import Handler
 from codemojex.bot.handlers import command_table, handlers
@@ -313,10 +314,9 @@ class Batch:
             if isinstance(match, Outcome):
                 outcome = match
             else:
-                actor, at = (
-                    actor_of(case.raw, match.update, self.admins),
-                    sent_at(match.update, self.session.now),
-                )
+                post_id = commented_post(self.tx, case.raw, self.session.now)
+                actor = actor_of(case.raw, match.update, self.admins, post_id)
+                at = sent_at(match.update, self.session.now)
                 with self._savepoint(), Context(self.session, actor, at, effects) as ctx:
                     texts, quiet = languages.texts(case.raw), languages.quiet(case.raw)
                     turn = Turn(match.update, ctx, texts, self.router.menu, _press(case.raw), quiet)

@@ -115,7 +115,7 @@ class Turn:
     def send(self, kind: str, data: Mapping[str, Any]) -> None:
         """Reply with a notice of any kind; see `Texts.notice`."""
         actor = self.ctx.actor
-        self.ctx.write(Draft(actor.chat.id, kind, data, actor.thread_id, reply_to=self.reply_to))
+        self.ctx.write(Draft(actor.chat.id, kind, data, actor.reply_thread, reply_to=self.reply_to))
 
     def toast(self, text: str | None = None, *, alert: bool = False, link: str | None = None) -> None:
         """Answer the button, if the update came from one. See `CallbackAnswer` for the arguments."""

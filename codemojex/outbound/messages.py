@@ -40,18 +40,36 @@ class Reaction:
 
 
 @dataclass(frozen=True, slots=True)
+class CatchUp:
+    """A later update of a board that lacks some results, or that could not move yet.
+
+    Attributes:
+        move_to: the thread in which to send the board again; None to edit it.
+    """
+
+    card_id: int
+    after_s: float
+    move_to: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class Housekeeping:
-    """The follow-up actions in a group after a card is sent.
+    """The follow-up actions in a group after a board or a result is sent.
 
     Attributes:
         pins: whether to pin the new message.
         unpins: the id of a message to unpin.
-        removes: the ids of guess messages to delete, because the card now shows them.
+        shrinks: the id of the board's previous message, and the text that replaces it.
+        removes: the ids of guess messages to delete, because their results are shown.
+        removes_later: the ids of old boards to delete once players have stopped replying to them.
     """
 
     pins: bool = False
     unpins: int | None = None
+    shrinks: tuple[int, Html] | None = None
     removes: Sequence[int] = ()
+    removes_later: Sequence[int] = ()
+    catch_up: CatchUp | None = None
 
 
 class Outgoing(NamedTuple):
@@ -70,6 +88,7 @@ class Outgoing(NamedTuple):
         reaction: what else may be done when this is told.
         housekeeping: what is to be done then.
         celebrates: it announces its reader's win, and is sent with a message effect.
+        silent: it is sent without a notification.
     """
 
     chat_id: int
@@ -90,6 +109,17 @@ class Outgoing(NamedTuple):
     reaction: Reaction | None = None
     housekeeping: Housekeeping | None = None
     celebrates: bool = False
+    silent: bool = False
+
+    @property
+    def topic(self) -> int | None:
+        """The forum topic to send it to, if any."""
+        return self.thread_id if self.thread_id > 0 else None
+
+    @property
+    def quoted(self) -> int | None:
+        """The message to reply to. Only a reply can enter a comment thread, so there it defaults to the post."""
+        return self.reply_to or (-self.thread_id if self.thread_id < 0 else None)
 
     @property
     def named(self) -> dict[str, str]:

@@ -15,8 +15,10 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.outbound import render_cards
+from codemojex.outbound.group_boards import GroupBoard
 from codemojex.outbound.messages import Outgoing, compose
-from codemojex.play.outbox import cards, outbox
+from codemojex.outbound.rate_limits import Budgets
+from codemojex.play.outbox import board_messages, cards, outbox
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind, Waiting
 from codemojex.play.outbox.outbox import ANSWER_LOST, Notice
@@ -93,11 +95,11 @@ class Timeouts:
 
     Attributes:
         abandoned: age at which a send without an outcome belongs to nobody any more.
-        board_rest: how long a board is left alone after it was shown.
+        budgets: how long a board is left alone after it was shown or moved.
     """
 
     abandoned: timedelta
-    board_rest: timedelta
+    budgets: Budgets
 
     def in_flight(self, notice: Notice, now: datetime) -> bool:
         """True while whoever took the notice may still be sending it."""
@@ -105,7 +107,7 @@ class Timeouts:
 
     def rest(self, card: Card) -> timedelta:
         """How long a card is left alone; a player's own answers them at once."""
-        return timedelta(0) if card.kind is CardKind.COMPOSER else self.board_rest
+        return timedelta(seconds=0 if card.kind is CardKind.COMPOSER else self.budgets.board_rest_s)
 
 
 class CardRequest(NamedTuple):
@@ -197,7 +199,7 @@ class ChatSelection:
             if self.patience.in_flight(notice, self.now):
                 break
             if not notice.spent:
-                head.append(notice)
+                head.append(self._beside_its_board(notice))
         composed = compose(head, self.texts, self.now)
         if composed.unreadable:
             outbox.failed(self.tx, composed.unreadable, UNREADABLE, self.now)
@@ -210,6 +212,12 @@ class ChatSelection:
             self.unmarked = [notice for notice in head if notice.id in ids]
             done = len(composed.message.ids) + len(composed.unreadable)
             self.more |= group.full or done < len(group.notices)
+
+    def _beside_its_board(self, notice: Notice) -> Notice:
+        """Address the end of a group's game to the comment thread that its board is in, if any."""
+        if notice.kind != "ended" or notice.chat_id > 0 or notice.thread_id or notice.game_id is None:
+            return notice
+        return notice._replace(thread_id=board_messages.thread_of(self.tx, notice.chat_id, notice.game_id))
 
     def _choose_card(self, group: MessageGroup, card: Card) -> None:
         if self._await_other(group) or self._await_rest(card):
@@ -234,10 +242,7 @@ class ChatSelection:
         ids = [notice.id for notice in wanted.refreshes]
         waiting = [*wanted.refreshes, *wanted.results]
         try:
-            view = views[card.id]
-            # Not below the message that tells the end of its game.
-            view = view._replace(far=view.far and (view.game.open or view.game.id in self._ending))
-            message = render_cards.show(self.tx, card, waiting, view, self.texts, self.now, self.chat)
+            message = self._render(card, waiting, views[card.id])
         except render_cards.UNSHOWABLE as error:
             # A card that cannot be shown must not keep back the results on it.
             log.error(
@@ -255,6 +260,22 @@ class ChatSelection:
             cards.withdraw(self.tx, ids)
             return
         self.message = message
+        if left := [notice.id for notice in waiting if notice.id not in message.ids]:
+            sends = waiting[0].sends
+            cards.give_back(self.tx, left, sends + 1)
+            outbox.release(self.tx, left, sends + 1, sends)
+
+    def _render(self, card: Card, waiting: Sequence[Notice], view: CardView) -> Outgoing | None:
+        if not render_cards.is_needed(self.tx, card, waiting, view):
+            return None
+        ending = view.game.id in self._ending
+        if card.kind is CardKind.BOARD:
+            budgets = self.patience.budgets
+            board = GroupBoard(self.tx, card, view, self.chat, self.texts, self.now, budgets, ending)
+            return board.next_message(waiting)
+        # A card never moves below the message that announces the end of its game.
+        view = view._replace(far=view.far and (view.game.open or ending), page=render_cards.page(waiting))
+        return render_cards.show(self.tx, card, waiting, view, self.texts, self.now)
 
     def _await_other(self, group: MessageGroup) -> bool:
         """Look again while another sender may be at it, who does not know of what came later; False: nobody is."""

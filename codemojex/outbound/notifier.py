@@ -18,8 +18,10 @@ from structlog.contextvars import bind_contextvars
 from telegram import Bot
 
 from codemojex.logs import traced
+from codemojex.outbound.housekeeper import Housekeeper
 from codemojex.outbound.messages import (
     Blocked,
+    CatchUp,
     Delayed,
     Expired,
     Moved,
@@ -34,7 +36,6 @@ from codemojex.outbound.messages import (
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outage import Outage
 from codemojex.outbound.outbox import Outbox, TextsByLanguage
-from codemojex.outbound.reactions import Reactions
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.outbound.send import Sender, TokenRefused, TurnResult
 from codemojex.outbound.shared_rate_limits import SharedBudgets
@@ -173,7 +174,7 @@ class Notifier:
             bot, self._outbox, self._telegram, self._database, clock, options.send_limit_s, self.throttle
         )
         self.sending, self.answering = self._sender.sending, self._sender.answering
-        self._reactions = Reactions(bot, options.send_limit_s, self._flooded)
+        self._housekeeper = Housekeeper(bot, clock, options.send_limit_s, self._reserve, self._catch_up)
         self._shared = shared
         self._turns: set[asyncio.Task[None]] = set()
         self._trial: asyncio.Task[None] | None = None  # the turn that tests whether an outage is over
@@ -204,7 +205,7 @@ class Notifier:
 
     def in_flight(self) -> int:
         """Return the number of sends, reactions and clean-ups that have started and not finished."""
-        return len(self._turns) + self._reactions.in_flight()
+        return len(self._turns) + self._housekeeper.in_flight()
 
     def away_s(self) -> float:
         """For how many seconds Telegram has answered nobody, though something waits; 0 while it does."""
@@ -358,8 +359,8 @@ class Notifier:
         self.counts.note(chat_id, told)
         if isinstance(told.outcome, Sent) and told.message is not None:
             self._react(told.message, now)
-            if told.message.housekeeping is not None and told.outcome.message_id is not None:
-                self._reactions.tidy(chat_id, told.outcome.message_id, told.message.housekeeping)
+            if told.outcome.message_id is not None:
+                self._housekeeper.follow(told.message, told.outcome.message_id)
 
     def _heed(self, chat_id: int, answer: Outcome, now: float) -> None:
         """What Telegram's own answer says about the chat."""
@@ -380,7 +381,18 @@ class Notifier:
     def _react(self, message: Outgoing, now: float) -> None:
         """Put the emoji under a guess, where that costs nobody anything."""
         if message.reaction is not None and self._schedule.spare(message.chat_id, now):
-            self.counts.reactions += self._reactions.react(message.chat_id, message.reaction)
+            self.counts.reactions += self._housekeeper.react(message.chat_id, message.reaction)
+
+    async def _reserve(self, chat_id: int) -> None:
+        """Wait until a chat's budget allows an optional call, in this process and in all others, and count it."""
+        now = self._clock.monotonic()
+        if (wait_s := self._schedule.reserve(chat_id, now) - now) > 0:
+            await self._clock.wait(asyncio.Event(), wait_s)
+        while (delayed := await self.throttle.permit(chat_id, Priority.REPLY)) is not None:
+            await self._clock.wait(asyncio.Event(), delayed.wait_s or 1.0)
+
+    async def _catch_up(self, update: CatchUp) -> None:
+        self.wake(await self._outbox.catch_up(update))
 
     def _flooded(self, chat_id: int, wait_s: float) -> None:
         self._schedule.hold(chat_id, self._clock.monotonic() + wait_s)
@@ -395,6 +407,6 @@ class Notifier:
         for turn in left:
             turn.cancel()
         await asyncio.gather(*left, return_exceptions=True)
-        await self._reactions.close()
+        await self._housekeeper.close()
         await self.throttle.close()
         await self._outbox.close()

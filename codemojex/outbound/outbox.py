@@ -16,6 +16,7 @@ from sqlalchemy import Connection
 from codemojex.background.batcher import Batcher
 from codemojex.outbound.messages import (
     Blocked,
+    CatchUp,
     Delayed,
     Expired,
     Moved,
@@ -31,7 +32,8 @@ from codemojex.outbound.messages import (
 from codemojex.outbound.next_message import ChatSelection, Timeouts, draw, mark, message_groups
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.lifecycle import migration
-from codemojex.play.outbox import addressees, cards, outbox
+from codemojex.play.outbox import addressees, board_messages, cards, outbox
+from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, concerns_all
@@ -77,9 +79,7 @@ class Outbox:
         self._texts_for = texts_for
         self._clock = clock
         self._tz = options.tz
-        self._patience = Timeouts(
-            timedelta(seconds=options.abandoned_s), timedelta(seconds=options.budgets.board_rest_s)
-        )
+        self._patience = Timeouts(timedelta(seconds=options.abandoned_s), options.budgets)
         self._send_within_s = options.abandoned_s - options.send_limit_s
         self._claiming: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
             self._claim_all, _BATCH, concerns_all
@@ -115,6 +115,22 @@ class Outbox:
         """
         since = None if for_s is None else self._clock.now() - timedelta(seconds=for_s)
         return await self._store.read(lambda tx: outbox.chats_waiting(tx, limit, after, since))
+
+    async def catch_up(self, update: CatchUp) -> list[int]:
+        """Write the notice that updates or moves a board, and return the chats to wake.
+
+        Raises:
+            StoreDown: the database does not answer.
+        """
+
+        def write(tx: Connection) -> NoticeRef | None:
+            now = self._clock.now()
+            if update.move_to is None:
+                return cards.refresh(tx, mint, now, update.card_id)
+            return board_messages.repost_if_open(tx, mint, now, update.card_id, update.move_to)
+
+        written = await self._store.transact(write)
+        return [] if written is None else [written.chat_id]
 
     async def in_doubt(self) -> bool:
         """Whether a message waits that may have arrived.
@@ -156,7 +172,7 @@ class Outbox:
             mark(tx, unmarked, self._clock.now())
             taken = dict.fromkeys(gone, ClaimedMessage(None))
             for chat_id, selection in selections.items():
-                by = late if selection.message is not None and selection.message.card_id is None else send_by
+                by = late if selection.unmarked else send_by
                 message = selection.message and _as_read(selection.message, selection.texts)
                 taken[chat_id] = ClaimedMessage(
                     message, selection.more, selection.wait_s, by, deferred[chat_id]

@@ -42,6 +42,8 @@ class Budgets:
         draft_delay_s: how long a draft edit waits, so that the next tap or the result can join it.
         draft_interval_s: the time from any message in a chat to the next draft edit there.
         board_rest_s: how long a group's board is left alone after it was shown.
+        board_move_s: the least time between two moves of a board that typed guesses cause.
+        board_lag_s: how long a board may lack results that were sent as replies, or ignore a request to move again.
         at_once: messages in flight. 500 a second need about 200 at a round trip of 150 ms, including database time.
         shared: other processes may send with the same token.
     """
@@ -54,6 +56,8 @@ class Budgets:
     draft_delay_s: float = 0.3
     draft_interval_s: float = 2.0
     board_rest_s: float = 3.0
+    board_move_s: float = 30.0
+    board_lag_s: float = 30.0
     at_once: int = 512
     shared: bool = True
 
@@ -69,6 +73,7 @@ class Budgets:
             draft_delay_s=0.0,
             draft_interval_s=0.0,
             board_rest_s=0.0,
+            board_lag_s=0.0,
             shared=False,
         )
 

@@ -200,6 +200,14 @@ class ChatSchedule:
         self.overall.spend(Priority.REPLY, now)
         return True
 
+    def reserve(self, chat_id: int, now: float) -> float:
+        """Count a request outside any turn against a chat's budget, and return when it may be made."""
+        chat = self._chat(chat_id)
+        at = max(now, chat.ready_at())
+        chat.pace.spend(at)
+        self.overall.spend(Priority.REPLY, now)
+        return at
+
     def _chat(self, chat_id: int) -> _Chat:
         found = self._chats.get(chat_id)
         if found is None:

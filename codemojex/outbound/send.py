@@ -102,8 +102,8 @@ async def request(
         form |= _place(message)
         if message.celebrates:
             form["message_effect_id"] = _CONFETTI
-        if message.replaces is not None:
-            form["disable_notification"] = "true"  # it says what its reader has caused, or has seen before
+        if message.silent:
+            form["disable_notification"] = "true"
     else:
         method, form["message_id"] = "editMessageText", str(message.edits)
     data = cast(RequestData, FormData(form))
@@ -143,9 +143,9 @@ def _around(message: Outgoing, limit_s: float, *, markup: bool) -> dict[str, Any
     how = _waits(limit_s) | {"parse_mode": ParseMode.HTML if markup else None}
     if message.markup:
         how["api_kwargs"] = {"reply_markup": message.markup}
-    reply = message.reply_to
+    reply = message.quoted
     return how | {
-        "message_thread_id": message.thread_id or None,
+        "message_thread_id": message.topic,
         "reply_parameters": ReplyParameters(reply, allow_sending_without_reply=True) if reply else None,
     }
 
@@ -157,9 +157,9 @@ def _waits(limit_s: float) -> dict[str, Any]:
 
 
 def _place(message: Outgoing) -> dict[str, str]:
-    found = {"message_thread_id": str(message.thread_id)} if message.thread_id else {}
-    if message.reply_to:
-        reply = {"message_id": message.reply_to, "allow_sending_without_reply": True}
+    found = {"message_thread_id": str(message.topic)} if message.topic else {}
+    if message.quoted:
+        reply = {"message_id": message.quoted, "allow_sending_without_reply": True}
         found["reply_parameters"] = json.dumps(reply)
     return found
 
@@ -197,6 +197,7 @@ async def take_away(bot: Bot, message: Outgoing, limit_s: float) -> NotArrived |
 
 
 _NO_TOPIC = ("topic_closed", "message thread not found")
+_NO_MEDIA = ("rights to send photos", "send_photos_forbidden", "send_media_forbidden")
 _VANISHED = (
     *_NO_TOPIC,  # then it is sent anew, outside of the topic
     "message to edit not found",
@@ -218,7 +219,7 @@ class TokenRefused(InvalidToken):
 async def deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads | None = None) -> Outcome:
     """Send ``message`` once; markup that Telegram cannot parse goes again as plain text, once.
 
-    What is for a topic that is closed or gone goes to the chat itself, where it can be read.
+    A message for a closed or deleted topic goes to the chat itself. Where media is forbidden, a picture's text is sent.
 
     Args:
         limit_s: seconds for all of it, from connecting to the answer; past it the answer counts as lost.
@@ -244,6 +245,8 @@ async def _deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads
                 markup = False
             elif message.celebrates:  # the error for a rejected effect is undocumented, so retry after any
                 message = message._replace(celebrates=False)
+            elif message.picture is not None and any(words in said for words in _NO_MEDIA):
+                message = message._replace(picture=None)
             elif _goes_elsewhere(message) and any(words in said for words in _NO_TOPIC):
                 message = message._replace(thread_id=0, reply_to=None)
             else:
@@ -257,7 +260,7 @@ async def _deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads
 
 def _goes_elsewhere(message: Outgoing) -> bool:
     """Whether it can be read outside of its topic, too."""
-    return bool(message.thread_id) and message.edits is None and not message.only_there
+    return message.topic is not None and message.edits is None and not message.only_there
 
 
 def _refused(error: BadRequest, message: Outgoing) -> Outcome:

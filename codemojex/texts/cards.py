@@ -6,6 +6,7 @@ The rules appear only before the first guess.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from typing import Any
@@ -62,6 +63,14 @@ class CardTexts(Topic):
         else:
             text = _spoken(language, view, now) if spoken and view.guesses else _own(language, view, now)
         return CardMessage(text, keys(language, view))
+
+    def guess_results(self, guesses: Sequence[FeedLine], game: GameView) -> Html:
+        """Render results as they appear on a group's board, for a reply while the board is out of sight."""
+        return rows(*(_named(self._language, each, game) for each in guesses))
+
+    def board_moved(self) -> Html:
+        """Return the text that is left in a board's old message."""
+        return self._language.say("board-moved")
 
 
 def _own(language: Language, view: CardView, now: datetime) -> Html:

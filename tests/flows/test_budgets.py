@@ -39,11 +39,11 @@ async def test_sixty_guesses_at_once_are_all_scored_and_shown_and_a_guess_elsewh
     assert [each.points is not None for each in await group.guessed()] == [True] * 60
     for n, guess in enumerate(guesses):
         assert group.saw(f"{guess} ▱▱▱▱▱ 0 – {names[n % 20]}"), f"{guess} was never shown"
-    assert len(group.messages) == 2  # the greeting and the board
+    assert len(group.messages) <= 6  # the greeting, the board and a few replies
     assert [each.status for each in game.telegram.requests if each.status == 429] == []
 
 
-async def test_a_board_is_edited_at_most_once_in_three_seconds(game):
+async def test_a_group_gets_its_board_or_results_at_most_once_in_three_seconds(game):
     # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
@@ -57,7 +57,9 @@ async def test_a_board_is_edited_at_most_once_in_three_seconds(game):
 
     # then
     shown = (EventKind.MESSAGE, EventKind.EDITED)
-    times = [each.at for each in group.events if each.kind in shown and "🔐" in each.text]
+    times = [
+        each.at for each in group.events if each.kind in shown and ("🔐" in each.text or "▱" in each.text)
+    ]
     gaps = [(later - earlier).total_seconds() for earlier, later in itertools.pairwise(times)]
     assert gaps
     assert min(gaps) >= 2.9

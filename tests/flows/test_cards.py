@@ -127,8 +127,8 @@ async def test_friends_in_a_room_see_each_others_progress_at_once(game):
     assert NEAR in bo.last
 
 
-@pytest.mark.parametrize("where", ["alone", "group"])
-async def test_nothing_superseded_stays_with_keys(game, where):
+@pytest.mark.parametrize(("where", "boards"), [("alone", 2), ("group", 1)])
+async def test_nothing_superseded_stays_with_keys(game, where, boards):
     # given: a card that has become too old to be deleted
     group = await game.group("Fruit", "Ada")
     ada = group.ada if where == "group" else group.ada.alone
@@ -142,7 +142,7 @@ async def test_nothing_superseded_stays_with_keys(game, where):
 
     # then
     assert len(cards(ada.chat)) == 1
-    assert sum("🔐" in text for text in ada.chat.texts) == 2
+    assert sum("🔐" in text for text in ada.chat.texts) == boards
 
 
 @pytest.mark.game(strict=True)

@@ -49,8 +49,7 @@ async def test_with_privacy_mode_on_the_greeting_says_how_to_switch_it_off(game)
     assert "Make me an admin" in group.last
 
 
-async def test_one_board_message_shows_every_guess_and_nobody_is_answered_one_by_one(game):
-    """A group's board is one message, edited at most once in 3 seconds. Guesses get a reaction."""
+async def test_the_board_shows_every_guess_and_a_reply_is_sent_only_once_it_is_out_of_sight(game):
     # given
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new")
@@ -63,7 +62,7 @@ async def test_one_board_message_shows_every_guess_and_nobody_is_answered_one_by
 
     # then
     board = await group.board()
-    assert len(group.messages) == shown
+    assert [MISS in message.text for message in group.messages[shown:]] == [True]
     for words in ("Ada", "Bo", "Cy", NEAR, FAR, MISS, "560", "240"):
         assert words in board
 

@@ -52,6 +52,10 @@ class Match:
         receipt = await self.table.guess(symbols, who, **more)
         return (await self.table.score(receipt)).notices
 
+    async def submit(self, symbols: str, person: Person, **more: Any) -> list[NoticeRef]:
+        """Like `guess`, but made with the board's buttons, so that the result is always edited into the board."""
+        return await self.guess(symbols, person, message_id=-next(self.table.messages), **more)
+
     async def end(self) -> list[NoticeRef]:
         """Give the game up."""
         settled = await self.table.settle(EndReason.GAVE_UP)

@@ -45,7 +45,7 @@ async def test_more_results_than_one_edit_tells_do_not_hide_another_message(desk
 
     async with desk.running() as notifier:
         await told(desk, notifier, *await match.guess(NEAR, ada))
-        refs = [ref for six in WRONG[: HEAD + 10] for ref in await match.guess(six, ada)]
+        refs = [ref for six in WRONG[: HEAD + 10] for ref in await match.submit(six, ada)]
         other = await desk.tell(group.id, "something else")
 
         # when
@@ -75,7 +75,7 @@ async def test_sixty_guesses_in_a_group_are_told_by_a_handful_of_edits_while_ano
         # when: a guess every twelfth of a second for five seconds
         for n in range(60):
             symbols = WRONG[n]
-            refs += await match.guess(symbols, people[n % len(people)], seconds=1 + n)
+            refs += await match.submit(symbols, people[n % len(people)], seconds=1 + n)
             notifier.wake([group.id])
             await until(lambda: _at_rest(desk, group.id))
             if len(match.requests(EDIT)) > len(edited_at):

@@ -139,7 +139,7 @@ async def test_two_notifiers_share_a_board_without_crossing(desk: Desk) -> None:
     # when
     async with at_work(*notifiers):
         for symbols in WRONG[:9]:
-            refs += await match.guess(symbols, ada)
+            refs += await match.submit(symbols, ada)
             for notifier in notifiers:
                 notifier.wake([group.id])
             await asyncio.sleep(0.01)

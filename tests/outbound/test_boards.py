@@ -57,7 +57,7 @@ async def test_a_board_that_is_asked_for_comes_again_at_the_bottom_and_is_edited
         await told(desk, notifier, *await match.guess(NEAR, ada))
 
     # then
-    [board] = [message for message in group.messages if message.sender_id == desk.bot.id]
+    [board] = [message for message in group.messages if message.keyboard]
     assert group.messages[-1] is board
     assert NEAR in board.text
 

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
+from codemojex.outbound.group_boards import reaction
 from codemojex.outbound.messages import Document, NextMessage, Reaction
 from codemojex.outbound.messages import compose as compose_at
-from codemojex.outbound.render_cards import reaction
 from codemojex.play.outbox.outbox import Notice
 from codemojex.texts import texts_in
 from tests.outbound.desk import NOON

@@ -32,6 +32,7 @@ ADVICE = {
     "scoring.guess_missing": "If two deployments share a queue, give each its own `GUESS_QUEUE` and `NOTIFY_QUEUE`.",
     "send.chat_locked": "End the transaction that holds the lock, often an idle `psql`. Other chats are unaffected.",
     "send.claim_expired": "The process or the database is overloaded. Give it more CPU.",
+    "send.optional_call_failed": "Results are unaffected. Pinning and deleting need admin rights in the group.",
     "settings.unknown_in_environment": "Check the spelling; `meant` has the closest setting.",
     "settings.unknown_in_file": "Check the spelling; `meant` has the closest setting.",
     "startup.telegram_unreachable": "Check the network, or `TELEGRAM_API_URL`.",

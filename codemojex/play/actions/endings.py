@@ -117,6 +117,6 @@ def _announce_vote(
         )
     else:
         ctx.write(
-            Draft(own_chat, "vote", own_data, ctx.actor.thread_id, player.id, game.id, reply_to=reply_to)
+            Draft(own_chat, "vote", own_data, ctx.actor.reply_thread, player.id, game.id, reply_to=reply_to)
         )
         ctx.announce(*cards.refresh_games(ctx.tx, ctx.rules.mint, ctx.now, [game.id]))

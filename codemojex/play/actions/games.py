@@ -136,7 +136,7 @@ def show_board(ctx: Context) -> BoardView | None:
         ctx.deal(game, ctx.actor.id)
     else:
         card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
-        ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card))
+        ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card, ctx.actor.reply_thread))
     return None
 
 
@@ -159,7 +159,7 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
         return Started(game, room, left_daily=_deal_to_members(ctx, room, game, opener))
     languages.adopt_language(ctx.tx, room.group_id, opener.language)
     card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
-    ctx.announce(cards.refresh(ctx.tx, rules.mint, ctx.now, card))
+    ctx.announce(cards.refresh(ctx.tx, rules.mint, ctx.now, card, thread_id=ctx.actor.reply_thread))
     return Started(game, room)
 
 

@@ -131,7 +131,7 @@ def _submit(ctx: Context, typed: Typed, game_id: int | None = None) -> Submitted
     if typed.forwarded:
         raise Forwarded
     if game_id is None:
-        game, thread_id = ctx.playing(), ctx.actor.thread_id
+        game, thread_id = ctx.playing(), ctx.actor.reply_thread
     else:
         game, room = ctx.game(game_id)
         thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id

@@ -17,12 +17,14 @@ class Actor:
         chat: a chat that the actor is a member of.
         person: None for an anonymous sender, who can watch but cannot play.
         admin: the actor is an administrator of the group.
+        post_id: the channel post that the actor is commenting on, as a message in the group; 0 for none.
     """
 
     id: int
     chat: ChatRef
     person: Person | None = None
     admin: bool = False
+    post_id: int = 0
 
     @classmethod
     def in_private(cls, person: Person) -> Actor:
@@ -39,6 +41,11 @@ class Actor:
     def thread_id(self) -> int:
         """The topic of the chat, or 0."""
         return self.chat.thread_id or 0
+
+    @property
+    def reply_thread(self) -> int:
+        """The thread for replies, as in `Draft.thread_id`. Unlike a topic, a comment thread has no game of its own."""
+        return -self.post_id or self.thread_id
 
     def topic_in(self, chat_id: int) -> int:
         """Return the topic for messages to ``chat_id``: the actor's in their private chat, otherwise 0."""

@@ -120,7 +120,8 @@ def _told_in(row: AnyRow) -> tuple[int, int]:
     """The group, whatever it was called when the guess came; else where the player wrote it."""
     if row.room_chat_id is None or row.kind == RoomKind.PRIVATE:
         return row.chat_id, row.thread_id
-    return row.room_chat_id, row.room_thread_id
+    in_comments = row.thread_id < 0
+    return row.room_chat_id, row.thread_id if in_comments else row.room_thread_id
 
 
 # Guesses with everything `as_result` reads. Their timestamps are left out, because they are slow to convert.

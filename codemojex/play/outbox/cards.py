@@ -105,16 +105,27 @@ def redraw(
 
 
 def refresh(
-    tx: Connection, mint: Mint, now: datetime, card_id: int, priority: Priority = Priority.REPLY
+    tx: Connection,
+    mint: Mint,
+    now: datetime,
+    card_id: int,
+    priority: Priority = Priority.REPLY,
+    thread_id: int | None = None,
 ) -> NoticeRef | None:
-    """Have a card brought up to date; None when that waits to be done already, or there is no such card."""
-    refs = _notify(tx, mint, now, _the(tx, card_id), priority=priority)
+    """Request an update of a card. Return None if one is already pending, or if there is no such card.
+
+    Args:
+        thread_id: where to send the card if it has no message yet; by default, its room's topic.
+    """
+    refs = _notify(tx, mint, now, _the(tx, card_id, thread_id), priority=priority)
     return refs[0] if refs else None
 
 
-def repost(tx: Connection, mint: Mint, now: datetime, card_id: int) -> NoticeRef | None:
-    """Have a card sent as a new message, below everything that waits for its chat by now."""
-    refs = _repost(tx, mint, now, _the(tx, card_id))
+def repost(
+    tx: Connection, mint: Mint, now: datetime, card_id: int, thread_id: int | None = None
+) -> NoticeRef | None:
+    """Request that a card be sent as a new message, in ``thread_id`` or else in its room's topic."""
+    refs = _repost(tx, mint, now, _the(tx, card_id, thread_id))
     return refs[0] if refs else None
 
 
@@ -173,8 +184,9 @@ def found(tx: Connection, condition: ColumnElement[bool]) -> list[Card]:
     return [as_card(row) for row in tx.execute(query)]
 
 
-def _the(tx: Connection, card_id: int) -> list[Card]:
-    return [as_card(row) for row in tx.execute(_BY_ID, {"card": card_id})]
+def _the(tx: Connection, card_id: int, thread_id: int | None) -> list[Card]:
+    these = [as_card(row) for row in tx.execute(_BY_ID, {"card": card_id})]
+    return these if thread_id is None else [card._replace(thread_id=thread_id) for card in these]
 
 
 def _of_games(tx: Connection, game_ids: Collection[int]) -> list[Card]:

@@ -1,4 +1,4 @@
-"""Track the messages that a chat, or a player in a chat, receives only once."""
+"""Record facts about a chat that arise only once, such as a warning that a player has received."""
 
 from __future__ import annotations
 
@@ -26,6 +26,12 @@ def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> boo
     """
     values = {"chat_id": chat_id, "subject": subject, "told_at": now}
     return tx.execute(_tell(tx.dialect.name), values).one_or_none() is not None
+
+
+def is_recorded(tx: Connection, chat_id: int, subject: str) -> bool:
+    """Return whether `first_time` has been called for this ``chat_id`` and ``subject``."""
+    query = select(told_once.c.subject).where(told_once.c.chat_id == chat_id, told_once.c.subject == subject)
+    return tx.execute(query).first() is not None
 
 
 def subjects(tx: Connection, chat_id: int) -> set[str]:

@@ -54,7 +54,7 @@ class Draft:
 
     Attributes:
         kind: text, result, late, ended …; names the sentence, and so what ``data`` holds.
-        thread_id: forum topic, 0 for none.
+        thread_id: a forum topic; the negated id of a post, for its comment thread; or 0 for neither.
         guess_id: the guess this notice tells; a guess has one notice at most.
         reply_to: message id in the same chat.
     """

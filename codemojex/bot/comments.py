@@ -1,0 +1,30 @@
+"""Recognize messages in the comment thread of a channel post.
+
+Comments are messages in the channel's discussion group. Telegram gives them a thread id, but it does the same for any
+chain of replies, and only a direct comment shows that its thread starts with a post. Such threads are remembered.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from sqlalchemy import Connection
+
+from codemojex.bot.raw_updates import RawUpdate, chat_of, command_name, is_id, kind_of, part
+from codemojex.play.outbox import once
+
+
+def commented_post(tx: Connection, raw: RawUpdate, now: datetime) -> int:
+    """Return the id of the message that starts the comment thread of an update, or 0 if it is in none."""
+    update, chat = part(raw, kind_of(raw)), chat_of(raw)
+    message = part(update, "message") or update  # a tap contains the message with the button
+    post = message.get("message_thread_id")
+    if chat.get("type") != "supergroup" or message.get("is_topic_message") or not is_id(post) or post <= 0:
+        return 0
+    parent, subject = part(message, "reply_to_message"), f"comments:{post}"
+    # A command that replies to a person may be a nested comment. If it is not, answering there does no harm.
+    nested = message is update and part(parent, "from").get("is_bot") is False
+    if parent.get("is_automatic_forward") or (nested and command_name(raw) not in ("", "guess")):
+        once.first_time(tx, chat["id"], subject, now)
+        return post
+    return post if once.is_recorded(tx, chat["id"], subject) else 0

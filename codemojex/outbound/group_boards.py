@@ -1,0 +1,187 @@
+"""Decide how a group sees new results: on the board where it is, on the board moved down, or in a reply.
+
+A player who types a guess looks at the end of the chat, so the result must appear there. Moving the board takes its
+buttons away from other players and costs two of the chat's 20 messages a minute, so it is rate limited.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+
+from sqlalchemy import Connection
+
+from codemojex.game.modes import Mode
+from codemojex.game.scoring import crack
+from codemojex.outbound import render_cards
+from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, guesses_of
+from codemojex.outbound.rate_limits import Budgets
+from codemojex.play.outbox import board_messages, cards
+from codemojex.play.outbox.addressees import Addressee
+from codemojex.play.outbox.cards import Card
+from codemojex.play.outbox.outbox import Notice
+from codemojex.play.outbox.priority import Priority
+from codemojex.play.rooms import preferences
+from codemojex.play.views.boards import feed
+from codemojex.play.views.cards import FAR, CardView
+from codemojex.texts import Texts
+from codemojex.texts.cards import MAX_FEED, PAGE
+from codemojex.texts.markup import Html
+
+_FIRST_SUPERGROUP_ID = -1_000_000_000_001  # basic groups have higher ids
+
+
+@dataclass(frozen=True, slots=True)
+class GroupBoard:
+    """A group's board at send time.
+
+    Attributes:
+        ending: the message that announces the end of the game has yet to be sent.
+    """
+
+    tx: Connection
+    card: Card
+    view: CardView
+    chat: Addressee
+    texts: Texts
+    now: datetime
+    budgets: Budgets
+    ending: bool
+
+    def next_message(self, pending: Sequence[Notice]) -> Outgoing:
+        """Return the message for ``pending``, or for a part of it if the rest needs another message.
+
+        Args:
+            pending: refreshes of the board and results, all with the same number of earlier sends.
+        """
+        typed = [notice for notice in pending if _is_typed(notice)]
+        unseen = [notice for notice in typed if not self._is_visible_from(notice)]
+        requests = [notice for notice in pending if notice.data == cards.ANEW and self.view.game.open]
+        if self.card.message_id is None:
+            return self._board(pending, (requests or typed or pending)[-1].thread_id)
+        causes = requests or unseen
+        thread_id = causes[-1].thread_id if causes else self.card.topic or self.card.thread_id
+        if self.ending and (unseen or self.view.far):
+            return self._board(pending, thread_id)
+        if not causes:
+            return self._board(pending)
+        quiet = self._has("quiet")
+        if self.view.game.open:
+            wait_s = self._wait_to_move_s(requested=bool(requests), quiet=quiet)
+            if wait_s <= 0 and all(notice.thread_id == thread_id for notice in unseen):
+                return self._board(pending, thread_id)
+            if quiet or not unseen:
+                return self._board(pending, catch_up=CatchUp(self.card.id, wait_s, move_to=thread_id))
+        elif quiet:
+            return self._board(pending)
+        return self._reply_or_edit(pending, unseen)
+
+    def _is_visible_from(self, result: Notice) -> bool:
+        """Return whether the player who typed a guess has the board in sight."""
+        if self.view.far or result.thread_id != self.card.topic:
+            return False
+        if self.chat.sees_all and self.card.topic >= 0:
+            return True  # `far` has counted every message
+        # Only a supergroup numbers all its messages in sequence, including those that privacy mode hides.
+        gap = (result.reply_to or 0) - (self.card.message_id or 0)
+        return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= FAR
+
+    def _wait_to_move_s(self, *, requested: bool, quiet: bool) -> float:
+        """Return the seconds until the board may move again."""
+        if requested and self.card.message_id == board_messages.first_message(self.tx, self.card):
+            return 0.0
+        posted_at = board_messages.posted_at(self.tx, self.card)
+        if posted_at is None:
+            return 0.0
+        rest_s = self.budgets.board_lag_s if requested or quiet else self.budgets.board_move_s
+        return rest_s - max(self.now - posted_at, timedelta(0)).total_seconds()
+
+    def _reply_or_edit(self, pending: Sequence[Notice], unseen: Sequence[Notice]) -> Outgoing:
+        """Serve whichever has waited longer: the typed guesses, or the players who use the board's buttons."""
+        others = [notice for notice in pending if notice not in unseen]
+        if any(notice.priority == Priority.REPLY and notice.id < unseen[0].id for notice in others):
+            request = next((notice for notice in others if notice.data == cards.ANEW), None)
+            move = request and CatchUp(self.card.id, self.budgets.board_lag_s, move_to=request.thread_id)
+            return self._board(others, catch_up=move)
+        results = [notice for notice in unseen if notice.thread_id == unseen[0].thread_id]
+        lines = feed(self.tx, self.view.game, guesses_of(results), len(results)).lines
+        catch_up = CatchUp(self.card.id, self.budgets.board_lag_s)
+        return self._message(results, self.texts.guess_results(lines, self.view.game))._replace(
+            thread_id=results[0].thread_id,
+            reply_to=results[-1].reply_to,
+            silent=len(results) > 1,
+            housekeeping=Housekeeping(removes=self._removed(results), catch_up=catch_up),
+        )
+
+    def _board(
+        self, shown: Sequence[Notice], new_in: int | None = None, catch_up: CatchUp | None = None
+    ) -> Outgoing:
+        """Return the board as an edit, or as a new message in the thread ``new_in``."""
+        results = [notice for notice in shown if notice.card_id is None]
+        most = PAGE if self.view.game.open else MAX_FEED
+        page = render_cards.page(shown)
+        found = feed(self.tx, self.view.game, guesses_of(results), most, page)
+        view = self.view._replace(guesses=found.lines, page=page, pages=max(1, -(-found.total // most)))
+        face = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
+        reacts = len(results) == 1 and not self._has("quiet") and not self._has("clean")
+        chores = self._housekeeping(new=new_in is not None, last=any(n.data == cards.LAST for n in shown))
+        return self._message(shown, face.text)._replace(
+            thread_id=self.card.topic if new_in is None else new_in,
+            markup=face.keys,
+            card_id=self.card.id,
+            edits=self.card.message_id if new_in is None else None,
+            silent=self.card.message_id is not None,
+            reaction=reaction(results[0]) if reacts else None,
+            housekeeping=replace(chores, removes=self._removed(results), catch_up=catch_up),
+        )
+
+    def _housekeeping(self, *, new: bool, last: bool) -> Housekeeping:
+        """Pin a game's first board until the game ends, and shrink a board that has moved.
+
+        The pinned message outlives a move, because each further pin would cost a message.
+        """
+        if not new and not last:
+            return Housekeeping()
+        first = board_messages.first_message(self.tx, self.card)
+        # Only an admin can pin, and admins receive every message.
+        pinning = self.chat.sees_all and not preferences.is_chosen(self.chat, "pin", "off")
+        pinned, old = first if pinning else None, self.card.message_id if new else None
+        obsolete = {old} - {pinned}
+        if last and (new or pinned != self.card.message_id):
+            obsolete.add(pinned)
+        return Housekeeping(
+            pins=pinning and new and first is None and self.view.game.open,
+            unpins=pinned if last else None,
+            shrinks=None if old is None else (old, self.texts.board_moved()),
+            removes_later=tuple(id for id in obsolete if id is not None),
+        )
+
+    def _message(self, notices: Sequence[Notice], text: Html) -> Outgoing:
+        ids, attempt = tuple(notice.id for notice in notices), notices[0].sends + 1
+        return Outgoing(self.card.chat_id, 0, ids, attempt, self.now, text, guess_ids=guesses_of(notices))
+
+    def _removed(self, results: Sequence[Notice]) -> tuple[int, ...]:
+        """Return the guess messages to delete, if the group has chosen that."""
+        typed = (notice.reply_to for notice in results if _is_typed(notice) and self._has("clean"))
+        return tuple(id for id in typed if id is not None)
+
+    def _has(self, setting: str) -> bool:
+        return preferences.is_chosen(self.chat, setting, "on")
+
+
+def _is_typed(notice: Notice) -> bool:
+    """Return whether a notice is the result of a guess that has a message, unlike one made with buttons."""
+    return notice.card_id is None and notice.reply_to is not None and notice.reply_to > 0
+
+
+def reaction(result: Notice) -> Reaction | None:
+    """Return the reaction to a typed guess. It reveals no more than the game's mode does."""
+    if result.kind != "result" or result.reply_to is None or not _is_typed(result):
+        return None
+    places = len(result.data["symbols"])
+    if result.data["total"] == crack(places) or result.data.get("exact") == places:
+        return Reaction(result.reply_to, "🎉")
+    if "points" not in Mode(result.data["mode"]).spec.reveals:
+        return Reaction(result.reply_to, "👌")
+    return Reaction(result.reply_to, "🔥" if result.data.get("new_best") else "👍")

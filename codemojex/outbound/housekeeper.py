@@ -1,0 +1,190 @@
+"""Optional calls that follow a message in a group: reactions, pins, deletions and shrinking an old board.
+
+Each runs in its own task, so a failure or a flood wait delays nothing else. The tasks are kept in memory only: a
+restart can leave a board unpinned or an old one in the chat, but never loses a result.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Coroutine, Hashable, Sequence
+from functools import partial
+from typing import Any
+
+import structlog
+from telegram import Bot
+from telegram.constants import ParseMode
+from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
+
+from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
+from codemojex.store.clock import Clock
+from codemojex.store.engine import StoreDown
+from codemojex.telegram_http import trouble, wait_s
+
+log = structlog.get_logger(__name__)
+
+OLD_BOARD_KEPT_S = 300.0
+"""A reply to a deleted message arrives as a plain one, which privacy mode hides. Players need time to finish theirs."""
+
+_ATTEMPTS = 4
+_RETRY_S = 5.0
+_REACTIONS_AT_ONCE = 64
+
+_Call = Callable[..., Awaitable[object]]
+
+
+class Housekeeper:
+    """Makes the optional calls. Its methods never wait and never fail.
+
+    Args:
+        limit_s: the timeout of one call.
+        reserve: waits until a chat's budget allows one more message, and counts it.
+        catch_up: queues an update of a board.
+    """
+
+    def __init__(
+        self,
+        bot: Bot,
+        clock: Clock,
+        limit_s: float,
+        reserve: Callable[[int], Awaitable[None]],
+        catch_up: Callable[[CatchUp], Awaitable[None]],
+    ) -> None:
+        self._bot, self._clock, self._limit_s = bot, clock, limit_s
+        self._reserve, self._catch_up = reserve, catch_up
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._cancellable: dict[Hashable, asyncio.Task[None]] = {}
+        self._asleep = self._reacting = 0
+        self._no_reactions: set[int] = set()
+
+    def react(self, chat_id: int, reaction: Reaction) -> bool:
+        """Add a reaction, without retrying. Return False if it is skipped."""
+        if self._reacting >= _REACTIONS_AT_ONCE or chat_id in self._no_reactions:
+            return False
+        self._reacting += 1
+        self._start(self._react(chat_id, reaction))
+        return True
+
+    def follow(self, message: Outgoing, message_id: int) -> None:
+        """Start the housekeeping of a message that was just sent or edited."""
+        chores, chat_id, bot = message.housekeeping, message.chat_id, self._bot
+        if chores is None:
+            return
+        self._cancel(("refresh", message.card_id))
+        if message.edits is None:
+            self._cancel(("move", message.card_id))
+        if chores.pins:
+            pin = partial(bot.pin_chat_message, chat_id, message_id, disable_notification=True)
+            self._start(self._call("pin", chat_id, pin, counts=True), ("pin", chat_id, message_id))
+        if chores.unpins is not None:
+            self._cancel(("pin", chat_id, chores.unpins))
+            unpin = partial(bot.unpin_chat_message, chat_id, message_id=chores.unpins)
+            self._start(self._call("unpin", chat_id, unpin))
+        if chores.shrinks is not None:
+            old, text = chores.shrinks
+            shrink = partial(bot.edit_message_text, text, chat_id, old, parse_mode=ParseMode.HTML)
+            self._start(self._call("shrink", chat_id, shrink, counts=True))
+        if chores.removes:
+            self._start(self._delete(chat_id, chores.removes, 0.0))
+        if chores.removes_later:
+            self._start(self._delete(chat_id, chores.removes_later, OLD_BOARD_KEPT_S))
+        if (update := chores.catch_up) is not None:
+            kind = "refresh" if update.move_to is None else "move"
+            self._start(self._update_board(chat_id, update), (kind, update.card_id))
+
+    def in_flight(self) -> int:
+        """Return the number of unfinished calls, without those that are due later."""
+        return len(self._tasks) - self._asleep
+
+    async def close(self) -> None:
+        """Cancel all unfinished calls."""
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+
+    def _start(self, work: Coroutine[Any, Any, None], key: Hashable | None = None) -> None:
+        """Start a task, in place of an unfinished one with the same ``key``."""
+        task = asyncio.create_task(work, name="housekeeping")
+        self._tasks.add(task)
+        if key is not None:
+            self._cancel(key)
+            self._cancellable[key] = task
+        task.add_done_callback(partial(self._forget, key))
+
+    def _cancel(self, key: Hashable) -> None:
+        if (task := self._cancellable.pop(key, None)) is not None:
+            task.cancel()
+
+    def _forget(self, key: Hashable, task: asyncio.Task[None]) -> None:
+        self._tasks.discard(task)
+        if self._cancellable.get(key) is task:
+            del self._cancellable[key]
+
+    async def _react(self, chat_id: int, reaction: Reaction) -> None:
+        react = partial(self._bot.set_message_reaction, chat_id, reaction.message_id, reaction.emoji)
+        retry_s = await self._attempt("react", chat_id, react)
+        self._reacting -= 1
+        if retry_s is not None:
+            self._no_reactions.add(chat_id)
+            await self._sleep(retry_s)
+            self._no_reactions.discard(chat_id)
+
+    async def _delete(self, chat_id: int, message_ids: Sequence[int], after_s: float) -> None:
+        await self._sleep(after_s)
+        await self._call("delete", chat_id, partial(self._bot.delete_messages, chat_id, message_ids))
+
+    async def _update_board(self, chat_id: int, update: CatchUp) -> None:
+        await self._sleep(update.after_s)
+        try:
+            await self._catch_up(update)
+        except StoreDown as error:  # the board catches up with its next change
+            _log_failure("refresh", chat_id, error, None)
+
+    async def _call(self, name: str, chat_id: int, call: _Call, *, counts: bool = False) -> None:
+        """Make an idempotent call, and retry it after a temporary failure.
+
+        Args:
+            counts: Telegram counts it as a message of the chat.
+        """
+        for _ in range(_ATTEMPTS):
+            if counts:
+                await self._idle(self._reserve(chat_id))
+            retry_s = await self._attempt(name, chat_id, call)
+            if retry_s is None:
+                return
+            await self._sleep(retry_s)
+
+    async def _attempt(self, name: str, chat_id: int, call: _Call) -> float | None:
+        """Make a call once. Return the seconds after which a retry may succeed, or None if there is no point."""
+        try:
+            async with asyncio.timeout(self._limit_s):
+                await call(read_timeout=self._limit_s)
+        except (TelegramError, TimeoutError) as error:
+            temporary = isinstance(error, NetworkError | TimeoutError) and not isinstance(error, BadRequest)
+            retry_s = wait_s(error) if isinstance(error, RetryAfter) else _RETRY_S if temporary else None
+            _log_failure(name, chat_id, error, retry_s)
+            return retry_s
+        return None
+
+    async def _sleep(self, seconds: float) -> None:
+        if seconds > 0:
+            await self._idle(self._clock.wait(asyncio.Event(), seconds))
+
+    async def _idle(self, wait: Awaitable[None]) -> None:
+        """Await ``wait`` without counting as in flight."""
+        self._asleep += 1
+        try:
+            await wait
+        finally:
+            self._asleep -= 1
+
+
+def _log_failure(call: str, chat_id: int, error: Exception, wait_s: float | None) -> None:
+    log.info(
+        "an optional call in a group failed",
+        event_key="send.optional_call_failed",
+        call=call,
+        chat=chat_id,
+        error=trouble(error),
+        wait_s=wait_s,
+    )

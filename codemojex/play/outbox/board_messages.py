@@ -1,0 +1,46 @@
+"""The messages that have shown a group's board, as recorded in the outbox."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from sqlalchemy import Connection, bindparam, func, select
+
+from codemojex.play.outbox import cards
+from codemojex.play.outbox.cards import Card, CardKind
+from codemojex.play.outbox.outbox import Mint, NoticeRef
+from codemojex.store import schema
+from codemojex.store.predicates import IS_OPEN
+from codemojex.store.schema import games, notices
+
+_HERE = notices.c.game_id == bindparam("game"), notices.c.chat_id == bindparam("chat")
+_FIRST = select(func.min(notices.c.message_id)).where(*_HERE, notices.c.card_id.is_not(None))
+_POSTED_AT = select(func.min(notices.c.sent_at)).where(*_HERE, notices.c.message_id == bindparam("message"))
+
+
+def first_message(tx: Connection, card: Card) -> int | None:
+    """Return the id of the first message that showed the board in its chat, or None if there has been none."""
+    return tx.execute(_FIRST, {"game": card.game_id, "chat": card.chat_id}).scalar_one()
+
+
+def posted_at(tx: Connection, card: Card) -> datetime | None:
+    """Return when the board's current message was sent, or None if that is not recorded."""
+    about = {"game": card.game_id, "chat": card.chat_id, "message": card.message_id}
+    return tx.execute(_POSTED_AT, about).scalar_one()
+
+
+def thread_of(tx: Connection, chat_id: int, game_id: int) -> int:
+    """Return the thread in which a game's board is shown, or 0."""
+    card = schema.cards.c
+    board = card.kind == CardKind.BOARD, card.chat_id == chat_id, card.game_id == game_id
+    return tx.execute(select(card.topic).where(*board)).scalar() or 0
+
+
+def repost_if_open(
+    tx: Connection, mint: Mint, now: datetime, card_id: int, thread_id: int
+) -> NoticeRef | None:
+    """Have a board sent as a new message, unless its game has ended."""
+    query = (
+        select(games.c.id).join(schema.cards).where(schema.cards.c.id == card_id, games.c.state == IS_OPEN)
+    )
+    return cards.repost(tx, mint, now, card_id, thread_id) if tx.execute(query).first() else None

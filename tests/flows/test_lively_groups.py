@@ -1,0 +1,264 @@
+"""A lively group under production rate limits, on a clock that moves only when the test says so."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import random
+from datetime import datetime, timedelta
+
+import pytest
+
+from codemojex.local.telegram import EventKind, Message
+from codemojex.outbound.housekeeper import OLD_BOARD_KEPT_S
+from codemojex.outbound.rate_limits import Budgets
+from codemojex.testing.game import Game
+from codemojex.testing.groups import Group
+from codemojex.testing.setup import SECRET
+from tests.outbound.desk import SteeredClock, until
+
+CODES = ["".join(order) for order in itertools.permutations("🍋🍉🥝🍑🍈🍐")]
+
+
+class Table(SteeredClock):
+    """The notifier's clock, and the steps of a test that drives one group with it."""
+
+    game: Game
+    group: Group
+
+    def follow(self, now):
+        self.now = now
+        return self
+
+    async def start(self, game: Game, *, admin: bool = False, supergroup: bool = True) -> Group:
+        self.game, self.group = game, await game.group("Fruit", *"ABCDEF", supergroup=supergroup)
+        if admin:
+            self.group.group.promote_bot()
+        await self.say("A", "/new")
+        return self.group
+
+    async def say(self, name: str, text: str, reply_to: Message | None = None) -> Message:
+        """Send a message, and wait until the bot has done all it can do at this time."""
+        message = await self.group[name].person.say(self.group.group, text, reply_to=reply_to)
+        await until(lambda: not self.game.telegram.pending())
+        await until(self._scored)
+        await self.tick(0)
+        return message
+
+    async def chatter(self, lines: int) -> None:
+        for _ in range(lines):
+            await self.group["F"].person.say(self.group.group, "lol")
+
+    async def tick(self, seconds: float) -> None:
+        self.game.clock.forward(timedelta(seconds=seconds))
+        self.advance(seconds)
+        self.game.app.notifier.wake([self.group.id])
+        for _ in range(10):  # let the notifier start what is due
+            await asyncio.sleep(0)
+        await until(lambda: not self.game.app.notifier.in_flight())
+
+    async def finish(self) -> None:
+        """Let the rate limits release everything that is pending."""
+        for _ in range(8):
+            await self.tick(5)
+        await self.game.rest()
+
+    def boards(self) -> list[Message]:
+        return [message for message in self.group.messages if message.keyboard][1:]
+
+    def calls(self, *methods: str) -> int:
+        return sum(request.method in methods for request in self.game.telegram.requests)
+
+    async def _scored(self) -> bool:
+        guesses = [each for played in await self.game.played() for each in await self.game.guesses_of(played)]
+        return all(each.points is not None for each in guesses)
+
+
+@pytest.fixture
+def table(monkeypatch) -> Table:
+    """Request it before ``game``. Shared rate limits are off, because they use the queue server's clock."""
+    table = Table()
+    monkeypatch.setattr("codemojex.process.bot.Clock", table.follow)
+    monkeypatch.setattr("codemojex.testing.setup.Budgets", lambda: Budgets(shared=False))
+    return table
+
+
+def most_per_minute(times: list[datetime]) -> int:
+    return max(sum(timedelta(0) <= other - at < timedelta(minutes=1) for other in times) for at in times)
+
+
+@pytest.mark.parametrize(
+    ("admin", "supergroup"),
+    [
+        pytest.param(True, True, marks=pytest.mark.game(strict=True), id="privacy-off"),
+        pytest.param(False, True, marks=pytest.mark.game(strict=True, privacy=True), id="privacy-on"),
+        pytest.param(False, False, marks=pytest.mark.game(strict=True, privacy=True), id="privacy-on-basic"),
+    ],
+)
+async def test_five_lively_minutes_lose_no_guess_and_stay_within_the_limits(table, game, admin, supergroup):
+    # given
+    group, dice = await table.start(game, admin=admin, supergroup=supergroup), random.Random(1)
+    guesses, board = {}, table.boards()[-1]
+
+    # when: a message a second, and every fifth is a guess; half of them reply to the board of ten seconds ago
+    for n, code in enumerate(CODES[:60]):
+        await table.chatter(dice.randint(2, 6))
+        if n % 2:
+            guesses[code] = await table.say("ABCDE"[n % 5], code, reply_to=board)
+            board = table.boards()[-1]
+        else:
+            guesses[code] = await table.say("ABCDE"[n % 5], code if admin else f"/guess {code}")
+        await table.tick(5)
+    await table.finish()
+
+    # then
+    assert [each.symbols for each in await group.guessed()] == list(guesses)
+    place = {message.message_id: n for n, message in enumerate(group.group.messages)}
+    writes = [each for each in group.events if each.kind in (EventKind.MESSAGE, EventKind.EDITED)]
+    for code, guess in guesses.items():
+        result = next(each.message for each in writes if code in each.text)
+        assert abs(place[result.message_id] - place[guess.message_id]) <= 15
+    new = [each for each in writes if each.kind is EventKind.MESSAGE]
+    assert most_per_minute([each.at for each in new if each.message.keyboard][1:]) <= 2
+    assert most_per_minute([each.at for each in writes]) <= 20
+    assert game.telegram.chat_violations == 0
+    assert len(new) <= len(guesses) + 3  # the greeting, the first board and its pin
+    assert table.calls("pinChatMessage") == admin
+    assert len(table.boards()) == 1
+
+
+@pytest.mark.game(strict=True, privacy=True)
+async def test_an_old_board_takes_replies_until_it_is_deleted(table, game):
+    # given
+    group = await table.start(game)
+    old = table.boards()[0]
+    await table.chatter(40)
+    await table.tick(30)
+    await table.say("A", f"/guess {CODES[0]}")
+
+    # when
+    await table.tick(OLD_BOARD_KEPT_S - 5)
+    await table.say("B", CODES[1], reply_to=old)
+    shrunk = next(message for message in group.messages if message.message_id == old.message_id)
+    await table.finish()
+
+    # then
+    assert len(await group.guessed()) == 2
+    assert not shrunk.keyboard
+    assert old.message_id not in [message.message_id for message in group.messages]
+
+
+@pytest.mark.game(strict=True)
+async def test_a_result_beside_a_resting_board_is_one_reply_and_the_board_catches_up(table, game):
+    # given
+    group = await table.start(game, admin=True)
+    await table.chatter(5)
+    await table.tick(10)
+    before = table.calls("sendMessage", "editMessageText")
+
+    # when
+    guess = await table.say("A", CODES[0])
+
+    # then
+    assert table.calls("sendMessage", "editMessageText") == before + 1
+    assert group.messages[-1].raw["reply_to_message"]["message_id"] == guess.message_id
+    assert CODES[0] in group.messages[-1].text
+    await table.finish()
+    assert CODES[0] in await group.board()
+
+
+@pytest.mark.game(strict=True)
+async def test_repeated_requests_for_the_board_move_it_twice_a_minute(table, game):
+    await table.start(game)
+    before = table.calls("sendMessage")
+
+    for _ in range(5):
+        await table.tick(5)
+        await table.say("A", "/board")
+    early = table.calls("sendMessage") - before
+    await table.finish()
+
+    assert (early, table.calls("sendMessage") - before) == (1, 2)
+
+
+@pytest.mark.game(strict=True)
+@pytest.mark.parametrize("ended", [False, True])
+async def test_a_flood_wait_on_the_pin_delays_only_the_pin(table, game, ended):
+    # given
+    game.telegram.fail_next("pinChatMessage", status=429, retry_after=300)
+    group = await table.start(game, admin=True)
+
+    # when
+    await table.tick(5)
+    await table.say("A", SECRET if ended else CODES[0])
+    answered = group.saw(SECRET if ended else CODES[0])
+    await table.tick(300)
+    await table.finish()
+
+    # then
+    assert answered
+    assert sum("call=pin" in line and "send.optional_call_failed" in line for line in game.log.lines) == 1
+    assert len(group.group.pinned) == (0 if ended else 1)
+
+
+@pytest.mark.game(strict=True)
+async def test_the_pin_survives_a_move_and_goes_when_the_game_ends(table, game):
+    # given
+    group = await table.start(game, admin=True)
+    first = table.boards()[0].message_id
+    await table.tick(5)
+    await table.say("A", "/board")
+    await table.tick(OLD_BOARD_KEPT_S)
+    await table.finish()
+    during = [message.message_id for message in group.group.pinned]
+
+    # when
+    await table.say("A", SECRET)
+    await table.finish()
+    await table.tick(OLD_BOARD_KEPT_S)
+
+    # then
+    assert (during, group.group.pinned) == ([first], [])
+    assert first not in [message.message_id for message in group.messages]
+
+
+@pytest.mark.parametrize("nested", [False, True])
+async def test_a_game_started_in_a_channels_comments_stays_in_the_thread(game, nested):
+    # given
+    group = await game.group("Fruit", "Bo", admins=["Ada"], supergroup=True)
+    ada, bo = group.ada.person, group.bo.person
+    channel = game.telegram.channel("News", [ada])
+    channel.link(group.group)
+    post = await ada.say(channel, "Let's play")
+    parent = channel.thread(post)
+    if nested:
+        parent = await ada.say(group.group, "Go on", reply_to=parent)
+    before = len(group.group.messages)
+
+    # when
+    async with game.hurry():
+        await bo.say(group.group, "/new", reply_to=parent)
+    board = group.group.messages[-1]
+    for text in (*CODES[:4], "/help", "/board", group.secret):
+        await bo.say(group.group, text, reply_to=board)
+        await game.rest()
+
+    # then
+    assert group.played.winner_id == bo.id
+    in_thread = {message.message_id for message in channel.comments(post)}
+    assert [each.text for each in group.group.messages[before:] if each.message_id not in in_thread] == []
+
+
+async def test_a_picture_is_sent_as_text_where_media_is_forbidden(game):
+    # given
+    group = await game.group("Fruit", "Ada")
+    await group.ada.says("/new")
+    await group.ada.guesses(group.secret)
+    group.group.forbid_media()
+    before = len(group.messages)
+
+    # when
+    await group.ada.says("/share picture")
+
+    # then
+    assert ["photo" in message.raw for message in group.messages[before:]] == [False]
