@@ -249,6 +249,17 @@ async def test_a_game_started_in_a_channels_comments_stays_in_the_thread(game, n
     assert [each.text for each in group.group.messages[before:] if each.message_id not in in_thread] == []
 
 
+async def test_a_bot_promoted_in_a_group_it_has_not_seen_before_pins_the_board(game):
+    ada = await game.person("Ada")
+    group = game.telegram.group("Fruit", [ada.person], known=True)
+
+    group.promote_bot()
+    await ada.person.say(group, "/new")
+    await game.rest()
+
+    assert len(group.pinned) == 1
+
+
 async def test_a_picture_is_sent_as_text_where_media_is_forbidden(game):
     # given
     group = await game.group("Fruit", "Ada")

@@ -38,8 +38,10 @@ def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
     if ctx.actor.private:
         return None
     chat, person, language = ctx.actor.chat, ctx.actor.person, None
-    if added and not rooms.is_in(ctx.tx, chat.id):
+    new = not rooms.is_in(ctx.tx, chat.id)
+    if new:  # also on a promotion: the bot may have joined before this database was created
         rooms.met(ctx.tx, chat, ctx.now)
+    if new and added:
         languages.adopt_language(ctx.tx, chat.id, None if person is None else person.language)
         language = addressees.languages_of(ctx.tx, [chat.id])[chat.id]
     rooms.sees(ctx.tx, chat.id, sees_all)
