@@ -20,13 +20,15 @@ _POSTED_AT = select(func.min(notices.c.sent_at)).where(*_HERE, notices.c.message
 
 def first_message(tx: Connection, card: Card) -> int | None:
     """Return the id of the first message that showed the board in its chat, or None if there has been none."""
-    return tx.execute(_FIRST, {"game": card.game_id, "chat": card.chat_id}).scalar_one()
+    first: int | None = tx.execute(_FIRST, {"game": card.game_id, "chat": card.chat_id}).scalar_one()
+    return first
 
 
 def posted_at(tx: Connection, card: Card) -> datetime | None:
     """Return when the board's current message was sent, or None if that is not recorded."""
     about = {"game": card.game_id, "chat": card.chat_id, "message": card.message_id}
-    return tx.execute(_POSTED_AT, about).scalar_one()
+    at: datetime | None = tx.execute(_POSTED_AT, about).scalar_one()
+    return at
 
 
 def thread_of(tx: Connection, chat_id: int, game_id: int) -> int:
