@@ -61,10 +61,6 @@ class Language:
         """A number with its digits in groups, as in "13,366,080"."""
         return format_decimal(number, locale=self._locale)
 
-    def short_day(self, day: date) -> str:
-        """The same in digits, as in "11/29"."""
-        return format_skeleton("Md", day, locale=self._locale)
-
     def moment(self, unix: int) -> Html:
         """A time of day: Telegram shows it by the reader's own clock, and what cannot do that by UTC."""
         clock = datetime.fromtimestamp(unix, UTC).strftime("%H:%M")

@@ -10,7 +10,6 @@ from codemojex.texts.markup import Html
 
 EXACT = "🟢"
 MISPLACED = "🔶"
-ABSENT = "⚫"
 
 
 def counts(exact: int, misplaced: int | None) -> str:
@@ -19,11 +18,6 @@ def counts(exact: int, misplaced: int | None) -> str:
     Use this beside a guess, where one mark per symbol would seem to refer to the positions.
     """
     return f"{EXACT}{exact}" if misplaced is None else f"{EXACT}{exact} {MISPLACED}{misplaced}"
-
-
-def pegs(exact: int, misplaced: int | None, places: int) -> str:
-    """Return a row of a shared grid, as in ``🟢🟢🔶⚫``. The marks are sorted, so they reveal no positions."""
-    return (EXACT * exact + MISPLACED * (misplaced or 0)).ljust(places, ABSENT)
 
 
 def in_words(language: Language, prefix: str, exact: int, misplaced: int | None, **fields: str) -> Html:

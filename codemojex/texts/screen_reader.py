@@ -14,12 +14,12 @@ import regex
 
 from codemojex.play.outbox.buttons import USED
 from codemojex.texts.language import Language
-from codemojex.texts.marks import ABSENT, EXACT, MISPLACED, in_words
+from codemojex.texts.marks import EXACT, MISPLACED, in_words
 from codemojex.texts.markup import Html, fits, plain
 from codemojex.texts.symbols import KEYS, name
 
 _SYMBOL = f"[{''.join(KEYS)}]\ufe0f?"
-_MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)? | [{EXACT}{MISPLACED}{ABSENT}]{{4,6}}"
+_MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)? | {EXACT}{{4,6}}"
 _WEEK = "[✅❌⬜🧊🔲]{7}"
 _PARTS = regex.compile(
     rf"""
@@ -89,7 +89,7 @@ class ScreenReader:
 
     def _counted(self, marks: str) -> str:
         numbers = [int(char) for char in marks if char.isdigit()]
-        exact, *misplaced = numbers or [marks.count(EXACT), marks.count(MISPLACED)]
+        exact, *misplaced = numbers or [marks.count(EXACT), 0]
         return in_words(self._language, "card", exact, misplaced[0] if misplaced else None)
 
 

@@ -114,7 +114,7 @@ class SharingTexts(DailyTexts):
         )
         parts.append(noting_hints(self._language, score, card.hints))
         if card.streak:
-            parts.append(f"🔥 {card.streak}")
+            parts.append(self._say("share-streak", card.streak))
         return Html(" · ".join(parts))
 
     def _outcome(self, card: Scorecard) -> Html:

@@ -246,8 +246,8 @@ async def test_a_day_after_the_other_makes_a_streak_and_days_left_out_end_it(gam
     await ada.says("/stats")
 
     # then
-    assert [f"🔥 {n}\n" in text for n, text in enumerate(days, 1)] == [True] * 3
-    assert "🔥 1\n" in shared
+    assert [f"🔥 {n} day" in text for n, text in enumerate(days, 1)] == [True] * 3
+    assert "🔥 1 day" in shared
     assert "3" in ada.last
 
 
@@ -261,7 +261,7 @@ async def test_a_day_with_all_guesses_used_is_finished_too(game):
 
     # then
     assert "X/10" in ada.last
-    assert "🔥 1\n" in ada.last
+    assert "🔥 1 day" in ada.last
 
 
 async def test_what_is_shared_has_no_symbol_of_the_keyboard_and_only_once_it_is_finished(game):

@@ -32,7 +32,7 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
     url = ada.chat.messages[-1].keyboard[0][0]["url"]
 
     # then
-    result = "Codemojex #335 · 2/10 (1 hint) · 🔥 1\n🟢3 🔶2\n🟢🟢🟢🟢🟢\n"
+    result = "Codemojex #335 · 2/10 (1 hint) · 🔥 1 day\n🟢3 🔶2\n🟢🟢🟢🟢🟢\n"
     assert ada.last.startswith(result)
     assert result in unquote(url)
     assert "+" not in url

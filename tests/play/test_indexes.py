@@ -11,7 +11,7 @@ from bench.growth.filling import fill
 from bench.growth.game import OF_WHAT_WAITS
 from codemojex.play.admission import drafts, enqueued, hints, routing, updates
 from codemojex.play.admission.updates import UpdateKey
-from codemojex.play.daily import daily, reminders, streaks
+from codemojex.play.daily import daily, reminders, streaks, unsettled
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import addressees, once, outbox
 from codemojex.play.outbox.outbox import Draft
@@ -24,7 +24,7 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.upkeep import audit, backlog, retention, sweep
-from codemojex.play.views import boards, leaderboards, stats
+from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
 from tests.play import plans
@@ -161,6 +161,8 @@ async def _people(table):
         daily.end(tx, ADA.id)
         finish_days(tx, ADA.id, day)
         streaks.of(tx, ADA.id, day)
+        unsettled.of(tx, ADA.id)
+        scorecards.of_group(tx, table.game, ADA.id)
         reminders.choose(tx, ADA.id, None, T0, "UTC")
         reminders.any_due(tx, T0)
         reminders.remind(tx, mint, T0, "UTC", 9)

@@ -93,8 +93,8 @@ def test_a_shared_day_shows_counts_and_no_symbol() -> None:
     missed = of_daily(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
 
     # then
-    assert TEXTS.shared(cracked).startswith("Codemojex #333 · 2/8 · 🔥 3\n🟢1 🔶2\n🟢🟢🟢🟢🟢🟢\n\n")
-    assert RUSSIAN.shared(cracked).startswith("Codemojex № 333 · 2/8 · 🔥 3\n")
+    assert TEXTS.shared(cracked).startswith("Codemojex #333 · 2/8 · 🔥 3 days\n🟢1 🔶2\n🟢🟢🟢🟢🟢🟢\n\n")
+    assert RUSSIAN.shared(cracked).startswith("Codemojex № 333 · 2/8 · 🔥 3 дня\n")
     assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🟢0 🔶5"] * 8]
 
 

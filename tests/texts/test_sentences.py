@@ -16,7 +16,6 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.boards import Standing
 from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
-from codemojex.texts.marks import pegs
 from codemojex.texts.markup import messages
 from codemojex.texts.proof import by_hand
 from codemojex.texts.results import bar
@@ -90,8 +89,6 @@ def test_the_bar_is_full_for_a_crack_only() -> None:
 
 def test_pegs_say_how_many_are_in_place_and_never_which() -> None:
     assert seen(TEXTS.notice("result", makers.pegs())) == "🍌🍎🍇🍓🍒🍍 🟢4 🔶1\n11 guesses left"
-    assert pegs(0, 0, 6) == "⚫⚫⚫⚫⚫⚫"
-    assert pegs(3, 1, 4) == "🟢🟢🟢🔶"
 
 
 def test_a_blind_result_tells_nothing_even_of_data_that_holds_points() -> None:

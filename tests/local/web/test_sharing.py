@@ -19,7 +19,7 @@ async def test_a_result_is_shared_by_the_bots_name_and_by_its_button(desk, game)
     await game.rest()
     await ada.says(game.games[-1].secret)
     await ada.says("/share")
-    await ada.sees("can you do better")
+    await ada.sees("Can you beat me")
 
     # when
     await ada.keyboard().get_by_role("link", name="Send to a friend").click()
@@ -30,10 +30,10 @@ async def test_a_result_is_shared_by_the_bots_name_and_by_its_button(desk, game)
 
     # when
     await ada.text.fill("@codemojex_bot ")
-    await ada.page.get_by_role("button", name="Today's puzzle").click()
+    await ada.page.get_by_role("button", name="Invite a friend to the daily puzzle").click()
 
     # then
-    await expect((await ada.sees("the same for everybody")).get_by_text("via codemojex")).to_be_visible()
+    await expect((await ada.sees("today's emoji code")).get_by_text("via codemojex")).to_be_visible()
 
 
 async def test_pins_pictures_and_folded_quotes_are_seen(desk, game):

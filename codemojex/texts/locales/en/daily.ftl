@@ -26,6 +26,7 @@ daily-next = ⏳ Next puzzle { $left }, at { $time }.
 daily-next-now = 📅 A new puzzle is ready: /daily
 daily-streak =
     { $n ->
+        [0] 🔥 No streak right now.
         [1] 🔥 Day 1 of your streak!
        *[other] 🔥 { $n }-day streak!
     }

@@ -8,10 +8,15 @@ share-words = 📝 Words
 share-not-yet = Nothing to share yet. Try today's puzzle: /daily
 refused-nothing-to-share = I can only share games you've finished. Send /share for your latest result.
 
-## The first line of a result: Codemojex #335 · 4/10 (1 hint) · 🔥 3
+## The first line of a result: Codemojex #335 · 4/10 (1 hint) · 🔥 3 days
 
 share-daily-title = Codemojex #{ $number }
 share-group = group game
+share-streak =
+    { $n ->
+        [1] 🔥 1 day
+       *[other] 🔥 { $n } days
+    }
 share-hints =
     { $n ->
         [1] (1 hint)

@@ -8,10 +8,16 @@ share-words = 📝 Словами
 share-not-yet = Делиться пока нечем. Сыграй в загадку дня: /daily
 refused-nothing-to-share = Поделиться можно только своей завершённой игрой. Последний результат покажет /share.
 
-## Первая строка результата: Codemojex № 335 · 4/10 (1 подсказка) · 🔥 3
+## Первая строка результата: Codemojex № 335 · 4/10 (1 подсказка) · 🔥 3 дня
 
 share-daily-title = Codemojex № { $number }
 share-group = игра в группе
+share-streak =
+    { $n ->
+        [one] 🔥 { $n } день
+        [few] 🔥 { $n } дня
+       *[many] 🔥 { $n } дней
+    }
 share-hints =
     { $n ->
         [one] ({ $n } подсказка)
