@@ -83,7 +83,7 @@ privacy =
     • Your Telegram ID, name, username and language
     • When you last wrote to me, and which messages I've received in the last three days
     • Your games, guesses, hints, pins and votes
-    • Your settings, streak, points and rankings
+    • Your settings, time zone, streak, points and rankings
     • The rooms you've joined
     • Messages I've sent you or am about to send
     • Messages I couldn't process
