@@ -29,7 +29,7 @@ from codemojex.swarm.options import SwarmOptions
 
 _START_S = 60.0
 _STOP_S = 10.0
-_KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 40  # messages per chat; enough to reach back to a game's card
+_KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 20  # messages per chat; enough to reach back to a game's card
 _PASSED_ON = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
 _MODULES = ("PYTHONPATH", "VIRTUAL_ENV")
 PROGRAM = "codemojex.swarm.member"
@@ -224,6 +224,7 @@ def _telegram_options(options: SwarmOptions) -> Options:
         global_limit=options.global_limit,
         hold_floods=options.hold_floods,
         latency_s=options.latency_ms / 1_000,
+        history=False,
         keep_requests=0,
         keep_messages=_KEPT_IN_GROUPS if options.shares.group else _KEPT_IN_PRIVATE,
     )

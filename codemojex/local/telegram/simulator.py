@@ -132,7 +132,8 @@ class Simulator(Fixtures, FaultInjector):
     # -- inside ----------------------------------------------------------------------------------
 
     def _notice(self, event: Event) -> None:
-        self.chronicle.note(event)
+        if self.world.options.history:
+            self.chronicle.note(event)
         self._streams.put(event)
 
 

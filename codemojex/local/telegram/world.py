@@ -155,9 +155,12 @@ class Options:
     hold_floods: bool = False
     """Wait out up to 8 s of flood waits and then send, as the Bot API server does, instead of returning 429."""
     latency_s: float = 0.0
-    """The round trip of every request: half passes before it takes effect and half afterwards."""
+    """The round trip of each Bot API request, half before it takes effect. Webhook calls are not delayed."""
     sleep: Callable[[float], Awaitable[object]] = asyncio.sleep
     """Waits for latency, delays and held flood waits. Replace it together with ``clock``."""
+
+    history: bool = True
+    """Keep each message's earlier states and the log of events. A load test cannot afford the memory."""
 
     def __post_init__(self) -> None:
         for name in ("global_limit", "latency_s"):
@@ -254,6 +257,8 @@ class World:
 
     def keep(self, chat: Chat, message: Message) -> Message:
         """Hold a message, or a new state of one."""
+        if not self.options.history:
+            chat.versions.get(message.message_id, []).clear()
         chat.keep(message, self.options.keep_messages)
         return message
 
