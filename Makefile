@@ -121,12 +121,11 @@ picture: $(VENV)/tests ## Retake the screenshots in the README and docs. Needs C
 clean: ## Remove the virtual environment, caches and build output.
 	rm -rf $(VENV) bench/.peers .mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis dist build
 
-bench: $(VENV)/tests ## Benchmark the queue; writes bench/README.md and bench/native.md.
-	@$(BIN)/python -m bench
-	@$(BIN)/python -m bench.extend --write
+bench: $(VENV)/tests ## Benchmark the game and the queue; writes bench/README.md. ARGS=--help lists the options.
+	@$(BIN)/python -m bench $(ARGS)
 
-bench-growth: $(VENV)/tests ## Measure scaling with batch, queue and database size; writes bench/growth.md.
+bench-growth: $(VENV)/tests ## Measure scaling with batch, queue and database size; writes bench/results/growth.md.
 	@$(BIN)/python -m bench.growth $(ARGS)
 
-bench-peers: $(VENV)/tests ## Install other job queues and benchmark them against emq; writes bench/peers.md.
+bench-peers: $(VENV)/tests ## Install other job queues and benchmark them against emq; writes bench/results/peers.md.
 	@$(BIN)/python -m bench.peers $(ARGS)

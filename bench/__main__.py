@@ -1,60 +1,91 @@
-"""Run every benchmark and rewrite bench/README.md: `make bench`, or `python -m bench`."""
+"""Run the benchmarks and write bench/README.md from their raw results."""
 
 from __future__ import annotations
 
 import argparse
+import sys
+import time
+from collections.abc import Callable
 from pathlib import Path
 
-from bench import admission, endtoend, flow, footprint, lanes, path, privacy, profile, queue, waits
-from bench.rig import machine, server
+from bench import game, page, records
+from bench.peers import comparing
+from bench.peers.installing import NotInstalled
+from bench.records import ROOT, Raw, Record
 from codemojex.background import runtime
-from codemojex.swarm.options import SwarmOptions
+from codemojex.settings import BadSettings
 
-HEAD = """# Measurements
-
-`make bench` generates this page.
-
-The variants being compared take turns within a run, and each result is the median of at least five rounds. If the
-first row of a table is a baseline, the baseline is measured again on an empty server before each variant, and each
-ratio is the median of the per-round ratios. The speed of a shared machine can change by a factor of two from one
-second to the next, so only the ratios carry over to other machines.
-
-"""
+DEFAULT = ("load", "scenarios", "profile", "release", "queues")
+LONG = ("soak", "groups")
 
 
-async def sections(url: str) -> list[str]:
-    """Every measurement on one server, one after the other."""
-    made = [await queue.enqueue(url), await queue.drain(url)]
-    made += [await lanes.enqueue(url, shape, groups) for shape, groups in lanes.SHAPES.items()]
-    made += [await lanes.drain(url), await footprint.start()]
-    texts = [section.markdown() for section in made]
-    return [*texts, await footprint.memory(url), await waits.waits(url), await flow.flow(url)]
+def main() -> int:
+    """Measure the chosen sections, saving each result as it ends. Return 1 if any failed."""
+    options = _options()
+    folder = ROOT / ("build/bench-smoke" if options.smoke else "bench")
+    results = folder / "results"
+    results.mkdir(parents=True, exist_ok=True)
+    failed = False
+    for name in options.sections:
+        print(f"{name} ...", flush=True)
+        commit, began = records.commit(), time.monotonic()
+        try:
+            data = _section(name, options, results)()
+        except (game.Failed, NotInstalled, BadSettings) as error:
+            print(f"{name} failed: {error}", file=sys.stderr, flush=True)
+            failed = True
+            continue
+        took_s = round(time.monotonic() - began)
+        Record(commit, records.machine(), options.smoke, took_s, data).save(results, name)
+        print(f"{name} took {took_s} s", flush=True)
+    saved = records.load(results)
+    page.write(folder, saved)
+    print(f"Wrote {folder / 'README.md'}. {page.provenance(saved)}")
+    return int(failed)
 
 
-async def main() -> None:
-    """Measure, print, and write the page."""
-    parts = []
-    async with server() as url:
-        parts.append(f"Measured on {await machine(url)}.")
-        for section in await sections(url):
-            print(section, "\n", flush=True)
-            parts.append(section)
-    for section in [
-        await admission.admission(),
-        *await admission.talker(),
-        *await path.path(),
-        *await endtoend.endtoend(),
-        *[section async for section in privacy.privacy()],
-    ]:
-        print(section.markdown(), "\n", flush=True)
-        parts.append(section.markdown())
-    parts.append(await profile.profile(SwarmOptions(rate=200, seconds=20)))
-    parts.append("[native.md](native.md) compares lease extension by script and by native command.")
-    Path(__file__).with_name("README.md").write_text(HEAD + "\n\n".join(parts) + "\n", encoding="utf-8")
+def _section(name: str, options: argparse.Namespace, results: Path) -> Callable[[], Raw]:
+    plan = game.SMOKE if options.smoke else game.Plan()
+    lineup = comparing.Choice(jobs=1_000, rounds=1) if options.smoke else comparing.Choice()
+    return {
+        "load": lambda: game.load(plan),
+        "scenarios": lambda: game.scenarios(plan),
+        "profile": lambda: game.cpu_profile(plan),
+        "release": lambda: game.release(plan, options.release),
+        "queues": lambda: runtime.run(lambda: comparing.compare(lineup, "make bench", results / "peers.md")),
+        "soak": lambda: game.soak(plan),
+        "groups": lambda: game.groups(plan),
+    }[name]
+
+
+def _options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser("python -m bench", description=__doc__)
+    parser.add_argument(
+        "sections",
+        nargs="*",
+        metavar="SECTION",
+        help=f"any of {', '.join(DEFAULT)} (the default), or the long ones: {', '.join(LONG)}",
+    )
+    parser.add_argument("--release", metavar="PYTHON", help="the interpreter of a release to compare with")
+    parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
+    parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
+    options = parser.parse_args()
+    if unknown := [name for name in options.sections if name not in (*DEFAULT, *LONG)]:
+        parser.error(f"a section must be one of {', '.join((*DEFAULT, *LONG))}, not {unknown[0]}")
+    if options.render and options.sections:
+        parser.error("--render measures nothing, so it takes no sections")
+    if "release" in options.sections and not options.release:
+        parser.error("the release section requires --release PYTHON")
+    if options.release:
+        options.release = str(
+            Path(options.release).absolute()
+        )  # not resolved: the link selects the environment
+        if not Path(options.release).is_file():
+            parser.error(f"--release must be a Python executable, not {options.release}")
+    if not options.sections and not options.render:
+        options.sections = [name for name in DEFAULT if name != "release" or options.release]
+    return options
 
 
 if __name__ == "__main__":
-    argparse.ArgumentParser(
-        "python -m bench", description="Measure everything; takes half an hour."
-    ).parse_args()
-    runtime.run(main)
+    sys.exit(main())

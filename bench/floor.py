@@ -71,14 +71,6 @@ def enqueue_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
         return _rate(server, _enqueues(server, Keyspace(queue), emq.mint_many("JOB", jobs), payload), jobs)
 
 
-def lane_enqueue_rate(url: str, queue: str, groups: Sequence[str], jobs: int, payload: bytes) -> float:
-    """Like :func:`enqueue_rate`, with the jobs spread over the lanes of ``groups`` in turn."""
-    keys = Keyspace(queue)
-    items = [(groups[at % len(groups)], id, payload) for at, id in enumerate(emq.mint_many("JOB", jobs))]
-    with BareConnection(url) as server:
-        return _rate(server, _chunked(server.load("lane_enqueue"), (keys.ring, keys.base), items), jobs)
-
-
 def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
     """Return the jobs claimed and completed per second, in the batch sizes that a worker uses."""
     keys, ids, size = Keyspace(queue), emq.mint_many("JOB", jobs), CLAIM_SLICE["pending"]

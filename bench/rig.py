@@ -8,11 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import os
-import platform
 import shutil
 import statistics
-import subprocess
 import tempfile
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass
@@ -93,54 +90,10 @@ async def compare(contenders: dict[str, Round], rounds: int) -> list[Line]:
     return [Line(name, figure, figure / base) for name, figure in medians.items()]
 
 
-async def beside(contenders: dict[str, Round], own: emq.Connector, rounds: int = 7) -> list[Line]:
-    """Let contenders take turns, each held against the first of them, measured anew just before.
-
-    A machine that others use too is twice as fast in one second as in another. A ratio is the median of the rounds'.
-
-    Args:
-        own: to a server of the bench's own, empty when a turn begins: else its tables grow in somebody's turn.
-    """
-    (name, base), *others = contenders.items()
-    found: dict[str, list[tuple[float, float]]] = {other: [] for other, _ in others}
-    for _ in range(rounds):
-        for other, one in others:
-            found[other].append((await _alone(own, base), await _alone(own, one)))
-    first = Line(name, statistics.median(floor for pairs in found.values() for floor, _ in pairs), 1.0)
-    return [
-        first,
-        *(
-            Line(
-                other,
-                statistics.median(figure for _, figure in pairs),
-                statistics.median(figure / floor for floor, figure in pairs),
-            )
-            for other, pairs in found.items()
-        ),
-    ]
-
-
-async def _alone(own: emq.Connector, one: Round) -> float:
-    await own.command("FLUSHALL", "SYNC")
-    await asyncio.sleep(_REST_S)
-    return await one()
-
-
-async def machine(url: str) -> str:
-    """What the figures were measured on, in one line."""
+async def server_name(url: str) -> str:
+    """Return a server's name and version."""
     async with emq.connect(url) as conn:
         info = await conn.command("INFO", "server")
     fields = dict(line.split(":", 1) for line in bytes(info).decode().splitlines() if ":" in line)
     version = fields.get("valkey_version") or fields["redis_version"]
-    name = fields.get("server_name", "redis")
-    return (
-        f"{platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}, {name} {version} "
-        f"on a unix socket, commit {_commit()}"
-    )
-
-
-def _commit() -> str:
-    found = subprocess.run(
-        ["git", "rev-parse", "--short", "HEAD"], capture_output=True, text=True, check=False
-    )
-    return found.stdout.strip() or "unknown"
+    return f"{fields.get('server_name', 'redis').capitalize()} {version}"

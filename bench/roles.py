@@ -14,7 +14,7 @@ import signal
 import statistics
 from functools import partial
 
-from bench.admission import databases
+from bench.databases import databases
 from codemojex.background import runtime
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import Players

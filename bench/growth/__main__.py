@@ -1,4 +1,4 @@
-"""Measure scaling and write bench/growth.md: `make bench-growth`, or `python -m bench.growth --help`."""
+"""Measure scaling and write bench/results/growth.md: `make bench-growth`, or `python -m bench.growth --help`."""
 
 from __future__ import annotations
 
@@ -8,13 +8,14 @@ import sys
 from collections.abc import AsyncIterator, Sequence
 from pathlib import Path
 
-from bench.admission import databases
+from bench import records
+from bench.databases import databases
 from bench.growth import game, queue
 from bench.growth.tables import by_batch, by_depth
-from bench.rig import machine, server
+from bench.rig import server, server_name
 from codemojex.background import runtime
 
-PAGE = Path(__file__).parents[1] / "growth.md"
+PAGE = Path(__file__).parents[1] / "results/growth.md"
 
 HEAD = """# Growth
 
@@ -65,7 +66,8 @@ async def main() -> None:
 
 async def _sections(rounds: int, most: int) -> AsyncIterator[str]:
     async with server() as url:
-        yield HEAD.format(rounds=rounds, machine=f"Measured on {await machine(url)}.")
+        where = f"{records.machine()}, {await server_name(url)} on a Unix socket, commit {records.commit()}"
+        yield HEAD.format(rounds=rounds, machine=f"Measured on {where}.")
         yield DEPTH.format(jobs=queue.JOBS)
         yield by_depth("by stored jobs", await queue.depths(url, _up_to(most, queue.DEPTHS), rounds))
         yield BATCH

@@ -15,7 +15,10 @@ from typing import Any
 
 from bench.peers.installing import Program
 
-ANSWER_S = 300.0
+ANSWER_S = 120.0
+
+# Nothing else is inherited: some libraries prefer a variable such as CELERY_BROKER_URL to the address they are given.
+_INHERITED = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")
 
 
 class Missing(Exception):
@@ -43,6 +46,7 @@ class Driver:
 
     async def __aenter__(self) -> Driver:
         pipe = asyncio.subprocess.PIPE
+        inherited = {name: os.environ[name] for name in _INHERITED if name in os.environ}
         with self._log.open("wb") as log:
             self._process = await asyncio.create_subprocess_exec(
                 *self._program.words,
@@ -50,7 +54,7 @@ class Driver:
                 stdin=pipe,
                 stdout=pipe,
                 stderr=log,
-                env={**os.environ, **self._program.env},
+                env=inherited | {"PYTHONUNBUFFERED": "1"} | self._program.env,
             )
         return self
 
@@ -68,14 +72,6 @@ class Driver:
             Missing, Broken: the library lacks the operation, or it failed.
         """
         return float((await self._ask(operation, jobs))["seconds"])
-
-    async def text(self, operation: str) -> str:
-        """Run an operation that returns text.
-
-        Raises:
-            Missing, Broken: the library lacks the operation, or it failed.
-        """
-        return str((await self._ask(operation, 0))["text"])
 
     async def _ask(self, operation: str, jobs: int) -> dict[str, Any]:
         process = self._process

@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Any
 
 from bench.peers.roster import EMQ, Peer
+from bench.records import ROOT
 
 DRIVERS = Path(__file__).with_name("drivers")
-ROOT = Path(__file__).parents[2]
 HOME = ROOT / "bench" / ".peers"
 PYTHON = "PEERS_PYTHON"
 """The environment variable that selects the interpreter of every Python driver."""

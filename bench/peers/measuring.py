@@ -14,10 +14,11 @@ from bench import floor
 from bench.peers.driver import Broken, Driver, Missing
 from bench.peers.installing import HOME, NotInstalled, install
 from bench.peers.roster import EMQ, Peer
-from bench.queue import PAYLOAD
+from bench.records import Raw
 
 JOBS = 20_000
 LEASES = 1_000
+PAYLOAD = b"x" * 100
 
 RUN_S = 1
 """A slow contender gets only as many jobs as it handles in about this time."""
@@ -25,7 +26,9 @@ RUN_S = 1
 WARM_UP = 1_000
 """The jobs of the first run. Later runs have a multiple of this, because drivers enqueue by the thousand."""
 
-RAW, TASKS = "emq, raw payloads", "emq, typed tasks"
+BASELINE, RAW, TASKS = "Baseline", "emq, raw payloads", "emq, typed tasks"
+SCRIPT = "emq, Lua script"
+NATIVE_FIRST, NATIVE_LATER = "emq, native, first extension", "emq, native, later extensions"
 
 # For each operation, emq's variants and their operations in drivers/drive_emq.py.
 _VARIANTS = {
@@ -33,11 +36,7 @@ _VARIANTS = {
     "drain": {RAW: "drain", TASKS: "drain_tasks", "emq, batch handler": "drain_batches"},
     "flows": {RAW: "flows"},
     "drain_flows": {RAW: "drain_flows"},
-    "extend": {
-        "emq, Lua script": "extend",
-        "emq, native, first extension": "extend_native",
-        "emq, native, later extensions": "extend_native_again",
-    },
+    "extend": {SCRIPT: "extend", NATIVE_FIRST: "extend_native", NATIVE_LATER: "extend_native_again"},
 }
 _BASELINES = {"enqueue": floor.enqueue_rate, "drain": floor.drain_rate}
 
@@ -77,6 +76,16 @@ class Contender:
         """The server memory that a job left behind in the median run."""
         return max(0, statistics.median(self.memory)) / self.jobs
 
+    def raw(self) -> Raw:
+        """Return the runs as JSON-compatible values: nothing if the library lacks the operation."""
+        if self.error is not None:
+            return {"error": str(self.error)} if isinstance(self.error, Broken) else {}
+        return {
+            "jobs": self.jobs,
+            "times_s": [round(each, 6) for each in self.times_s],
+            "bytes_left": self.memory,
+        }
+
 
 @dataclass(frozen=True, slots=True)
 class Lineup:
@@ -97,19 +106,25 @@ class Lineup:
         contenders = self._contenders(operation)
         for contender in contenders:
             contender.jobs = min(jobs, WARM_UP)
-            await self._measure(contender)
-            if contender.error is None:
-                thousands = max(1, round(contender.rate * RUN_S / WARM_UP))
-                contender.jobs, contender.times_s, contender.memory = min(jobs, thousands * WARM_UP), [], []
+            await self._calibrate(contender, jobs)
+            if contender.jobs > WARM_UP:  # a cold first run understates the rate, especially under a JIT
+                await self._calibrate(contender, jobs)
         for _ in range(rounds):
             for contender in contenders:
                 if contender.error is None:
                     await self._measure(contender)
         return contenders
 
+    async def _calibrate(self, contender: Contender, most: int) -> None:
+        """Run once without recording the result, and size the next run from it."""
+        await self._measure(contender)
+        if contender.error is None:
+            thousands = max(1, round(contender.rate * RUN_S / WARM_UP))
+            contender.jobs, contender.times_s, contender.memory = min(most, thousands * WARM_UP), [], []
+
     def _contenders(self, operation: str) -> list[Contender]:
         contenders = (
-            [Contender("Baseline", partial(self._baseline, operation))] if operation in _BASELINES else []
+            [Contender(BASELINE, partial(self._baseline, operation))] if operation in _BASELINES else []
         )
         for library, driver in self.drivers.items():
             variants = _VARIANTS[operation] if library == EMQ.name else {library: operation}
@@ -121,16 +136,18 @@ class Lineup:
 
     async def _measure(self, contender: Contender) -> None:
         await self.conn.command("FLUSHALL", "SYNC")
-        before = await self._used_memory()
+        memory, changes = await self._info("used_memory"), await self._info("rdb_changes_since_last_save")
         try:
             contender.times_s.append(await contender.run(contender.jobs))
+            if await self._info("rdb_changes_since_last_save") - changes < contender.jobs // 2:
+                raise Broken("its jobs did not reach the benchmark's server")
         except (Missing, Broken) as error:
             contender.error = error
-        contender.memory.append(await self._used_memory() - before)
+        contender.memory.append(await self._info("used_memory") - memory)
 
-    async def _used_memory(self) -> int:
-        lines = (await self.conn.command("INFO", "memory")).decode().splitlines()
-        return next(int(line.partition(":")[2]) for line in lines if line.startswith("used_memory:"))
+    async def _info(self, name: str) -> int:
+        lines = (await self.conn.command("INFO")).decode().splitlines()
+        return next(int(line.partition(":")[2]) for line in lines if line.startswith(f"{name}:"))
 
 
 @contextlib.asynccontextmanager

@@ -1,18 +1,18 @@
-"""Formats the sections of bench/peers.md."""
+"""Formats the sections of bench/results/peers.md."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from bench.page.markdown import blocks, rounded, table
 from bench.peers.driver import Broken, Missing
 from bench.peers.installing import version
 from bench.peers.measuring import LEASES, RAW, RUN_S, TASKS, Contender
 from bench.peers.roster import EMQ, PEERS, Peer
-from bench.peers.scripts import Extension
 
 HEAD = """# emq compared with other job queues
 
-Measured on {machine}. This command wrote the page:
+Measured with {machine}. This command wrote the page:
 
 ```sh
 {command}
@@ -57,15 +57,15 @@ def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: boo
         [
             one.name,
             f"{one.jobs:,}",
-            _rounded(one.rate),
-            f"{_rounded(one.jobs / max(one.times_s))} to {_rounded(one.jobs / min(one.times_s))}",
+            rounded(one.rate),
+            f"{rounded(one.jobs / max(one.times_s))} to {rounded(one.jobs / min(one.times_s))}",
             *("" if our is one else f"{our.rate / one.rate:.2f}" for our in ours),
             *([f"{one.bytes_per_job:.0f}"] if memory else []),
         ]
         for one in measured
     ]
-    table = _table([*columns, *(["Bytes left per job"] if memory else [])], rows)
-    return _section(title, text, table, *_failures(contenders))
+    listing = _table([*columns, *(["Bytes left per job"] if memory else [])], rows)
+    return _section(title, text, listing, *_failures(contenders))
 
 
 def leases(contenders: Sequence[Contender], rounds: int) -> str:
@@ -73,34 +73,21 @@ def leases(contenders: Sequence[Contender], rounds: int) -> str:
     measured = sorted((one for one in contenders if one.error is None), key=lambda one: one.seconds)
     text = (
         f"The time to extend {LEASES:,} leases through the library's own call, as the median of {rounds} runs.\n"
-        "[Native commands](../docs/emq/internals/native.md) need a server module. "
+        "[Native commands](../../docs/emq/internals/native.md) need a server module. "
         "Their first extension writes to each job.\n"
         "pydocket does not check that the worker still owns the jobs."
     )
-    table = _table(["ms"], [[one.name, f"{one.seconds * 1000:.2f}"] for one in measured])
+    listing = _table(["ms"], [[one.name, f"{one.seconds * 1000:.2f}"] for one in measured])
     without = ", ".join(one.name for one in contenders if isinstance(one.error, Missing))
     notes = [f"These have no such call: {without}."] if without else []
-    return _section("Lease extension", text, table, *notes, *_failures(contenders))
-
-
-def scripts(extensions: Sequence[Extension]) -> str:
-    """Return a table that compares emq's extension script with BullMQ's."""
-    text = (
-        "One call of emq's `extend_locks.lua` and of BullMQ's `extendLocks`, over a bare socket. BullMQ stores each\n"
-        "lock in a key with a TTL; emq stores all leases in one sorted set. The ratio is the median of paired calls."
-    )
-    rows = [
-        [f"{one.leases:,} leases", f"{one.emq:.3f}", f"{one.bullmq:.3f}", f"{one.ratio:.2f}"]
-        for one in extensions
-    ]
-    return _section("Extension scripts", text, _table(["emq, ms", "BullMQ, ms", "emq ÷ BullMQ"], rows))
+    return _section("Lease extension", text, listing, *notes, *_failures(contenders))
 
 
 def settings(peers: Sequence[Peer], absent: Mapping[str, str]) -> str:
     """Return how each library was used, and why any was skipped."""
     rows = [[peer.name, peer.enqueue, peer.worker] for peer in (EMQ, *peers) if peer.name not in absent]
     skipped = [f"{name} was skipped: {reason}." for name, reason in absent.items()]
-    return _section("Settings", _table(["Enqueue", "Worker"], rows, "---"), *skipped)
+    return _section("Settings", _table(["Enqueue", "Worker"], rows, labels=3), *skipped)
 
 
 def guarantees() -> str:
@@ -111,21 +98,16 @@ def guarantees() -> str:
         [peer.name if peer is EMQ else f"{peer.name} {version(peer)}", *peer.guarantees]
         for peer in (EMQ, *PEERS)
     ]
-    return _section("Guarantees", text, _table(columns, rows, "---"))
+    return _section("Guarantees", text, _table(columns, rows, labels=5))
 
 
 def _failures(contenders: Iterable[Contender]) -> list[str]:
     return [f"{one.name} failed: {one.error}" for one in contenders if isinstance(one.error, Broken)]
 
 
-def _rounded(rate: float) -> str:
-    return f"{float(f'{rate:.3g}'):,.0f}"
-
-
-def _table(columns: Sequence[str], rows: Iterable[Sequence[str]], alignment: str = "---:") -> str:
-    lines = [["", *columns], ["---", *[alignment] * len(columns)], *rows]
-    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+def _table(columns: Sequence[str], rows: Iterable[Sequence[str]], labels: int = 1) -> str:
+    return table(["", *columns], rows, labels)
 
 
 def _section(title: str, *paragraphs: str) -> str:
-    return "\n\n".join([f"## {title}", *paragraphs])
+    return blocks(f"## {title}", *paragraphs)

@@ -31,6 +31,7 @@ class Peer:
         pins: its section in pins.toml, and the directory that it is installed in.
         driver: its file in drivers/.
         enqueue, worker: how the driver uses it.
+        tasks: it is a task framework, which calls functions with arguments instead of passing payloads.
     """
 
     name: str
@@ -39,6 +40,7 @@ class Peer:
     enqueue: str
     worker: str
     guarantees: Guarantees
+    tasks: bool = True
 
 
 _BULLMQ = Guarantees("no", "ignored silently", "a lock with a TTL per job", "by lock token")
@@ -69,6 +71,7 @@ PEERS = (
         "`addBulk`, 1,000 per call",
         "concurrency 100",
         _BULLMQ,
+        tasks=False,
     ),
     Peer(
         "BullMQ for Python",
@@ -77,6 +80,7 @@ PEERS = (
         "`addBulk`, 1,000 per call",
         "concurrency 100",
         _BULLMQ,
+        tasks=False,
     ),
     Peer(
         "BlitzQ",
@@ -93,6 +97,7 @@ PEERS = (
         "`saveAll`, 1,000 per call",
         "concurrency 100",
         Guarantees("errors only", "the job's id becomes null", "a stall check per queue"),
+        tasks=False,
     ),
     Peer(
         "pydocket",
@@ -171,3 +176,10 @@ PEERS = (
         Guarantees("no bulk call", "not detected", "a visibility timeout of one hour, not extended"),
     ),
 )
+
+HEADLINE = tuple(
+    peer
+    for peer in PEERS
+    if peer.pins in ("ardiq", "blitzq", "bee-queue", "bullmq-node", "pydocket", "celery")
+)
+"""The peers on the main page: the fastest ones, and Celery as the best known."""

@@ -67,7 +67,7 @@ async def test_a_driver_reports_seconds_missing_operations_and_errors(tmp_path):
         assert await driver.seconds("enqueue", 500) == 0.5
         assert await driver.seconds("drain", 50) >= 0.049  # the pauses between the first job and the last
         with pytest.raises(Missing):
-            await driver.text("script")
+            await driver.seconds("flows", 1)
         with pytest.raises(Broken, match="no leases today"):
             await driver.seconds("extend", 1)
     assert "a library that chats" in (tmp_path / "log").read_text()
@@ -107,6 +107,26 @@ async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_s
     assert [(one.name, one.error, len(one.times_s)) for one in contenders] == [
         (name, None, 1) for name in ("Baseline", RAW, TASKS, "emq, batch handler")
     ]
+
+
+@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.parametrize("server_kind", [Kind.VALKEY])
+async def test_a_driver_cannot_be_redirected_and_must_use_the_benchmarks_server(
+    own_server, tmp_path, monkeypatch
+):
+    # given: a driver that writes nothing, and reports whether it inherited a broker address
+    monkeypatch.setenv("CELERY_BROKER_URL", own_server.url)
+    code = "import os, protocol\ndef flows(jobs): return os.environ.get('CELERY_BROKER_URL', 1)\nprotocol.serve(flows)"
+    program = Program((sys.executable, "-c", code), {"PYTHONPATH": str(DRIVERS)})
+
+    async with (
+        emq.connect(own_server.url) as conn,
+        Driver(program, own_server.url, tmp_path / "log") as driver,
+    ):
+        # then
+        assert await driver.seconds("flows", 50) == 1
+        [idle] = await Lineup(conn, {"idle": driver}).compare("flows", jobs=50, rounds=1)
+    assert isinstance(idle.error, Broken)
 
 
 def test_a_table_is_sorted_by_median_rate_and_reports_failures():

@@ -2,7 +2,6 @@
 // BullMQ: `addBulk`, also of flows, and a worker with a hundred jobs at once.
 
 const { FlowProducer, Queue, Worker } = require("bullmq");
-const { extendLocks } = require("bullmq/dist/cjs/scripts/extendLocks-1");
 const Redis = require("ioredis");
 const { PAYLOAD, URL, counting, serve, timed } = require("./protocol.cjs");
 
@@ -83,4 +82,4 @@ const extend = async (jobs) => {
   return took;
 };
 
-serve({ enqueue: fill, drain, extend, flows: grow, drain_flows: finish, script: async () => extendLocks.content });
+serve({ enqueue: fill, drain, extend, flows: grow, drain_flows: finish });

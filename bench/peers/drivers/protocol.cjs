@@ -29,7 +29,7 @@ exports.timed = async (work) => {
   return (performance.now() - began) / 1000;
 };
 
-/** Answer until the input ends; an operation is a function from a number of jobs to a promise of seconds, or of a text. */
+/** Answer until the input ends; an operation is a function from a number of jobs to a promise of seconds. */
 exports.serve = async (operations) => {
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const asked = JSON.parse(line);
@@ -38,8 +38,7 @@ exports.serve = async (operations) => {
       answer = { missing: "unsupported operation" };
     } else {
       try {
-        const found = await operations[asked.do](asked.jobs);
-        answer = typeof found === "string" ? { text: found } : { seconds: found };
+        answer = { seconds: await operations[asked.do](asked.jobs) };
       } catch (error) {
         console.error(error);
         answer = { error: String(error) };

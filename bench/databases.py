@@ -1,0 +1,61 @@
+"""Temporary databases for the benchmarks. `CODEMOJEX_TEST_POSTGRES` selects the PostgreSQL server, as in the tests."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import tempfile
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+
+import psycopg
+from psycopg import sql
+
+from codemojex.store import revision
+
+SQLITE, POSTGRES = "SQLite", "PostgreSQL"
+
+
+@contextlib.contextmanager
+def empty(kind: str) -> Iterator[str]:
+    """Yield the URL of a new database without tables, and delete the database afterwards."""
+    if kind == SQLITE:
+        with tempfile.TemporaryDirectory(prefix="cmx-bench-") as folder:
+            yield f"sqlite:///{Path(folder, 'game.sqlite3')}"
+        return
+    name = f"codemojex_bench_{uuid.uuid4().hex}"
+    with _connect() as connection:
+        connection.execute(sql.SQL("CREATE DATABASE {}").format(sql.Identifier(name)))
+        try:
+            yield f"{_server().rpartition('/')[0]}/{name}"
+        finally:
+            connection.execute(sql.SQL("DROP DATABASE {} WITH (FORCE)").format(sql.Identifier(name)))
+
+
+def kinds() -> tuple[str, ...]:
+    """Return the kinds of database that are available. PostgreSQL needs a running server."""
+    try:
+        _connect().close()
+    except psycopg.OperationalError:
+        print("Skipping PostgreSQL: set CODEMOJEX_TEST_POSTGRES to a running server.", flush=True)
+        return (SQLITE,)
+    return (SQLITE, POSTGRES)
+
+
+@contextlib.contextmanager
+def databases() -> Iterator[dict[str, str]]:
+    """Yield the URLs of new databases with this version's tables, by kind."""
+    with contextlib.ExitStack() as stack:
+        found = {kind: stack.enter_context(empty(kind)) for kind in kinds()}
+        for url in found.values():
+            revision.upgrade(url)
+        yield found
+
+
+def _server() -> str:
+    return os.environ.get("CODEMOJEX_TEST_POSTGRES", "postgresql://postgres@127.0.0.1:5432/postgres")
+
+
+def _connect() -> psycopg.Connection:
+    return psycopg.connect(_server(), autocommit=True, connect_timeout=3)

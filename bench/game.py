@@ -1,0 +1,186 @@
+"""The game's benchmarks. Each run is one `codemojex swarm --json` in a new process, on a new database."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+from bench import profile
+from bench.databases import SQLITE, empty, kinds
+from bench.records import ROOT, Raw, git
+from codemojex.background import runtime
+from codemojex.swarm.options import Shares, SwarmOptions
+
+LATENCY_MS = 150
+GLOBAL_LIMIT = 30
+PLAYERS_PER_RATE = 4
+"""Players for each guess per second, so a player guesses every four seconds on average."""
+
+_PRODUCTION: Raw = {"limits": True, "latency-ms": LATENCY_MS, "daily": 0}
+_PRIVATE: Raw = _PRODUCTION | {"groups": 0}
+
+
+class Failed(Exception):
+    """A run produced no report."""
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """The size of each run. The defaults fit `make bench` into about a quarter of an hour.
+
+    Attributes:
+        rates: the guesses per second on the chart.
+        target: the rate of the headline rows, the soak test and the profile; one of ``rates``.
+        steady, overload: the rates at which two versions' latency and peak throughput are compared.
+    """
+
+    rates: tuple[int, ...] = (100, 300, 500, 600)
+    target: int = 500
+    load_s: int = 15
+    scenario_s: int = 25
+    settle_s: int = 10
+    tappers: int = 200
+    audience: int = 800
+    pairs: int = 3
+    pair_s: int = 10
+    steady: int = 200
+    overload: int = 2_500
+    soak_s: int = 600
+    group_s: int = 300
+
+
+SMOKE = Plan(
+    rates=(10, 30),
+    target=30,
+    load_s=3,
+    scenario_s=8,
+    settle_s=2,
+    tappers=10,
+    audience=10,
+    pairs=1,
+    pair_s=2,
+    steady=20,
+    overload=100,
+    soak_s=6,
+    group_s=8,
+)
+
+
+def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Raw:
+    """Run a swarm with these command-line options, and return them with its report.
+
+    Raises:
+        Failed: the swarm could not run. A run that loses guesses or fails its audit still has a report.
+    """
+    words = [f"--{name}" if value is True else f"--{name}={value}" for name, value in options.items()]
+    print(f"  {database}{', release' if python else ''}: codemojex swarm {' '.join(words)}", flush=True)
+    with empty(database) as url:
+        command = [sys.executable, "-m", "codemojex", "swarm", "--json", f"--database={url}", *words]
+        command += [f"--python={python}"] if python else []
+        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    if not done.stdout.strip():
+        raise Failed(done.stderr.strip() or f"the swarm exited with {done.returncode}")
+    report = json.loads(done.stdout)
+    if "sent" not in report:
+        raise Failed(done.stdout.strip())
+    if report["latencies"]["answer"] is None:
+        raise Failed("no guess was answered")
+    print(
+        f"    {report['rate_in_window']}/s, p99 {report['latencies']['answer']['p99']} ms, {report['lost']} lost",
+        *report["broken"],
+        flush=True,
+    )
+    return {"options": options, "database": database, "report": report}
+
+
+def load(plan: Plan) -> Raw:
+    """Latency against load, with production defaults."""
+    available = kinds()
+    runs = [swarm(_typing(rate, plan.load_s), database) for rate in plan.rates for database in available]
+    return {"target": plan.target, "runs": runs}
+
+
+def scenarios(plan: Plan) -> Raw:
+    """A bot-wide limit with one sender and with three, and players who use the buttons."""
+    timing = {"seconds": plan.scenario_s, "settle": plan.settle_s}
+    capped = _PRIVATE | timing | {"global-limit": GLOBAL_LIMIT, "rate": 2 * GLOBAL_LIMIT, "players": 100}
+    tapping = _PRIVATE | timing | {"taps": True, "players": plan.tappers}
+    variants = (capped, capped | {"notifiers": 3}, tapping, tapping | {"broadcast": plan.audience})
+    return {"runs": [swarm(options) for options in variants]}
+
+
+def soak(plan: Plan) -> Raw:
+    """The target rate for ten minutes."""
+    return {"runs": [swarm(_typing(plan.target, plan.soak_s))]}
+
+
+def groups(plan: Plan) -> Raw:
+    """A lively group for five minutes, with privacy mode on and off. These runs are light, so they overlap."""
+    lively = _PRODUCTION | {"private": 0, "players": 12, "members": 12, "rate": 0.3, "chatter": 1}
+    lively |= {"seconds": plan.group_s}
+    variants = (
+        lively | {"privacy": True},
+        lively | {"privacy": True, "supergroups": True},
+        lively | {"admin": True, "supergroups": True},
+    )
+    with ThreadPoolExecutor(len(variants)) as pool:
+        return {"runs": list(pool.map(swarm, variants))}
+
+
+def release(plan: Plan, python: str) -> Raw:
+    """This version against the release installed for ``python``, in alternating pairs with limits off."""
+    overload = {"rate": plan.overload, "players": plan.overload * 3 // 5, "seconds": plan.pair_s}
+    steady = {"rate": plan.steady, "seconds": plan.pair_s}
+    cases = [("peak", overload, SQLITE), *(("steady", steady, database) for database in kinds())]
+    versions = [("release", python), ("current", None)]
+    name, pairs = _release_name(python), []
+    for _ in range(plan.pairs):
+        for case, options, database in cases:
+            pairs.append({"case": case, **{key: swarm(options, database, each) for key, each in versions}})
+        versions.reverse()
+    return {"release": name, "pairs": pairs}
+
+
+def cpu_profile(plan: Plan) -> Raw:
+    """Where the CPU time goes at the target rate, with production defaults."""
+    options = SwarmOptions(
+        rate=plan.target,
+        seconds=max(5, plan.load_s),
+        players=PLAYERS_PER_RATE * plan.target,
+        shares=Shares(1, 0, 0),
+        limits=True,
+        latency_ms=LATENCY_MS,
+    )
+    report, costs = runtime.run(lambda: profile.play(options))
+    return {
+        "cores": os.cpu_count(),
+        "report": report.as_dict(),
+        "us_by_function": {role: _rounded(each.parts) for role, each in costs.items()},
+        "us_by_package": {role: _rounded(each.codes) for role, each in costs.items()},
+    }
+
+
+def _typing(rate: int, seconds: int) -> Raw:
+    return _PRIVATE | {"rate": rate, "players": PLAYERS_PER_RATE * rate, "seconds": seconds}
+
+
+def _rounded(costs: Mapping[str, float]) -> dict[str, float]:
+    return {name: round(us, 1) for name, us in sorted(costs.items(), key=lambda item: -item[1])}
+
+
+def _release_name(python: str) -> str:
+    """Return the commit of an installed checkout, or else the installed version."""
+    code = "import codemojex, importlib.metadata as m; print(codemojex.__path__[0], m.version('codemojex'), sep='\\n')"
+    try:
+        done = subprocess.run([python, "-I", "-c", code], capture_output=True, text=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        raise Failed(f"--release must be a Python with codemojex installed, not {python}") from None
+    package, version = done.stdout.splitlines()
+    checkout = Path(package).parent
+    return git(checkout, "rev-parse", "--short=7", "HEAD") if (checkout / ".git").exists() else version

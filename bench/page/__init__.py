@@ -1,0 +1,52 @@
+"""Writes bench/README.md and its chart from the raw results. Every measured number on the page comes from them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from bench.page import cpu, production, queues, release
+from bench.page.markdown import blocks
+from bench.records import Record
+
+_INTRO = """# Benchmarks
+
+How fast the game answers its players, and how the emq job queue compares with others.
+`make bench` writes this page from the raw results in [results](results)."""
+
+_METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
+
+
+def render(records: Mapping[str, Record]) -> str:
+    """Return the page. A section without a result says so."""
+    data = {name: record.data for name, record in records.items()}
+    sections = (
+        production.section(data),
+        cpu.section(data.get("profile")),
+        release.section(data.get("release")),
+        queues.section(data.get("queues")),
+    )
+    return blocks(_INTRO, provenance(records), *sections, _METHOD) + "\n"
+
+
+def write(folder: Path, records: Mapping[str, Record]) -> None:
+    """Write the page and its chart into ``folder``."""
+    (folder / "README.md").write_text(render(records), "utf-8")
+    if "load" in records:
+        (folder / production.CHART).write_text(production.chart(records["load"].data), "utf-8")
+
+
+def provenance(records: Mapping[str, Record]) -> str:
+    """Say where the results come from, with a warning unless they all come from one commit and machine."""
+    sources: dict[str, list[str]] = {}
+    for name, record in records.items():
+        sources.setdefault(f"commit {record.commit} on {record.machine}", []).append(name)
+    smoke = (
+        "**This was a smoke run; its numbers mean nothing.** "
+        if any(r.smoke for r in records.values())
+        else ""
+    )
+    if len(sources) <= 1:
+        return smoke + "".join(f"Measured at {source}." for source in sources)
+    listed = "; ".join(f"{', '.join(names)} at {source}" for source, names in sources.items())
+    return f"{smoke}**Warning: these results come from different commits or machines:** {listed}."

@@ -1,0 +1,61 @@
+"""The page's CPU profile: the sampled functions, grouped into the steps of a guess."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from bench.page.markdown import blocks, missing, table
+from bench.records import Raw
+
+_TITLE = "### CPU profile"
+_OTHER = "Everything else"
+# The first matching prefix names the step.
+_STEPS = (
+    ("codemojex/bot/polling", "Fetch updates"),
+    ("codemojex/bot/", "Admit guesses and start games"),
+    ("codemojex/play/actions/", "Admit guesses and start games"),
+    ("codemojex/scoring/worker", "Score guesses and end games"),
+    ("codemojex/scoring/", "Use the job queue"),
+    ("codemojex/outbound/wakeups", "Use the job queue"),
+    ("codemojex/outbound/shared", "Apply rate limits"),
+    ("codemojex/outbound/outbox", "Claim, render and mark messages"),
+    ("codemojex/outbound/", "Schedule and send messages"),
+    ("emq/", "Use the job queue"),
+    ("begin and commit", "Begin and commit transactions"),
+    ("the event loop", "Run the event loop and read sockets"),
+)
+
+
+def section(data: Raw | None) -> str:
+    """Return the section, from the result of "profile"."""
+    if data is None:
+        return blocks(_TITLE, missing("This", "profile"))
+    by_role = {role: _by_step(costs) for role, costs in data["us_by_function"].items()}
+    total = sum(by_role.values(), Counter[str]())
+    steps = sorted(total, key=lambda step: (step == _OTHER, -total[step]))
+    rows = [
+        [step, *(f"{costs[step]:,}" if costs[step] else "" for costs in by_role.values())] for step in steps
+    ]
+    report = data["report"]
+    rate = report["sent"] / report["seconds"]
+    cores = {role: us * rate / 1e6 for role, us in report["processor_us"].items()}
+    shares = ", ".join(
+        f"{role} {share:.0%}" for role, share in sorted(cores.items(), key=lambda item: -item[1])
+    )
+    return blocks(
+        _TITLE,
+        f"CPU time per guess at {rate:,.0f} guesses/s, sampled with production defaults on SQLite.",
+        table(["Step", *(f"{role.capitalize()}, µs" for role in by_role)], rows),
+        f"Each process can use one core. As shares of a core, they used: {shares}.\n"
+        f"That is {sum(cores.values()):.1f} of the machine's {data['cores']} cores. "
+        "Latency rises steeply as a process approaches a full core;\n"
+        "if that process is the bot, move sending to a separate notifier. At lower rates a guess costs "
+        "more, because batches are smaller.",
+    )
+
+
+def _by_step(costs: dict[str, float]) -> Counter[str]:
+    steps: Counter[str] = Counter()
+    for function, us in costs.items():
+        steps[next((step for prefix, step in _STEPS if function.startswith(prefix)), _OTHER)] += round(us)
+    return steps

@@ -1,0 +1,34 @@
+"""Markdown helpers for the benchmark page."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from bench.records import Raw
+
+
+def blocks(*parts: str) -> str:
+    """Join the non-empty parts as paragraphs."""
+    return "\n\n".join(part.strip() for part in parts if part)
+
+
+def table(columns: Sequence[str], rows: Iterable[Sequence[str]], labels: int = 1) -> str:
+    """Return a table whose first ``labels`` columns are text and whose other columns are right-aligned numbers."""
+    rule = ["---"] * labels + ["---:"] * (len(columns) - labels)
+    return "\n".join(f"| {' | '.join(row)} |" for row in (columns, rule, *rows))
+
+
+def rounded(rate: float) -> str:
+    """Format a rate to three significant digits."""
+    return f"{float(f'{rate:.3g}'):,.0f}"
+
+
+def missing(what: str, arguments: str) -> str:
+    """Return the note for a section without a result."""
+    return f'{what} has not been measured. Run `make bench ARGS="{arguments}"`.'
+
+
+def problems(runs: Iterable[Raw]) -> str:
+    """Return a warning that lists what went wrong in these runs, or an empty string."""
+    found = [sentence.rstrip(".") for run in runs for sentence in run["report"]["broken"]]
+    return f"**Some runs failed their checks:** {'; '.join(found)}." if found else ""

@@ -1,0 +1,143 @@
+"""The page's first section: the game with production defaults."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from bench.page.chart import Point, svg
+from bench.page.markdown import blocks, missing, problems, table
+from bench.records import Raw
+
+CHART = "results/latency.svg"
+
+_COLUMNS = ("Scenario", "Seconds", "Answered/s", "p50, ms", "p99, ms", "429 responses", "Lost")
+_POLL_SIZE = 100  # the most updates that getUpdates returns
+
+
+def section(data: Mapping[str, Raw]) -> str:
+    """Return the section, from the results of "load", "soak", "scenarios" and "groups"."""
+    load, soak, scenarios, groups = (
+        data[name]["runs"] if name in data else [] for name in ("load", "soak", "scenarios", "groups")
+    )
+    headline = [run for run in load if run["options"]["rate"] == data["load"]["target"]]
+    shown, every = [*soak, *headline, *scenarios], [*soak, *load, *scenarios, *groups]
+    return blocks(
+        "## The game with production defaults",
+        _setup(shown) if shown else "",
+        table(_COLUMNS, map(_row, shown)) if shown else "",
+        _checks(every) if every else "",
+        _scenarios(scenarios)
+        if scenarios
+        else missing("Play with buttons or under a bot-wide limit", "scenarios"),
+        _memory(soak[0]["report"]) if soak else missing("Memory under sustained load", "soak"),
+        _groups(groups) if groups else missing("A lively group", "groups"),
+        "### Latency against load",
+        _load(load) if load else missing("This", "load"),
+    )
+
+
+def chart(load: Raw) -> str:
+    """Return the chart of the "load" result."""
+    series: dict[str, list[Point]] = {}
+    for run in load["runs"]:
+        latency = run["report"]["latencies"]["answer"]
+        series.setdefault(run["database"], []).append(
+            Point(run["options"]["rate"], latency["p50"], latency["p99"])
+        )
+    return svg(series)
+
+
+def _setup(runs: Sequence[Raw]) -> str:
+    return (
+        f"Players guess in private chats. Every Bot API request takes {runs[0]['options']['latency-ms']} ms, "
+        "the bot's rate limits are on, and Telegram enforces its per-chat limits.\n"
+        "The database is SQLite unless the row says otherwise."
+    )
+
+
+def _label(run: Raw) -> str:
+    options = run["options"]
+    if "global-limit" in options:
+        senders = options.get("notifiers", 1)
+        return f"Telegram accepts {options['global-limit']} messages/s, {senders} sender{'s' * (senders > 1)}"
+    if "taps" in options:
+        return f"{options['players']:,} players tap once a second" + ", during a broadcast" * (
+            "broadcast" in options
+        )
+    database = "" if run["database"] == "SQLite" else f", {run['database']}"
+    return f"{options['players']:,} players type {options['rate']:,} guesses/s{database}"
+
+
+def _row(run: Raw) -> list[str]:
+    report = run["report"]
+    latency, calls = report["latencies"]["answer"], report["telegram"]["overall"]
+    numbers = (report["seconds"], report["rate_in_window"], latency["p50"], latency["p99"])
+    return [
+        _label(run),
+        *(f"{each:,.0f}" for each in numbers),
+        f"{calls['refused_share']:.1%}",
+        f"{report['lost']:,}",
+    ]
+
+
+def _checks(runs: Sequence[Raw]) -> str:
+    violations = sum(run["report"]["telegram"]["chat_violations"] for run in runs)
+    count = f"**{violations:,}** requests" if violations else "No request"
+    limits = f"{count} exceeded a per-chat limit."
+    return f"{limits} {problems(runs) or 'Every guess was answered, and every audit was clean.'}"
+
+
+def _scenarios(runs: Sequence[Raw]) -> str:
+    capped = [run for run in runs if "global-limit" in run["options"]]
+    settled = [run["report"]["telegram"]["settled"] for run in capped]
+    accepted = " and ".join(f"{each['accepted_per_second']:.1f}" for each in settled)
+    refused = " and ".join(f"{each['refused_share']:.1%}" for each in settled)
+    broadcast = next(run["report"] for run in runs if "broadcast" in run["options"])
+    options = capped[0]["options"]
+    return blocks(
+        f"**A bot-wide limit.** The bot is not told the limit, and players offer {options['rate']} "
+        "guesses/s, so results "
+        f"queue up.\nAfter the first {options['settle']} s, Telegram accepted {accepted} messages/s in "
+        "those two rows, "
+        f"and refused {refused} of the requests.",
+        "**Buttons.** A guess takes one tap per symbol and one to submit; latency runs from that last tap.\n"
+        f"The broadcast reached {broadcast['broadcast_delivered']:,} people during its run.",
+    )
+
+
+def _memory(report: Raw) -> str:
+    samples = report["memory"]
+    if not samples:
+        return ""
+    moments = [samples[len(samples) // 5], samples[len(samples) // 2], samples[-1]]
+    times = ", ".join(f"{each['second']:.0f}" for each in moments)
+    roles = "; ".join(
+        f"{role} " + ", ".join(f"{each['mib'][role]:.0f}" for each in moments)
+        for role in ("bot", "worker", "Valkey")
+    )
+    return f"**Memory.** Resident memory in MiB after {times} s of the longest run: {roles}."
+
+
+def _groups(runs: Sequence[Raw]) -> str:
+    options, seen = runs[0]["options"], [run["report"]["groups"] for run in runs]
+    sent, lost = (sum(run["report"][key] for run in runs) for key in ("sent", "lost"))
+    return (
+        f"**A lively group.** {options['members']} members chat and guess for {options['seconds']} s, "
+        f"in {len(runs)} runs that cover privacy mode on and off. Of {sent:,} guesses, {lost} were lost.\n"
+        f"At most {max(each['distance_max'] or 0 for each in seen)} messages separated a guess from its result, "
+        f"and the bot sent, edited or pinned at most {max(each['most_per_minute'] for each in seen)} "
+        "messages in any minute."
+    )
+
+
+def _load(runs: Sequence[Raw]) -> str:
+    latency_ms = runs[0]["options"]["latency-ms"]
+    return blocks(
+        f"![Median and 99th percentile latency against the offered load]({CHART})",
+        "Latency cannot fall below one round trip: half to fetch the guess and half to send the result.\n"
+        f"Polling also limits throughput. A request returns at most {_POLL_SIZE} updates, and the bot "
+        "commits them before it asks for more,\n"
+        f"so at this latency it can never receive more than {_POLL_SIZE * 1000 / latency_ms:,.0f} updates/s. "
+        "Commands such as `/new` count toward that.\n"
+        "See [Throughput limits](../docs/operating/scale.md#throughput-limits) for the remedies.",
+    )

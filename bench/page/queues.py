@@ -1,0 +1,118 @@
+"""The page's comparison of emq with other job queues."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from statistics import median
+
+from bench.page.markdown import blocks, missing, rounded, table
+from bench.peers.measuring import BASELINE, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
+from bench.peers.roster import PEERS
+from bench.records import Raw
+
+_TITLE = "## emq compared with other job queues"
+_REPORT = (
+    "The [full report](results/peers.md) has the spread between runs, batch handlers, flows, and each "
+    "library's settings and guarantees."
+)
+_TASK_FRAMEWORKS = frozenset({TASKS, *(peer.name for peer in PEERS if peer.tasks)})
+
+
+def section(data: Raw | None) -> str:
+    """Return the section, from the result of "queues"."""
+    if data is None:
+        return blocks(_TITLE, missing("This", "queues"), _REPORT)
+    done = {
+        operation: {name: runs for name, runs in found.items() if "times_s" in runs}
+        for operation, found in data["operations"].items()
+    }
+    enqueue, drain = (
+        {name: runs["jobs"] / median(runs["times_s"]) for name, runs in done[operation].items()}
+        for operation in ("enqueue", "drain")
+    )
+    extend = {name: 1_000 * median(runs["times_s"]) for name, runs in done["extend"].items()}
+    names = sorted(
+        enqueue.keys() & drain.keys(), key=lambda name: (name in _TASK_FRAMEWORKS, -drain[name], name)
+    )
+    rows = [
+        [
+            name,
+            "tasks" if name in _TASK_FRAMEWORKS else "payloads",
+            rounded(enqueue[name]),
+            rounded(drain[name]),
+            f"{max(0, median(done['drain'][name]['bytes_left'])) / done['drain'][name]['jobs']:.0f}",
+            f"{extend[lease]:.1f}" if (lease := SCRIPT if name == RAW else name) in extend else "",
+        ]
+        for name in names
+    ]
+    columns = ("", "Jobs are", "Enqueue, jobs/s", "Drain, jobs/s", "Bytes left per job", "Extend leases, ms")
+    return blocks(
+        _TITLE,
+        f"One process enqueues jobs of {data['payload_bytes']} bytes, using the library's bulk call if it has one. "
+        "One worker then drains them, with one handler call per job.\n"
+        "The handler does nothing, so real handlers narrow the differences. Each result is the median of "
+        f"{data['rounds']} runs "
+        f"with {data['setup']}, without persistence.",
+        table(columns, rows, labels=2),
+        _ratios(names, enqueue, drain),
+        "**Bytes left** is server memory still in use after the drain. emq keeps a marker for each "
+        "completed job for `remember_ms`, "
+        "so that a repeated enqueue is recognized as a duplicate.\n"
+        "Budget for that many bytes times the jobs completed in that period.",
+        _leases(data["leases"], extend),
+        *_absent(data),
+        _REPORT,
+    )
+
+
+def _ratios(names: Sequence[str], enqueue: Mapping[str, float], drain: Mapping[str, float]) -> str:
+    peers = [name for name in names if name not in (BASELINE, RAW, TASKS)]
+    frameworks = [name for name in peers if name in _TASK_FRAMEWORKS]
+
+    def lead(ours: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
+        fastest = max(others, key=rates.__getitem__)
+        return f"{rates[ours] / rates[fastest]:.2f}× as fast as {fastest}"
+
+    lines = []
+    if RAW in names and peers:
+        lines.append(
+            f"- Against the fastest peer of any kind, emq with raw payloads enqueues {lead(RAW, peers, enqueue)} "
+            f"and drains {lead(RAW, peers, drain)}."
+        )
+    if TASKS in names and frameworks:
+        lines.append(
+            "- Task frameworks also encode arguments and dispatch by name. Against the fastest of them, "
+            "emq's typed tasks "
+            f"enqueue {lead(TASKS, frameworks, enqueue)} and drain {lead(TASKS, frameworks, drain)}."
+        )
+    if RAW in names:
+        lines.append(
+            "- The baseline sends emq's own batched script calls, packed in advance, over a bare socket: "
+            "enqueue calls for one column, "
+            "claim and complete calls for the other.\n"
+            "  It shows what the server can do when the client costs nothing. emq reaches "
+            f"{enqueue[RAW] / enqueue[BASELINE]:.0%} "
+            f"of it when enqueueing and {drain[RAW] / drain[BASELINE]:.0%} when draining."
+        )
+    return "\n".join(lines)
+
+
+def _leases(count: int, extend: Mapping[str, float]) -> str:
+    text = (
+        f"**Extend leases** is the time to renew {count:,} leases with the library's own call, where it has one. "
+        "pydocket does not check that the worker still owns the jobs."
+    )
+    if NATIVE_FIRST not in extend or NATIVE_LATER not in extend:
+        return text
+    return (
+        f"{text}\nemq's row uses a Lua script. The optional [native module](../docs/emq/internals/native.md) takes "
+        f"{extend[NATIVE_FIRST]:.1f} ms for the first extension, which writes to each job, and "
+        f"{extend[NATIVE_LATER]:.1f} ms after that."
+    )
+
+
+def _absent(data: Raw) -> list[str]:
+    reasons = dict(data["absent"])
+    for found in data["operations"].values():
+        reasons |= {name: runs["error"] for name, runs in found.items() if "error" in runs}
+    return [f"**{name} is missing or incomplete:** {reason}" for name, reason in reasons.items()]

@@ -1,0 +1,50 @@
+"""The page's comparison with an earlier release."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from statistics import median
+
+from bench.page.markdown import blocks, missing, problems, table
+from bench.records import Raw
+
+_TITLE = "## Compared with the previous release"
+
+
+def section(data: Raw | None) -> str:
+    """Return the section, from the result of "release"."""
+    if data is None:
+        return blocks(_TITLE, missing("This", "release --release PYTHON"))
+    peak = [pair for pair in data["pairs"] if pair["case"] == "peak"]
+    steady: dict[str, list[Raw]] = {}
+    for pair in data["pairs"]:
+        if pair["case"] == "steady":
+            steady.setdefault(pair["current"]["database"], []).append(pair)
+    rows = [_row("Peak guesses/s, SQLite", peak, lambda report: report["rate_in_window"])]
+    for database, pairs in steady.items():
+        label = f"p99 at {pairs[0]['current']['options']['rate']} guesses/s, {database}, ms"
+        rows.append(_row(label, pairs, lambda report: report["latencies"]["answer"]["p99"]))
+    if peak[0]["current"]["report"]["memory"]:
+        rows += [
+            _row("Bot memory at the peak, MiB", peak, lambda report: report["memory"][-1]["mib"]["bot"]),
+            _row(
+                "Worker memory at the peak, MiB", peak, lambda report: report["memory"][-1]["mib"]["worker"]
+            ),
+        ]
+    return blocks(
+        _TITLE,
+        "**Rate limits are off here, and Telegram answers instantly,** so this table shows the cost of "
+        "the code, not what players get.\n"
+        "The same simulated players drive both versions, in private chats, groups and the daily puzzle.\n"
+        f"The versions alternate in {len(peak)} pairs of {peak[0]['current']['options']['seconds']} s runs, "
+        "and each ratio is computed within a pair.",
+        table(["", data["release"], "This commit", "Ratio", "Range of ratios"], rows),
+        problems(pair[version] for pair in data["pairs"] for version in ("release", "current")),
+    )
+
+
+def _row(label: str, pairs: Sequence[Raw], metric: Callable[[Raw], float]) -> list[str]:
+    old, new = ([metric(pair[version]["report"]) for pair in pairs] for version in ("release", "current"))
+    ratios = [after / before for before, after in zip(old, new, strict=True)]
+    spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
+    return [label, f"{median(old):,.0f}", f"{median(new):,.0f}", f"{median(ratios):.2f}", spread]

@@ -1,0 +1,97 @@
+"""Compares emq with other job queues on a server that is started for the purpose."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import tempfile
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import emq
+from bench import records
+from bench.page.markdown import blocks
+from bench.peers import page
+from bench.peers.installing import interpreter
+from bench.peers.measuring import JOBS, LEASES, PAYLOAD, started
+from bench.peers.roster import HEADLINE, Peer
+from bench.records import Raw
+from bench.rig import server_name
+from emq.cli.native import NoNative, compile_module
+from tests.emq.core.constellations import free_ports
+from tests.servers import Kind, ServerProcess
+
+_LEASE_ROUNDS = 3  # times the rounds, because an extension takes only milliseconds
+_RATES = (
+    ("enqueue", "Enqueue", page.ENQUEUE),
+    ("drain", "Drain", page.DRAIN),
+    ("flows", "Enqueue flows", page.FLOWS),
+    ("drain_flows", "Drain flows", page.DRAIN_FLOWS),
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """What to measure.
+
+    Attributes:
+        jobs: the most jobs in a run.
+        rounds: the runs of each contender.
+    """
+
+    peers: Sequence[Peer] = HEADLINE
+    jobs: int = JOBS
+    rounds: int = 5
+    server: Kind = Kind.VALKEY
+    leases_only: bool = False
+
+
+async def compare(choice: Choice, command: str, report: Path | None) -> Raw:
+    """Install and measure the peers, print the tables, and return every run's time.
+
+    Args:
+        command: the command to name in the report.
+        report: where to write the tables, with each library's settings and guarantees.
+    """
+    operations, parts = {}, []
+    with _server(choice.server) as url:
+        setup = f"Python {interpreter().version} and {await server_name(url)} on loopback TCP"
+        async with emq.connect(url) as conn, started(conn, choice.peers) as lineup:
+            for operation, title, text in () if choice.leases_only else _RATES:
+                operations[operation] = await lineup.compare(operation, choice.jobs, choice.rounds)
+                parts.append(page.rates(title, text, operations[operation], memory=operation == "drain"))
+                print(parts[-1], "\n", flush=True)
+            rounds = choice.rounds * _LEASE_ROUNDS
+            operations["extend"] = await lineup.compare("extend", LEASES, rounds)
+            parts.append(page.leases(operations["extend"], rounds))
+            print(parts[-1], "\n", flush=True)
+    if report is not None:
+        head = page.head(f"{setup}, at commit {records.commit()}", command, choice.rounds)
+        parts = [head, *parts, page.settings(choice.peers, lineup.absent), page.guarantees()]
+        await asyncio.to_thread(report.write_text, blocks(*parts) + "\n", "utf-8")
+    return {
+        "setup": setup,
+        "rounds": choice.rounds,
+        "payload_bytes": len(PAYLOAD),
+        "leases": LEASES,
+        "absent": lineup.absent,
+        "operations": {name: {one.name: one.raw() for one in found} for name, found in operations.items()},
+    }
+
+
+@contextlib.contextmanager
+def _server(kind: Kind) -> Iterator[str]:
+    """Run a server on loopback TCP, without persistence and with the native module if it compiles. Yield its URL."""
+    (port,) = free_ports(1)
+    with tempfile.TemporaryDirectory(prefix="emq-peers-") as folder:
+        options = ["--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no"]
+        module = Path(folder, "emq.so")
+        with contextlib.suppress(NoNative):
+            compile_module(module)
+            options += ["--loadmodule", str(module)]
+        server = ServerProcess(kind, Path(folder, "s"), *options).start()
+        try:
+            yield f"redis://127.0.0.1:{port}/0"
+        finally:
+            server.stop()

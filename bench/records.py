@@ -1,0 +1,66 @@
+"""The raw result of each benchmark section, with the commit and machine it was measured on."""
+
+from __future__ import annotations
+
+import json
+import os
+import platform
+import subprocess
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).parents[1]
+
+_MEASURED = ("codemojex", "emq", "lua", "native", "alembic", "requirements.txt", ":(glob)bench/**/*.py")
+
+Raw = dict[str, Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    """One section's result.
+
+    Attributes:
+        smoke: the run only checked that the section works; its numbers mean nothing.
+        took_s: how long the section ran.
+    """
+
+    commit: str
+    machine: str
+    smoke: bool
+    took_s: int
+    data: Raw
+
+    def save(self, folder: Path, section: str) -> None:
+        text = json.dumps(asdict(self), indent=1, ensure_ascii=False)
+        (folder / f"{section}.json").write_text(text + "\n", "utf-8")
+
+
+def load(folder: Path) -> dict[str, Record]:
+    """Return the saved results, by section."""
+    return {
+        path.stem: Record(**json.loads(path.read_text("utf-8"))) for path in sorted(folder.glob("*.json"))
+    }
+
+
+def commit() -> str:
+    """Return the last commit that changed the measured code, so that committing results or docs does not count."""
+    last = git(ROOT, "log", "-1", "--format=%h", "--", *_MEASURED) or "unknown"
+    return (
+        f"{last} with uncommitted changes" if git(ROOT, "status", "--porcelain", "--", *_MEASURED) else last
+    )
+
+
+def machine() -> str:
+    """Describe this machine in a few words."""
+    return f"{platform.system()} {platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}"
+
+
+def git(folder: Path, *words: str) -> str:
+    """Return the output of a Git command, or an empty string outside a checkout."""
+    try:
+        done = subprocess.run(["git", *words], cwd=folder, capture_output=True, text=True, check=False)
+    except OSError:
+        return ""
+    return done.stdout.strip()
