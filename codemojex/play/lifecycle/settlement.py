@@ -253,13 +253,15 @@ def _is_through(place: Place, game: AnyRow) -> bool:
 
 
 def _topics(tx: Connection, game: AnyRow) -> dict[int, int]:
-    """In which topic of their own chat players guessed last, of those who have topics there."""
-    query = (
-        select(guesses.c.chat_id, guesses.c.thread_id)
-        .where(guesses.c.game_id == game.id, guesses.c.thread_id != 0)
-        .order_by(guesses.c.ordinal)
-    )
-    return {row.chat_id: row.thread_id for row in tx.execute(query)}
+    """Return the topic of each chat's last guess, for the chats that have topics."""
+    return {row.chat_id: row.thread_id for row in tx.execute(_TOPICS, {"game": game.id})}
+
+
+_TOPICS = (
+    select(guesses.c.chat_id, guesses.c.thread_id)
+    .where(guesses.c.game_id == bindparam("game"), guesses.c.thread_id != 0)
+    .order_by(guesses.c.ordinal)
+)
 
 
 @dataclass(frozen=True, slots=True)

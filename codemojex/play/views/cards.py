@@ -17,6 +17,7 @@ from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_on
 from codemojex.store.predicates import is_crack
+from codemojex.store.records import fetch
 from codemojex.store.schema import (
     AnySelect,
     cards,
@@ -93,7 +94,7 @@ def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
 
     As many statements for a hundred as for one, as long as nobody has pins.
     """
-    about = list(tx.execute(_ABOUT, {"cards": [card.id for card in these]}))
+    about = fetch(tx, _ABOUT, {"cards": [card.id for card in these]})
     games = {row.id: as_view(row) for row in about}
     own = guesses_on(tx, {row.card: games[row.id] for row in about if row.player_id is not None})
     together = {row.id for row in about if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
