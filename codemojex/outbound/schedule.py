@@ -31,6 +31,7 @@ class _Chat:
     retry: Retry
     not_before: float = -math.inf
     no_draft_before: float = -math.inf
+    keeps_place: bool = False  # it was held after waiting its turn, and so returns to the front of its lane
 
     def ready_at(self, priority: Priority = Priority.REPLY) -> float:
         # Other messages leave room in the budget for one reply.
@@ -111,6 +112,7 @@ class ChatSchedule:
                     self._queue(chat_id, priority, chat.ready_at(priority))
                     continue
                 del lane[chat_id], self._queued[chat_id]
+                chat.keeps_place = False
                 chat.pace.spend(now)
                 self.overall.spend(priority, now)
                 self._busy[chat_id] = priority
@@ -165,6 +167,7 @@ class ChatSchedule:
         """Nothing goes to this chat before ``until``."""
         chat = self._chat(chat_id)
         chat.not_before = max(chat.not_before, until)
+        chat.keeps_place = True
 
     def back_off(self, chat_id: int, now: float) -> None:
         """A send failed for reasons of its own: wait longer each time."""
@@ -215,7 +218,7 @@ class ChatSchedule:
         return found
 
     def _queue(self, chat_id: int, priority: Priority, not_before: float | None = None) -> None:
-        """Move a chat to the end of a lane, now or at ``not_before``."""
+        """Move a chat to a lane, now or at ``not_before``."""
         if chat_id in self._queued:
             self._lanes[self._queued[chat_id]].pop(chat_id, None)
             self._later.pop(chat_id, None)
@@ -223,6 +226,8 @@ class ChatSchedule:
         self._queued[chat_id] = priority
         if not_before is None:
             self._lanes[priority][chat_id] = None
+            if chat_id in self._chats and self._chats[chat_id].keeps_place:
+                self._lanes[priority].move_to_end(chat_id, last=False)
         else:
             self._later[chat_id] = not_before
             heapq.heappush(self._times, (not_before, chat_id))

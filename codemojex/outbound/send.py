@@ -363,6 +363,7 @@ class Sender:
             StoreDown: nothing was taken and nothing sent.
             TokenRefused: nothing was sent, and the message is given back.
         """
+        probed = self._telegram.on or chat_id in self._failing
         # Before the claim, so that a crash during an outage leaves no message in doubt.
         if (failure := await self._probe(chat_id)) is not None:
             return TurnResult(None, failure, more=True, wait_s=None)
@@ -371,7 +372,9 @@ class Sender:
         if message is None:
             return TurnResult(None, None, taken.more, taken.wait_s, taken.deferred)
         try:
-            outcome = await self._deliver(message, priority, taken.send_by)
+            # The first attempt may have been another process's, so this one may not know of the outage.
+            failure = await self._check_reachable() if message.attempt > 1 and not probed else None
+            outcome = failure or await self._deliver(message, priority, taken.send_by)
         except TokenRefused:
             await self._settle(message, Unsent(None, unreachable=False, reason="token refused"))
             raise
@@ -383,14 +386,18 @@ class Sender:
     async def _probe(self, chat_id: int) -> Unsent | None:
         """After a failure, check that Telegram answers again: at all, and then for this chat."""
         if self._telegram.on:
-            if (reason := await probe(self._bot, self._send_limit_s)) is not None:
-                return Unsent(None, unreachable=True, reason=reason)
+            if (failure := await self._check_reachable()) is not None:
+                return failure
             self._telegram.answered()
         if chat_id in self._failing:
             if (reason := await probe(self._bot, self._send_limit_s, chat_id)) is not None:
                 return Unsent(None, unreachable=False, reason=reason)
             self._failing.remove(chat_id)
         return None
+
+    async def _check_reachable(self) -> Unsent | None:
+        reason = await probe(self._bot, self._send_limit_s)
+        return None if reason is None else Unsent(None, unreachable=True, reason=reason)
 
     async def _deliver(self, message: Outgoing, priority: Priority, send_by: float) -> Outcome:
         # Requested after the claim, so that processes with the same backlog waste no permits.

@@ -96,6 +96,16 @@ def test_bulk_messages_leave_room_in_memory_for_replies() -> None:
     assert schedule.next(0.0) == 500
 
 
+def test_a_chat_that_was_refused_does_not_wait_behind_the_backlog_again() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1, 2, 3])
+    schedule.next(0.0)
+    schedule.hold(1, 1.0)
+    schedule.done(1, 0.0, spent=True, more=True)
+
+    assert [schedule.next(0.0), schedule.next(1.0), schedule.next(1.0)] == [2, 1, 3]
+
+
 def test_a_held_chat_comes_back_by_itself_when_its_time_has_come() -> None:
     # given
     rota = ChatSchedule(UNLIMITED)

@@ -116,6 +116,26 @@ async def test_a_message_outlasts_server_errors_and_arrives_once(
     assert (await desk.row(ref)).failure is None
 
 
+async def test_another_notifier_does_not_waste_the_repeat_on_an_outage(desk: Desk) -> None:
+    ada = await desk.person()
+    first = await desk.tell(ada.id, "first")
+
+    async with desk.running() as other:
+        await desk.settled(first)
+        desk.tg.fail_next("sendMessage", None, 502, times=1_000)
+        ref = await desk.tell(ada.id, "second")
+        async with desk.running() as notifier:
+            await until(lambda: notifier.counts.unknown == 1)
+
+        other.wake([ada.id])
+        await until(lambda: other.counts.unsent + other.counts.unknown == 1)
+        desk.tg.faults.heal()
+        desk.clock.advance(60.0)
+        await desk.settled(ref)
+
+    assert desk.sent_to(ada.id) == ["first", "second"]
+
+
 async def test_a_message_that_is_delivered_but_answered_504_is_repeated_once(desk: Desk) -> None:
     ada = await desk.person()
     desk.tg.fail_after_delivery("sendMessage", ada.id, status=504, times=5)
