@@ -19,7 +19,7 @@ async def test_a_committed_notice_is_told_and_says_so_in_its_row(desk: Desk) -> 
         # when
         ref = await desk.tell(ada.id, "Hello, <b>Ada</b>!")
         notifier.wake([ada.id])
-        heard = await ada.heard("Hi, Ada!")
+        heard = await ada.heard("Hello, Ada!")
         await desk.settled(ref)
 
         # then
