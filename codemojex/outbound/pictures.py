@@ -101,9 +101,9 @@ def _header(canvas: Canvas, card: ResultCard) -> None:
     if card.limit is not None:
         canvas.text(end + 14, 296, f"/{card.limit}", 96, _SOFT)
         return
-    for x, y, colour in ((end + 140, 206, _SOFT), (end + 76, 212, _WHITE)):  # two players
-        canvas.disc(x, y, 22, colour)
-        canvas.box(x - 38, y + 30, 76, 54, 26, colour)
+    for shift, y, colour in ((140, 206, _SOFT), (76, 212, _WHITE)):  # two players
+        canvas.disc(end + shift, y, 22, colour)
+        canvas.box(end + shift - 38, y + 30, 76, 54, 26, colour)
 
 
 def _badges(canvas: Canvas, card: ResultCard) -> None:

@@ -38,7 +38,7 @@ class SharingTexts(DailyTexts):
             words: describe the result in a sentence instead of showing the marks of each guess.
             challenge: the link lets a friend play the same code.
         """
-        body = [self._outcome(card)] if words or card.limit is None else []
+        body: list[str] = [self._outcome(card)] if words or card.limit is None else []
         if not words:
             body += ["…"] if card.used > len(card.rows) else []
             body += [_row(*row, card.places) for row in card.rows]
