@@ -90,6 +90,7 @@ async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only
     await press(ada, "/rematch")
     await crack(ada, 1, by_buttons=True)
     await bo.presses(said("rematch-accept"))
+    assert not any(said("rematch-offered", name="Ada") in text for text in bo.chat.texts)
     await crack(bo, 2, by_buttons=True)
 
     # then

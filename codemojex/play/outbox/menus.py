@@ -6,7 +6,7 @@ from sqlalchemy import Connection, bindparam, select
 
 from codemojex.store.schema import BESIDE, notices
 
-MENU_KINDS = frozenset({"text", "vote", "remind_ask", "reminder", "ranked"})
+MENU_KINDS = frozenset({"text", "vote", "remind_ask", "reminder", "ranked", "rematch"})
 """The kinds of notices that only reply to a command or ask a question."""
 
 
