@@ -75,15 +75,15 @@ async def take(browser: Browser, url: str, folder: Path) -> None:
 
 async def _first_game(album: Album, ada: Tab) -> None:
     await ada.starts()
-    await ada.presses("Play")
+    await ada.presses("▶️ Play")
     await ada.sees("🎯")
     await album.take("first-game-start", ada)
     await _guess(ada, "🍎🍌🍒🍍")
     await _guess(ada, "🍌🍇🍒🍓")
-    await ada.presses("🍌", "🍓")
-    await ada.sees("🍌🍓⬜")
+    await _guess(ada, "🍌🍇🍎🍓")  # stays under the board, which leaves the least room for the result
+    await ada.presses("🍌", "🍎")
+    await ada.sees("🍌🍎⬜")
     await album.take("first-game", ada)
-    await _guess(ada, "🍌🍇🍎🍓")
     await _guess(ada, SECRET)
     await ada.sees("🏆")
     await album.take("win", ada)
@@ -107,7 +107,7 @@ async def _duel(album: Album, ada: Tab, bo: Tab) -> None:
 
 async def _loss(album: Album, cy: Tab) -> None:
     await cy.starts()
-    await cy.presses("Play")
+    await cy.presses("▶️ Play")
     await cy.sees("🎯")
     for guess in list(permutations("🍎🍌🍇🍓🍒🍍", 4))[5::36]:
         await _guess(cy, "".join(guess))
@@ -123,10 +123,10 @@ async def _daily(album: Album, cy: Tab) -> None:
     codes = ["".join(code) for code in permutations(keys[: keys.index("⌫")], places)]
     for number in range(1, 11):
         guess = codes[len(codes) // 3]
-        result = re.search(rf"{guess} {EXACT}(\d) {MISPLACED}(\d)", await _guess(cy, guess))
+        result = re.search(rf"{guess} +{EXACT}(\d) {MISPLACED}(\d)", await _guess(cy, guess))
         if result is None:
             break
-        if number == 2:
+        if number == 1:
             await album.take("daily", cy)
         marks = (int(result[1]), int(result[2]))
         codes = [code for code in codes if ((s := score(code, guess)).exact, s.misplaced) == marks]
@@ -148,6 +148,6 @@ async def _group(album: Album, *tabs: Tab) -> None:
 async def _guess(tab: Tab, guess: str) -> str:
     """Type a guess, and return the text of the board once it shows the result."""
     await tab.says(guess)
-    board = tab.log.locator("[data-id]").filter(has_text=re.compile(f"{guess} ({EXACT}|🎉)")).last
+    board = tab.log.locator("[data-id]").filter(has_text=re.compile(f"{guess} +({EXACT}|🎉)")).last
     await expect(board).to_be_visible()
     return await board.inner_text()

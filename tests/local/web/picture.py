@@ -73,7 +73,7 @@ async def _play(browser: Browser, url: str) -> None:
     await expect(tabs["Ada"].keyboard()).to_be_visible()
     for name, guess in _ROUND:
         await tabs[name].says(guess)
-        await expect(tabs[name].log.locator(".reaction").last).to_be_visible()
+        await tabs[name].sees(f"– {name}")
     await tabs["Ada"].says("So close, Cy! Swap two …")
     bo = tabs["Bo"]
     await bo.says(_SECRET)

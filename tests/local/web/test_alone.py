@@ -91,8 +91,9 @@ async def test_the_keyboard_is_enough_to_play(desk):
         await key.press("Enter")
         await key.press("ArrowRight")
     await ada.sees(SECRET)
-    await key.press("ArrowDown")
     await key.press("End")
+    await key.press("ArrowLeft")  # from More to Hint
+    await key.press("ArrowLeft")
     await key.press("Enter")
 
     # then

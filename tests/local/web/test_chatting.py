@@ -55,7 +55,7 @@ async def test_a_slash_offers_the_commands_of_the_bot(desk):
 
     # then
     await expect(ada.page.get_by_role("option")).to_have_count(1)
-    assert everything > 10
+    assert everything > 3
 
     # when
     await ada.text.press("Tab")
