@@ -63,7 +63,7 @@ def _more(language: Language, view: CardView) -> Rows:
     choices = [(say("guide-skip"), "/skip")] if view.learning else []
     if solo and not view.used and not view.challenge:
         choices.append((say("card-level"), "/new ?"))
-    elif solo or (view.used and view.kind is RoomKind.LINK):
+    elif solo or (view.used and view.kind is RoomKind.LINK and not view.voted):
         choices.append((say("card-give-up"), f"/giveup {view.game.id}"))
     markup = menu([(say("card-help"), "/help"), (say("card-names"), "/rules")], choices)
     return [*markup["inline_keyboard"], page_row(view.game.id, (plain(say("card-back")), _KEYS_PAGE))]

@@ -91,9 +91,9 @@ class GameTexts(Topic):
         return self._say("vote", votes, needed=needed)
 
     def vote_button(self, data: Mapping[str, Any]) -> dict[str, Any] | None:
-        """The button that adds the vote of whoever presses it, for as long as that game is on."""
-        if "game" not in data:
-            return None  # a notice of an earlier version
+        """Return the button that adds a vote, unless the only reader has voted already."""
+        if "game" not in data or data.get("voted"):  # notices from earlier releases name no game
+            return None
         label = plain(self._say("vote-button", votes=data["votes"], needed=data["needed"]))
         return menu([(label, f"/giveup {data['game']}")])
 

@@ -107,14 +107,10 @@ def _announce_vote(
     outdated = [message for message in votes.asked(ctx.tx, game.id) if message != (own_chat, replaces)]
     ctx.effects.answers += [Removal(*message) for message in outdated]
     if room.kind is RoomKind.LINK:
-        ctx.write(
-            *(
-                Draft(
-                    chat, "vote", own_data if chat == own_chat else data, player_id=player.id, game_id=game.id
-                )
-                for chat in members.chats_of(ctx.tx, room.id)
-            )
-        )
+        voted = votes.voters(ctx.tx, game.id)
+        for chat in members.chats_of(ctx.tx, room.id):
+            theirs = (own_data if chat == own_chat else data) | {"voted": chat in voted}
+            ctx.write(Draft(chat, "vote", theirs, player_id=player.id, game_id=game.id))
     else:
         ctx.write(
             Draft(own_chat, "vote", own_data, ctx.actor.reply_thread, player.id, game.id, reply_to=reply_to)

@@ -85,10 +85,10 @@ def start(
     wishes.check()
     player = ctx.player()
     room, dormant = _room_to_open(ctx)
-    if IfRunning.RESUME in if_running and ctx.actor.private and (game := ctx.running(room)) is not None:
-        if player.daily is not None:
+    if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
+        if ctx.actor.private and player.daily is not None:
             daily.end(ctx.tx, player.id)
-        ctx.deal(game, player.id)
+        _send_card_again(ctx, room, game)
         return Resumed(game)
     options = complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
     if IfRunning.QUEUE in if_running and room.group_id is not None:
@@ -132,12 +132,16 @@ def show_board(ctx: Context) -> BoardView | None:
         raise NoGame
     if not game.open:
         return boards.board(ctx.tx, game.id, ctx.actor.id, ctx.rules.boards, ctx.now)
+    _send_card_again(ctx, room, game)
+    return None
+
+
+def _send_card_again(ctx: Context, room: Room, game: GameView) -> None:
     if room.group_id is None:
         ctx.deal(game, ctx.actor.id)
     else:
         card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
         ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card, ctx.actor.reply_thread))
-    return None
 
 
 def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) -> Started:

@@ -12,7 +12,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, func, select, union
+from sqlalchemy import ColumnElement, Connection, bindparam, exists, func, select, union
 
 from codemojex.game.refusals import (
     DailyNotGivenUp,
@@ -112,6 +112,16 @@ def so_far(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
         if votes := len(who & playing):
             found[game_id] = Vote(votes, _needed(playing))
     return found
+
+
+def voters(tx: Connection, game_id: int) -> set[int]:
+    """Return the ids of the players who have voted to give up a game."""
+    return {row.player_id for row in tx.execute(_VOTED, {"games": [game_id]})}
+
+
+def has_voted(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> ColumnElement[bool]:
+    """Return the SQL condition that a player has voted to give up a game."""
+    return exists().where(votes.c.game_id == game_id, votes.c.player_id == player_id)
 
 
 def asked(tx: Connection, game_id: int) -> list[tuple[int, int]]:

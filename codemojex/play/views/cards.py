@@ -59,6 +59,7 @@ class CardView(NamedTuple):
         topic: where it stands.
         learning: its player has guessed in no other game in private, and has not turned tips off.
         hints: how many its player has received.
+        voted: its player has voted to give up this game in a room of friends.
         challenge: a friend's challenge led to this game.
     """
 
@@ -81,6 +82,7 @@ class CardView(NamedTuple):
     topic: int = 0
     learning: bool = False
     hints: int = 0
+    voted: bool = False
     challenge: bool = False
 
     @property
@@ -122,6 +124,7 @@ def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
             topic=row.topic,
             learning=row.learning,
             hints=row.hints,
+            voted=row.voted,
             challenge=row.challenge,
         )
     return views
@@ -147,6 +150,7 @@ def _about() -> AnySelect:
         )
         .add_columns(select(func.count()).where(*mine).scalar_subquery().label("used"))
         .add_columns(_below(updates).label("heard"), _below(notices, beside).label("said"))
+        .add_columns(and_(rooms.c.kind == RoomKind.LINK, votes.has_voted(game, player)).label("voted"))
         .select_from(cards)
         .join(games, games.c.id == game)
         .join(rooms, rooms.c.id == games.c.room_id)
