@@ -127,7 +127,8 @@ async def test_being_forgotten_brings_no_new_guesses_and_no_new_hints(game):
     await ada.says("/privacy forget yes", "/daily")
 
     # then
-    assert "That was your last guess" in ada.last
+    assert "Out of guesses" in ada.last
+    assert "👥" not in ada.last  # her deleted day has no rank
     await ada.guesses(played.secret)
     await ada.says("/hint")
     assert len(await game.guesses_of(played)) == 10

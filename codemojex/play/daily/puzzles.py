@@ -56,7 +56,8 @@ class Solved:
     """What a player may see of a daily once they have finished it, although it is open for others.
 
     Attributes:
-        players: how many have finished it so far, including this player.
+        players: how many have finished it so far, including this player; 0 if the player has no rank because they
+            deleted their data after finishing.
         ahead: how many of them cracked it in fewer guesses or, after a loss, at all.
         kept: a freeze covered the day before.
         reminded: the player's reminder is on.
@@ -194,7 +195,8 @@ def _solved(rows: Sequence[AnyRow]) -> Solved | None:
         hints=row.hints,
     )
     kept = row.freeze is not None and date.fromisoformat(row.day) - date.fromisoformat(row.freeze) == _A_DAY
-    return Solved(shared, row.secret, row.finished or 0, row.ahead or 0, kept, row.reminded)
+    players = 0 if row.streak is None else row.finished or 0
+    return Solved(shared, row.secret, players, row.ahead or 0, kept, row.reminded)
 
 
 def _solved_query() -> Any:
