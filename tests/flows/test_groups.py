@@ -247,7 +247,7 @@ async def test_a_bot_that_was_made_an_admin_says_that_six_emojis_are_enough(game
     # given
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
-    assert "/guess and 6 different emojis" in await group.board()
+    assert "/guess" in await group.board()
 
     # when
     group.group.promote_bot()

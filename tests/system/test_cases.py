@@ -260,7 +260,7 @@ async def test_senders_behind_a_chat_score_nothing_and_are_told_once(in_group):
 
     # then: each of the two people behind them once; the linked channel and the channel post never
     said = (await desk.hears(FRUIT))[before:]
-    assert ["anonymous" in each for each in said] == [True, True]
+    assert said == [texts_in("en").anonymous_hint()] * 2
     assert await desk.guesses() == []
     assert await desk.outcomes([anonymous, as_channel]) == ["handled", "handled"]
     assert await desk.outcomes([forwarded, posted]) == ["ignored", "ignored"]
@@ -401,7 +401,7 @@ class _Silent:
     """A bot whose Telegram takes nothing."""
 
     def __init__(self, bot: Bot) -> None:
-        self.bot = bot.bot
+        self.bot, self.id = bot.bot, bot.id
 
     def __getattr__(self, name: str) -> Any:
         return self._refused
