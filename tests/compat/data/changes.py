@@ -5,6 +5,8 @@ Any other difference fails the upgrade tests. A migration that moves or renames 
 
 from __future__ import annotations
 
+import re
+
 from tests.compat.data.rows import Tables
 
 # Migration 0011: the same keyboards and rules under new names.
@@ -40,3 +42,16 @@ def renamed_command(release: str, command: str) -> str:
     """Return the command that now shows what ``command`` showed in a release."""
     # 2272a5b had no daily or weekly leaderboards and showed the monthly one instead.
     return "/top month" if release == "2272a5b" and command in ("/top today", "/top week") else command
+
+
+def with_challenges(reply: str, tables: Tables, player_id: int) -> str:
+    """Add the challenges that a player cracked to a `/stats` reply of 2272a5b, which left them out."""
+    duels = {game["id"] for game in tables["games"] if game.get("challenge_id")}
+    own = [each for each in tables["finishes"] if each["player_id"] == player_id and each["game_id"] in duels]
+    took = [each["guesses"] for each in own if each["cracked"]]
+    reply = re.sub(
+        r"Codes cracked: (\d+) of (\d+)",
+        lambda old: f"Codes cracked: {int(old[1]) + len(took)} of {int(old[2]) + len(own)}",
+        reply,
+    )
+    return re.sub(r"Fastest: (\d+)", lambda old: f"Fastest: {min([int(old[1]), *took])}", reply)

@@ -10,7 +10,7 @@ from datetime import timedelta
 import pytest
 
 import emq
-from tests.compat.data.changes import STREAK_COLUMNS, exported, renamed_command
+from tests.compat.data.changes import STREAK_COLUMNS, exported, renamed_command, with_challenges
 from tests.compat.data.installation import Installation
 from tests.compat.data.recordings import RELEASES, data_of, read
 from tests.compat.data.rows import Tables, losses, read_tables
@@ -86,7 +86,9 @@ async def test_work_in_flight_is_finished_once(upgraded, game):
         assert (await conn.queue(game.app.settings.guess_queue).counts()).dead == 0
 
 
-async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game):
+async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game, monkeypatch):
+    # The releases counted a finished daily only after its day had ended; see tests/flows/test_daily_stats.py.
+    monkeypatch.setattr("codemojex.play.daily.unsettled.of", lambda *_: [])
     for player in upgraded.report["players"]:
         person, replies = await game.person(player["name"]), dict(player["replies"])
 
@@ -96,7 +98,8 @@ async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, gam
 
         for command, reply in replies.items():
             await person.says(renamed_command(upgraded.release, command))
-            assert numbers_in(reply) <= numbers_in(person.last), f"{reply}\n\nbecame\n\n{person.last}"
+            expected = with_challenges(reply, upgraded.expected, person.id)
+            assert numbers_in(expected) <= numbers_in(person.last), f"{expected}\n\nbecame\n\n{person.last}"
 
 
 async def test_export_contains_everything_the_release_exported(upgraded, game):
