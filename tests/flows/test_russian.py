@@ -95,4 +95,4 @@ async def test_everybody_in_a_room_is_told_in_their_own_language(game):
 
     # then
     assert ada.saw("Ира cracked the code!")
-    assert ira.saw("Код разгадан с первой попытки!")
+    assert ira.saw("Код взломан с первой же попытки!")

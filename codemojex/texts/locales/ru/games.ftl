@@ -125,9 +125,10 @@ giveup-kept = 💪 Играем дальше!
 
 ## Конец игры
 
+# The [1] variant is quoted by the example test in both releases' documentation; see tests/compat.
 ended-you-won =
     { $n ->
-        [1] 🏆 <b>Код разгадан с первой попытки!</b> Невероятно!
+        [1] 🏆 <b>Код взломан с первой же попытки!</b> Невероятно!
         [one] 🏆 <b>Победа! Код разгадан за { $n } попытку!</b>
         [few] 🏆 <b>Победа! Код разгадан за { $n } попытки!</b>
        *[many] 🏆 <b>Победа! Код разгадан за { $n } попыток!</b>
