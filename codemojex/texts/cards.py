@@ -82,7 +82,10 @@ def _own(language: Language, view: CardView, now: datetime) -> Html:
         head.append(_fingerprint(language, game))
     guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED:]]
     middle = _rules(language, view) if opening else [*guesses, *_explanation(language, view)]
-    return blocks(rows(*head), _rivals(language, view), rows(*middle), _next_guess(language, view))
+    draft = _next_guess(language, view)
+    # A tip takes the place of the blank line, or it would push the newest result off a small screen.
+    body = rows(*middle, draft) if guesses and tip(language, view) else blocks(rows(*middle), draft)
+    return blocks(rows(*head), _rivals(language, view), body)
 
 
 def _spoken(language: Language, view: CardView, now: datetime) -> Html:

@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 from playwright.async_api import expect
 
+from codemojex.bot.handlers import command_table
 from tests.local.telegram.conftest import client
 
 
@@ -55,7 +56,7 @@ async def test_a_slash_offers_the_commands_of_the_bot(desk):
 
     # then
     await expect(ada.page.get_by_role("option")).to_have_count(1)
-    assert everything > 3
+    assert everything == len(command_table().menu())
 
     # when
     await ada.text.press("Tab")
