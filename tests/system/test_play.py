@@ -74,7 +74,7 @@ def test_letters_are_those_of_the_game_that_guesses_go_to(short_folder):
     # then: letters are symbols of the one, which has five places or on some days six, then of the other
     assert run.returncode == 0, run.stderr
     assert "This game doesn't use" not in run.stdout
-    assert run.stdout.count(" guesses left") == 2
+    assert run.stdout.count("  🟢") == 2
 
 
 @pytest.mark.parametrize(

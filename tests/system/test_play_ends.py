@@ -115,7 +115,8 @@ def test_commands_while_a_game_is_on_say_which_game_and_how_much_time(short_fold
     assert run.returncode == 0, run.stderr
     assert "Pick one level: easy or hard?" in run.stdout
     assert "You already tried that" in run.stdout
-    assert "🍎🍌🍇🍓🍒🍍 🎉" in run.stdout
+    assert " · game over\n" in run.stdout
     assert "\n🐶🐱🐸🦊🐼🐷 " in run.stdout  # the letters of the game just opened
     assert " · ⏳ 90 min\n" in run.stdout
-    assert "This is about your last finished game." in run.stdout
+    assert "your last game never changed" in run.stdout
+    assert "fingerprint of your current game" in run.stdout

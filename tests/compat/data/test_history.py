@@ -42,7 +42,8 @@ def without_work_in_flight(tables: Tables) -> Tables:
 
 def proof_in(reply: str) -> list[str]:
     """Return the parts of a /verify reply that do not depend on wording: verdict, seal, nonce and command."""
-    return re.findall(r"[✅❌]|printf .*|[0-9a-f]{32,}", reply)
+    finished = reply.partition("🔒")[0]  # the open game's commitment follows
+    return sorted(re.findall(r"[✅❌]|printf .*|[0-9a-f]{32,}", finished))
 
 
 def numbers_in(reply: str) -> Counter[str]:
