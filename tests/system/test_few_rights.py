@@ -67,7 +67,7 @@ async def test_the_game_and_its_tools_run_with_few_rights(
 
         # when
         await ada.send("/new hard classic")
-        await ada.hears("code is hidden")
+        await ada.hears("Crack the code")
         await ada.send("🍌🍎🍇🍓🍒🍍")
         await ada.hears("/600")
         tools = {

@@ -29,7 +29,7 @@ async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(depl
     # when
     await ada.send("/start")
     await ada.send("/new hard classic")
-    await ada.hears("code is hidden")
+    await ada.hears("Crack the code")
     for guess in GUESSES[:3]:
         await ada.send(guess)
 

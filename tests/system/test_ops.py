@@ -52,7 +52,7 @@ async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watc
     await bot.waits_for(200, "updates", "webhook set")
     ada = await watched.person("Ada")
     await ada.send("/new hard classic")
-    await ada.hears("code is hidden")
+    await ada.hears("Crack the code")
 
     # when
     await ada.send(GUESS)

@@ -104,7 +104,7 @@ async def test_games_are_spread_over_the_primaries_of_a_cluster_and_outlive_ever
             people = [await deployment.person(name) for name in ("Ada", "Bo", "Cy")]
             for person in people:
                 await person.send("/new hard classic")
-                await person.hears("code is hidden")
+                await person.hears("Crack the code")
 
             # when: every process dies in the middle of their guesses
             for guess in GUESSES:

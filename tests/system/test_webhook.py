@@ -55,7 +55,7 @@ async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deploy
     bot = deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
-    await ada.hears("code is hidden")
+    await ada.hears("Crack the code")
     await until(lambda: told(deployment, 0), "everything so far is confirmed")
 
     # when: the commit waits for the database, and the bot is killed meanwhile
@@ -81,7 +81,7 @@ async def test_what_is_posted_while_the_database_is_locked_is_confirmed_once_it_
     ada, bo = await deployment.person("Ada"), await deployment.person("Bo")
     for person in (ada, bo):
         await person.send("/new hard classic")
-        await person.hears("code is hidden")
+        await person.hears("Crack the code")
 
     # when
     with locked(deployment.database_url):
@@ -101,7 +101,7 @@ async def test_a_bot_that_polls_takes_an_earlier_webhook_away_and_loses_nothing(
     before = deployment.start("bot")
     ada = await deployment.person("Ada")
     await ada.send("/start")
-    await ada.hears("Hello")
+    await ada.hears("Hi, ")
     assert before.stop() == 0
     await ada.send("/ping")
 
@@ -126,7 +126,7 @@ async def test_the_secret_is_kept_for_the_next_start(deployment):
         bot = deployment.start("bot")
         ada = await deployment.person("Ada")
         await ada.send("/start")
-        await ada.hears("Hello")
+        await ada.hears("Hi, ")
         secrets.append(kept.read_text())
         assert bot.stop() == 0
         assert secrets[-1] not in bot.said

@@ -57,7 +57,7 @@ async def test_open_and_new_games_work_after_a_copy(own_postgres_url, deployment
     bot = deployment.start("up")
     ada = await deployment.person("Ada")
     await ada.send("/new hard classic")
-    await ada.hears("code is hidden")
+    await ada.hears("Crack the code")
     assert bot.stop() == 0
     with connected(deployment.database_url) as tx:
         secret = tx.scalar(select(schema.games.c.secret))
