@@ -33,7 +33,6 @@ from codemojex.outbound.next_message import ChatSelection, Timeouts, draw, mark,
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, board_messages, cards, outbox
-from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, concerns_all
@@ -84,6 +83,7 @@ class Outbox:
         self._claiming: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
             self._claim_all, _BATCH, concerns_all
         )
+        self._refreshing: Batcher[int, list[int]] = Batcher(self._refresh_all, _BATCH, concerns_all)
         self._settling: Batcher[tuple[Outgoing, Outcome], None] = Batcher(
             self._settle_all, _BATCH, concerns_all
         )
@@ -122,14 +122,12 @@ class Outbox:
         Raises:
             StoreDown: the database does not answer.
         """
-
-        def write(tx: Connection) -> NoticeRef | None:
-            now = self._clock.now()
-            if update.move_to is None:
-                return cards.refresh(tx, mint, now, update.card_id)
-            return board_messages.repost_if_open(tx, mint, now, update.card_id, update.move_to)
-
-        written = await self._store.transact(write)
+        card_id, thread_id = update.card_id, update.move_to
+        if thread_id is None:
+            return await self._refreshing.ask(card_id)
+        written = await self._store.transact(
+            lambda tx: board_messages.repost_if_open(tx, mint, self._clock.now(), card_id, thread_id)
+        )
         return [] if written is None else [written.chat_id]
 
     async def in_doubt(self) -> bool:
@@ -144,6 +142,7 @@ class Outbox:
         """Finish the transactions in flight and give up the rest."""
         await self._claiming.close()
         await self._settling.close()
+        await self._refreshing.close()
 
     async def _claim_all(self, turns: Sequence[tuple[int, Priority]]) -> list[ClaimedMessage]:
         chat_ids, lowest = [chat_id for chat_id, _ in turns], dict(turns)
@@ -180,6 +179,12 @@ class Outbox:
             return [taken[chat_id] for chat_id in chat_ids]
 
         return await self._store.transact(claim)
+
+    async def _refresh_all(self, card_ids: Sequence[int]) -> list[list[int]]:
+        written = await self._store.transact(
+            lambda tx: cards.refresh_all(tx, mint, self._clock.now(), card_ids)
+        )
+        return [[notice.chat_id for notice in written]] * len(card_ids)
 
     def _send_by(self) -> float:
         """Until when what is marked now belongs to nobody else."""

@@ -13,7 +13,19 @@ from functools import cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, bindparam, delete, false, func, or_, select, text, update
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    Result,
+    bindparam,
+    delete,
+    false,
+    func,
+    or_,
+    select,
+    text,
+    update,
+)
 
 from codemojex.play.outbox.outbox import DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
 from codemojex.play.outbox.priority import Priority
@@ -428,19 +440,20 @@ def give_back(tx: Connection, ids: Sequence[str], sends: int) -> None:
     Args:
         sends: how often each was handed over, that send counted.
     """
-    waiting = (notices.c.sends == sends) & notices.c.sent_at.is_(None)
-    _put_back(tx, ids, waiting, {"sends": sends - 1, "sending_at": None})
+    taken = tx.execute(_TAKE_UNSENT, {"ids": ids, "attempt": sends})
+    _put_back(tx, taken, {"sends": sends - 1, "sending_at": None})
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
     """Let notices of cards wait again that were dropped; a newer one that waits takes their place."""
-    _put_back(tx, ids, DROPPED, {"failure": None, "failed_at": None})
+    _put_back(tx, tx.execute(_TAKE_DROPPED, {"ids": ids}), {"failure": None, "failed_at": None})
 
 
-def _put_back(
-    tx: Connection, ids: Sequence[str], which: ColumnElement[bool], changed: dict[str, Any]
-) -> None:
-    theirs = notices.c.id.in_(ids) & notices.c.card_id.is_not(None) & which
-    taken = tx.execute(delete(notices).where(theirs).returning(notices))
+_TAKE = delete(notices).where(listed(notices.c.id, "ids"), notices.c.card_id.is_not(None)).returning(notices)
+_TAKE_UNSENT = _TAKE.where(notices.c.sends == bindparam("attempt"), notices.c.sent_at.is_(None))
+_TAKE_DROPPED = _TAKE.where(DROPPED)
+
+
+def _put_back(tx: Connection, taken: Result[*tuple[Any, ...]], changed: dict[str, Any]) -> None:
     for mapping in taken.mappings().all():
         tx.execute(put(tx.dialect.name, anew=mapping["data"] != dumped({})), {**mapping, **changed})

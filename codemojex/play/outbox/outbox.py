@@ -301,12 +301,7 @@ def release(tx: Connection, ids: Sequence[str], attempt: int, sends: int) -> Non
         attempt: how often they had been handed over, this time counted.
         sends: how often they may have arrived.
     """
-    for part in chunks(ids):
-        tx.execute(
-            update(notices)
-            .where(notices.c.id.in_(part), notices.c.sends == attempt, notices.c.sent_at.is_(None))
-            .values(sends=sends, sending_at=None)
-        )
+    tx.execute(_RELEASE, {"ids": ids, "attempt": attempt, "arrived": sends})
 
 
 def failed(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, refused: bool = False) -> None:
@@ -403,6 +398,12 @@ def _told(dialect: str) -> Any:
         .values(told_at=bindparam("now"))
     )
 
+
+_RELEASE = (
+    update(notices)
+    .where(_THESE, notices.c.sends == bindparam("attempt"), notices.c.sent_at.is_(None))
+    .values(sends=bindparam("arrived"), sending_at=None)
+)
 
 _DROPPED = (
     update(guesses)
