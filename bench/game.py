@@ -15,7 +15,7 @@ from bench import profile
 from bench.databases import SQLITE, empty, kinds
 from bench.records import ROOT, Raw, git
 from codemojex.background import runtime
-from codemojex.swarm.options import Shares, SwarmOptions
+from codemojex.swarm.options import SwarmOptions
 
 LATENCY_MS = 150
 GLOBAL_LIMIT = 30
@@ -36,8 +36,9 @@ class Plan:
 
     Attributes:
         rates: the guesses per second on the chart.
-        target: the rate of the headline rows, the soak test and the profile; one of ``rates``.
+        target: the rate of the headline rows and the soak test; one of ``rates``.
         steady, overload: the rates at which two versions' latency and peak throughput are compared.
+        crowd: the players who offer the overload, which is also the load of the profile.
     """
 
     rates: tuple[int, ...] = (100, 300, 500, 600)
@@ -51,6 +52,7 @@ class Plan:
     pair_s: int = 10
     steady: int = 200
     overload: int = 2_500
+    crowd: int = 1_500
     soak_s: int = 600
     group_s: int = 300
 
@@ -67,6 +69,7 @@ SMOKE = Plan(
     pair_s=2,
     steady=20,
     overload=100,
+    crowd=60,
     soak_s=6,
     group_s=8,
 )
@@ -135,7 +138,7 @@ def groups(plan: Plan) -> Raw:
 
 def release(plan: Plan, python: str) -> Raw:
     """This version against the release installed for ``python``, in alternating pairs with limits off."""
-    overload = {"rate": plan.overload, "players": plan.overload * 3 // 5, "seconds": plan.pair_s}
+    overload = {"rate": plan.overload, "players": plan.crowd, "seconds": plan.pair_s}
     steady = {"rate": plan.steady, "seconds": plan.pair_s}
     cases = [("peak", overload, SQLITE), *(("steady", steady, database) for database in kinds())]
     versions = [("release", python), ("current", None)]
@@ -148,15 +151,8 @@ def release(plan: Plan, python: str) -> Raw:
 
 
 def cpu_profile(plan: Plan) -> Raw:
-    """Where the CPU time goes at the target rate, with production defaults."""
-    options = SwarmOptions(
-        rate=plan.target,
-        seconds=max(5, plan.load_s),
-        players=PLAYERS_PER_RATE * plan.target,
-        shares=Shares(1, 0, 0),
-        limits=True,
-        latency_ms=LATENCY_MS,
-    )
+    """Where the CPU time goes at the peak rate, with limits off."""
+    options = SwarmOptions(rate=plan.overload, seconds=max(5, plan.load_s), players=plan.crowd)
     report, costs = runtime.run(lambda: profile.play(options))
     return {
         "cores": os.cpu_count(),

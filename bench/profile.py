@@ -1,7 +1,7 @@
 """Profile the CPU time of a guess and find the bottleneck: `python -m bench.profile`.
 
-During a swarm, the bot and the worker sample their own stacks every few milliseconds of CPU time. Unlike `bench.path`,
-this captures the small batches of a real load. Time spent outside Python is attributed to the next function that runs.
+During a swarm, the bot and the worker sample their own stacks every few milliseconds of CPU time.
+Time spent outside Python is attributed to the next function that runs.
 """
 
 from __future__ import annotations

@@ -14,8 +14,8 @@ from typing import Any
 from sqlalchemy import Connection, exists, select
 
 import emq
-from bench.admission import Players
 from bench.growth.filling import fill, somebody
+from bench.growth.players import Players
 from bench.growth.tables import Figures, Work, alternate
 from codemojex.outbound.messages import Sent
 from codemojex.outbound.options import NotifierOptions

@@ -22,8 +22,8 @@ def render(records: Mapping[str, Record]) -> str:
     data = {name: record.data for name, record in records.items()}
     sections = (
         production.section(data),
-        cpu.section(data.get("profile")),
         release.section(data.get("release")),
+        cpu.section(data.get("profile")),
         queues.section(data.get("queues")),
     )
     return blocks(_INTRO, provenance(records), *sections, _METHOD) + "\n"

@@ -7,7 +7,7 @@ from collections import Counter
 from bench.page.markdown import blocks, missing, table
 from bench.records import Raw
 
-_TITLE = "### CPU profile"
+_TITLE = "## CPU profile"
 _OTHER = "Everything else"
 # The first matching prefix names the step.
 _STEPS = (
@@ -44,14 +44,20 @@ def section(data: Raw | None) -> str:
     )
     return blocks(
         _TITLE,
-        f"CPU time per guess at {rate:,.0f} guesses/s, sampled with production defaults on SQLite.",
+        "CPU time per guess at the peak rate, sampled on SQLite with rate limits off.",
         table(["Step", *(f"{role.capitalize()}, µs" for role in by_role)], rows),
+        f"By package, the bot's largest costs are {_packages(data['us_by_package']['bot'])}.",
         f"Each process can use one core. As shares of a core, they used: {shares}.\n"
         f"That is {sum(cores.values()):.1f} of the machine's {data['cores']} cores. "
         "Latency rises steeply as a process approaches a full core;\n"
         "if that process is the bot, move sending to a separate notifier. At lower rates a guess costs "
         "more, because batches are smaller.",
     )
+
+
+def _packages(costs: dict[str, float]) -> str:
+    largest = sorted(costs.items(), key=lambda item: -item[1])[:4]
+    return "; ".join(f"{name} ({us / sum(costs.values()):.0%})" for name, us in largest)
 
 
 def _by_step(costs: dict[str, float]) -> Counter[str]:

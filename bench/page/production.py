@@ -29,6 +29,7 @@ def section(data: Mapping[str, Raw]) -> str:
         _scenarios(scenarios)
         if scenarios
         else missing("Play with buttons or under a bot-wide limit", "scenarios"),
+        _stages(soak[0]["report"]) if soak else "",
         _memory(soak[0]["report"]) if soak else missing("Memory under sustained load", "soak"),
         _groups(groups) if groups else missing("A lively group", "groups"),
         "### Latency against load",
@@ -102,6 +103,17 @@ def _scenarios(runs: Sequence[Raw]) -> str:
         f"and refused {refused} of the requests.",
         "**Buttons.** A guess takes one tap per symbol and one to submit; latency runs from that last tap.\n"
         f"The broadcast reached {broadcast['broadcast_delivered']:,} people during its run.",
+    )
+
+
+def _stages(report: Raw) -> str:
+    admit, score, send = (
+        report["latencies"][stage]["p50"]
+        for stage in ("sent to admitted", "admitted to scored", "scored to told")
+    )
+    return (
+        f"**Where the time goes.** In the longest run, the median guess took {admit:,.0f} ms to be polled and "
+        f"admitted, {score:,.0f} ms to be scored, and {send:,.0f} ms until Telegram confirmed its result."
     )
 
 

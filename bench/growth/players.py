@@ -1,0 +1,81 @@
+"""Simulated players whose updates go straight to the bot's intake."""
+
+from __future__ import annotations
+
+import itertools
+import random
+import time
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from telegram import Bot, User
+
+import emq
+from codemojex.bot.intake import Intake
+from codemojex.game.keyboards import Level, keyboard
+from codemojex.game.modes import Mode
+from codemojex.play.actions.runner import Runner
+from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.context import AfterCommit, Rules
+from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.rooms.games import Limits
+from codemojex.store.engine import Store
+
+PLAYERS = 400
+_FIRST = 5_000_000_000
+
+Raw = dict[str, Any]
+
+
+def _nothing(_: object) -> None:
+    """Nobody is told of a commit here."""
+
+
+class Players:
+    """People in chats of their own, each with a game, whose messages come as updates.
+
+    Args:
+        store: where their guesses go.
+        admitted: told of each batch of them.
+    """
+
+    def __init__(self, store: Store, admitted: Callable[[Sequence[GuessJob]], None] = _nothing) -> None:
+        self._store = store
+        bot = Bot("7000000001:noTokenOfAnyBotInTheWorld0000000000")
+        bot._bot_user = User(7_000_000_001, "codemojex", True, username="codemojex_bot")
+        limits = Limits(alone=1_000_000, per_second=1_000.0, burst=1_000)
+        usual = Wishes(Level.HARD, Mode.CLASSIC)
+        rules = Rules(limits, emq.mint, random.Random(1), usual, acts_per_second=1.0)
+        after = AfterCommit(admitted, _nothing, _nothing, lambda: None, lambda: None)
+        self._intake = Intake(Runner(store, rules, after), bot)
+        self._numbers = itertools.count(1)
+        self._dice = random.Random(2)
+        self._ids = itertools.cycle(range(_FIRST, _FIRST + PLAYERS))
+
+    async def sit_down(self) -> None:
+        """Everybody opens a game."""
+        for _ in range(0, PLAYERS, 100):
+            await self._intake.handle([self._update("/new") for _ in range(100)])
+
+    async def guess(self, count: int, batch: int) -> float:
+        """Guesses a second, admitted in batches of a size."""
+        board = keyboard(level=Level.HARD)
+        updates = [self._update("".join(self._dice.sample(board.chars, board.places))) for _ in range(count)]
+        began = time.perf_counter()
+        for at in range(0, count, batch):
+            await self._intake.handle(updates[at : at + batch])
+        return count / (time.perf_counter() - began)
+
+    def _update(self, text: str) -> Raw:
+        number, who = next(self._numbers), next(self._ids)
+        name = {"id": who, "first_name": f"Player {who}"}
+        message: Raw = {
+            "message_id": number,
+            "date": int(time.time()),
+            "chat": {**name, "type": "private"},
+            "from": {**name, "is_bot": False, "language_code": "en"},
+            "text": text,
+        }
+        if text.startswith("/"):
+            message["entities"] = [{"type": "bot_command", "offset": 0, "length": len(text)}]
+        return {"update_id": number, "message": message}
