@@ -134,7 +134,7 @@ async def test_in_a_group_words_are_guesses_only_where_they_are_meant_for_the_ga
     before = len(group.messages)
 
     # when
-    await group.bo.says("banana apple grapes strawberry cherries pineapple", "bacdef", f"my guess: {NEAR}!")
+    await group.bo.says("I had a banana and an apple for lunch", "bacdef")
     talk, silent = await group.guessed(), len(group.messages) == before
     await group.bo.says("/guess banana apple grapes strawberry cherries pineapple")
     await group.ada.replies("2 1 3 4 5 6")
