@@ -61,7 +61,7 @@ def _fact(language: Language, fact: Mapping[str, Any] | None) -> Html:
 
 
 def reviews(language: Language, data: Mapping[str, Any]) -> Html:
-    """Render a review: the main lesson, the codes left after each guess, and details in a collapsed quote."""
+    """Render a review: the main lesson, skill and luck, and each guess in a collapsed quote."""
     guesses = data["guesses"]
     skills = [guess["skill"] for guess in guesses if guess["skill"] is not None]
     luck = _mean([guess["luck"] for guess in guesses])
@@ -70,19 +70,13 @@ def reviews(language: Language, data: Mapping[str, Any]) -> Html:
         if skills
         else language.say("coach-marks-luck", luck=luck)
     )
-    counts = [language.number(guess["after"]) for guess in guesses]
-    widest = max(map(len, counts))
-    table = [f"{guess['symbols']} {count:>{widest}}" for guess, count in zip(guesses, counts, strict=True)]
     lesson = _lesson(language, guesses)
-    left = rows(language.say("coach-after-each"), f"<pre>{rows(*table)}</pre>")
     about = [language.say("coach-about-skill")] if skills else []
     about.append(language.say("coach-about-luck"))
     judged = [_judged(language, number, guess) for number, guess in enumerate(guesses, 1)]
     while True:
-        said = rows(
-            blocks(lesson, marks, left),
-            f"<blockquote expandable>{rows(*about, *judged)}</blockquote>",
-        )
+        details = blocks(rows(language.say("coach-after-each"), *judged), rows(*about))
+        said = rows(blocks(lesson, marks), f"<blockquote expandable>{details}</blockquote>")
         if fits(said) or len(judged) == 1:
             return said
         judged = judged[1:]  # the last ones teach most

@@ -39,14 +39,14 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
 
     # then
     assert "your results." in again
-    assert "Possible codes left" in ada.last
+    assert "Possible codes before" in ada.last
     assert all(guess in ada.last for guess in (FAR, NEAR, ada.chat.secret))
     over = ada.chat.played.id
     await ada.says("/new")
     for ask in (ada.says(f"/coach {over}"), ada.forges("/coach")):  # as the button under an end does
         said = len(ada.chat.messages)
         await ask
-        assert "Possible codes left" in ada.last
+        assert "Possible codes before" in ada.last
         assert len(ada.chat.messages) == said + 1
     await ada.says(f"/coach {ada.chat.played.id}", "/coach please")
     assert "no finished game" in ada.chat.texts[-2]
@@ -76,7 +76,7 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
     await ada.presses("🔁 Play again")
 
     # then
-    assert "Possible codes left" in ada.chat.texts[-2]
+    assert "Possible codes before" in ada.chat.texts[-2]
     assert ada.chat.games[-1].open
 
 
@@ -114,7 +114,7 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
     await bo.says("/coach")
 
     # then
-    assert "Possible codes left" in puzzle
+    assert "Possible codes before" in puzzle
     assert daily.secret in puzzle
     assert "privately" in private
     assert FAR in ada.last
@@ -158,4 +158,4 @@ async def test_a_question_that_the_queue_has_lost_is_answered_and_only_once(game
         await queue.admin.resume()
 
     # then
-    assert [("Possible codes left" in text) for text in ada.chat.texts].count(True) == 1
+    assert [("Possible codes before" in text) for text in ada.chat.texts].count(True) == 1

@@ -63,7 +63,7 @@ async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzl
     await runs(ada, "/coach")
 
     # then
-    assert ada.saw("Possible codes left")
+    assert ada.saw("Possible codes before")
     assert "Cracked in 2 guesses! (1 hint)\n🏅 You're #2 of 2" in result.text
     assert "\n⬜⬜✅⬜⬜⬜⬜" in result.text
     assert "\n⬜✅⬜⬜⬜⬜⬜" in ira.last
