@@ -126,7 +126,7 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
     assert f"has ended. The code was {secret}" in over
     assert "🎉 Bo · 2/10" in over
     assert f"Yesterday's code: {secret} (1 of 1 cracked it)" in topic.last
-    assert not forum.saw("The puzzle of")
+    assert not forum.saw("December 1")
 
 
 @pytest.mark.game(at=MORNING)
@@ -142,7 +142,7 @@ async def test_the_daily_of_a_group_outlives_a_closed_topic_a_removed_bot_and_a_
     topic.topic.close()
     small.group.remove_bot()
     await game.pass_time(hours=4)
-    silent = not forum.saw("The puzzle of") and not small.saw("The puzzle of")
+    silent = not forum.saw("December 1") and not small.saw("December 1")
 
     # and: both can on the second
     topic.topic.reopen()

@@ -126,7 +126,6 @@ giveup-kept = 💪 Играем дальше!
 ## Конец игры
 
 # The [1] variant is quoted by the example test in both releases' documentation; see tests/compat.
-# Keep the wording of [1]: the example test in released documentation quotes it.
 ended-you-won =
     { $n ->
         [1] 🏆 <b>Код взломан с первой же попытки!</b> Невероятно!
