@@ -22,6 +22,10 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
+    # Release 2272a5b cannot read newer pictures, and a pending one would block its chat. Send the caption instead.
+    op.execute(
+        "UPDATE notices SET kind = 'text' WHERE kind = 'picture' AND sent_at IS NULL AND failure IS NULL"
+    )
     op.drop_column("broadcasts", "failed")
     op.drop_column("notices", "broadcast_id")
     op.drop_column("notices", "priority")

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-from datetime import timedelta
+import json
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from sqlalchemy import NullPool, create_engine, text
 
 from codemojex.game.keyboards import Level
+from codemojex.play.outbox import outbox
 from codemojex.play.upkeep.audit import audit
 from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
@@ -16,7 +18,7 @@ from codemojex.store.errors import SchemaError
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from tests.commands import codemojex_here
 from tests.play.histories import TZ, play_history
-from tests.play.makers import rows
+from tests.play.makers import mint, rows
 
 
 @pytest.fixture
@@ -40,6 +42,25 @@ async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url
     # then
     assert {table.name: await rows(store, table) for table in schema.metadata.sorted_tables} == before
     assert await store.read(revision.differences) == []
+
+
+async def test_downgrade_turns_pending_pictures_into_text(store, own_database_url):
+    """Release 2272a5b fails on a picture with newer fields, and then sends nothing more to that chat."""
+    now = datetime(2026, 3, 1, tzinfo=UTC)
+    data = {
+        "text": "Cracked",
+        "card": {"rows": [[4, 0]], "places": 4, "limit": 10, "cracked": True, "hints": 1},
+    }
+    drafts = [outbox.Draft(7, "picture", data), outbox.Draft(8, "picture", data), outbox.Draft(9, "safe", {})]
+    _, sent, _ = await store.transact(lambda tx: outbox.write_many(tx, mint, now, drafts))
+    await store.transact(lambda tx: outbox.sent(tx, [sent.id], 1, now))
+
+    await asyncio.to_thread(revision.downgrade, own_database_url)
+
+    query = text("SELECT kind, data FROM notices ORDER BY chat_id")
+    notices = await store.read(lambda tx: tx.execute(query).all())
+    assert [notice.kind for notice in notices] == ["text", "picture", "safe"]
+    assert json.loads(notices[0].data)["text"] == "Cracked"
 
 
 async def test_upgrade_estimates_the_points_of_deleted_games(store, own_database_url):
