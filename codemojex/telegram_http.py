@@ -141,6 +141,8 @@ class Calls(BaseRequest):
         except TimeoutError as error:
             raise TimedOut(f"{_cause(error)} at {self._route(url)}") from error
         except (aiohttp.ClientError, OSError) as error:
+            if self._proxy is not None and _is_proxy_unreachable(error):
+                raise NetworkError(f"cannot connect to the proxy {self._proxy}: {_cause(error)}") from error
             raise NetworkError(f"{_cause(error)} at {self._route(url)}") from error
         found = _Answer(payload)
         try:
@@ -192,10 +194,21 @@ def _host(url: str) -> str:
     return urlsplit(url).netloc.rpartition("@")[2]
 
 
+def _is_proxy_unreachable(error: Exception) -> bool:
+    """Return whether a proxied request failed before it reached the proxy.
+
+    Only the proxy's name is resolved locally. A refusal that a SOCKS proxy itself reports has no errno.
+    """
+    connecting = aiohttp.ClientProxyConnectionError, aiohttp.ClientConnectorDNSError
+    return isinstance(error, connecting) and error.errno is not None
+
+
 def _cause(error: Exception) -> str:
     """Describe a failure without the error's own text, which may quote the URL and so the token."""
     if isinstance(error, aiohttp.ClientHttpProxyError):
         return f"the proxy answered HTTP {error.status}"
+    if isinstance(error, aiohttp.ClientResponseError):
+        return "invalid HTTP response"
     system = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
     if isinstance(system, ssl.SSLError):
         return f"TLS: {system.reason or type(system).__name__}"

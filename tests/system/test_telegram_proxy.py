@@ -128,7 +128,9 @@ async def test_a_proxy_failure_proves_that_nothing_was_sent_and_hides_the_passwo
     stopped = await failure_of(settings)
 
     assert cause in trouble(refused)
+    assert HOST in trouble(refused)
     assert "Connection refused" in trouble(stopped)
+    assert HOST not in trouble(stopped)  # the proxy refused the connection, not Telegram
     for error in (refused, stopped):
         assert isinstance(error.__cause__, NO_CONNECTION)
         assert f"{scheme}://{address}" in trouble(error)
