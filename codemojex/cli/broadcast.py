@@ -58,10 +58,15 @@ def broadcast(
 
 def _stop(as_json: bool) -> None:
     from codemojex.play.upkeep import broadcasts
+    from emq.display import number_of
 
     stopped = transact(broadcasts.stop)
-    message = "Broadcast cancelled. Messages that are already queued will still be sent."
-    show_result(as_json, message if stopped else "No broadcast is running.", stopped=stopped)
+    skipped = read(lambda tx, _: broadcasts.not_queued(tx)) if stopped else 0
+    message = (
+        f"Broadcast cancelled: {number_of(skipped, 'player')} will not get it. "
+        "Messages that are already queued will still be sent."
+    )
+    show_result(as_json, message if stopped else "No broadcast is running.", stopped=stopped, skipped=skipped)
 
 
 def _show_progress(as_json: bool) -> None:

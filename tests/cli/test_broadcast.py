@@ -36,7 +36,8 @@ async def test_a_script_broadcasts_without_confirmation(cli, store):
     assert (await run("Hello", "--dry-run"))["started"] is False
     assert (await run("Stop by on Sunday"))["recipients"] == {"en": 1, "ru": 0}
     assert (await run())["remaining"] == 1
-    assert await run("--stop") == {"stopped": True}
+    assert await run("--stop") == {"stopped": True, "skipped": 1}
+    assert await run("--stop") == {"stopped": False, "skipped": 0}
 
 
 @pytest.mark.usefixtures("starts_processes")

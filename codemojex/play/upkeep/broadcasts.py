@@ -91,6 +91,12 @@ def latest(tx: Connection) -> Broadcast | None:
     return Broadcast(row.id, row.asked_at, row.told, row.failed or 0, row.pending, left, row.ended_at)
 
 
+def not_queued(tx: Connection) -> int:
+    """Count the recipients for whom the last broadcast has queued no message."""
+    after = tx.scalar(select(broadcasts.c.after).order_by(broadcasts.c.id.desc()).limit(1))
+    return 0 if after is None else sum(reach(tx, after).values())
+
+
 def reach(tx: Connection, after: int = 0) -> dict[str, int]:
     """Count the recipients with ids above ``after``, by language."""
     people = tx.execute(_REACHABLE, {"after": after, "limit": _EVERYBODY})
