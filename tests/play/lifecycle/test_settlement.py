@@ -69,7 +69,7 @@ async def test_the_winner_is_told_the_score_then_the_ending(table):
         "reason": "cracked", "winner": "Ada Lovelace", "winner_id": ADA.id, "you_won": True, "guesses": 2,
         "best": 600, "exact": 6, "misplaced": 0, "mode": "classic", "secret": list(SECRET), "nonce": NONCE,
         "commitment": commitment(tuple(SECRET), NONCE), "level": "hard", "hints": 0, "rank": 1, "of": 1,
-        "room": "private", "day": None, "next": False,
+        "room": "private", "day": None, "next": False, "rating": 1617, "moved": 117,
     }  # fmt: skip
 
 
