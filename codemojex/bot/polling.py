@@ -123,6 +123,7 @@ class Poller:
         self._handover = handover
         self._offset: int | None = None
         self._stop = asyncio.Event()
+        self._polling: asyncio.Timeout | None = None
         self._retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         self._unmoved = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
 
@@ -152,6 +153,8 @@ class Poller:
     def stop(self) -> None:
         """Stop fetching. `run` returns once the batch in flight is committed."""
         self._stop.set()
+        if self._polling and not self._polling.expired():
+            self._polling.reschedule(0)
 
     async def _beat(self) -> None:
         while self._handover:
@@ -161,13 +164,10 @@ class Poller:
 
     async def _fetch(self) -> list[RawUpdate]:
         self._since = self._since or time.monotonic()
-        fetching = asyncio.ensure_future(self._source.fetch(self._offset, held_s=self._held_s()))
-        stopping = asyncio.ensure_future(self._stop.wait())
         try:
-            await asyncio.wait([fetching, stopping], return_when=asyncio.FIRST_COMPLETED)
-            if not fetching.done():
-                return []
-            batch = list(fetching.result())
+            batch = await self._poll()
+        except TimeoutError:
+            return []
         except InvalidToken:
             raise
         except Conflict as error:
@@ -180,11 +180,16 @@ class Poller:
         else:
             self._record_success()
             return batch
-        finally:
-            for task in (fetching, stopping):
-                task.cancel()
-            await asyncio.gather(fetching, stopping, return_exceptions=True)
         return []
+
+    async def _poll(self) -> list[RawUpdate]:
+        """Call ``getUpdates``. Raise `TimeoutError` if `stop` interrupts it."""
+        # Not in a task of its own: every pass through a busy event loop lengthens the polling cycle.
+        try:
+            async with asyncio.timeout(None) as self._polling:
+                return list(await self._source.fetch(self._offset, held_s=self._held_s()))
+        finally:
+            self._polling = None
 
     def _held_s(self) -> int | None:
         """Return the long-poll timeout for the next poll."""
