@@ -11,6 +11,7 @@ import os
 import signal
 import sys
 import threading
+from dataclasses import replace
 
 from codemojex.background import runtime
 from codemojex.logs import start_logs
@@ -33,9 +34,10 @@ def main() -> None:
     threading.Thread(target=_leave_with_parent, daemon=True).start()
     settings = read_settings(_env_file=None)
     start_logs(settings)
-    overrides = Overrides(
-        budgets=Budgets.loopback() if asked.lifted else Budgets(), simulated=True, monitored=True
-    )
+    budgets = Budgets()
+    if asked.lifted:  # a group's board still catches up as rarely as in production
+        budgets = replace(Budgets.loopback(), board_lag_s=budgets.board_lag_s)
+    overrides = Overrides(budgets=budgets, simulated=True, monitored=True)
     roles = run.Roles(**dict.fromkeys(asked.roles, True))
 
     def started(*_: object) -> None:
