@@ -14,6 +14,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, func, or_, select, update
 
+from codemojex.game.calendar import day_before
 from codemojex.game.modes import Mode
 from codemojex.play.admission.guesses import GuessJob, guess_job
 from codemojex.play.daily import daily
@@ -137,8 +138,11 @@ def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
     """Return whether a player has played a game and finished it."""
     if not game.open:
         return bool(tx.execute(_PLAYED, {"game": game.id, "player": player_id}).first())
-    room = daily.room_of(tx, today)
-    return room is not None and room.id == game.room_id and daily.finished(tx, player_id, today)
+    for day in (today, day_before(today)):  # a daily stays open for `daily.GRACE` after its day
+        room = daily.room_of(tx, day)
+        if room is not None and room.id == game.room_id:
+            return daily.finished(tx, player_id, day)
+    return False
 
 
 @cache

@@ -61,7 +61,9 @@ def _more(language: Language, view: CardView) -> Rows:
     """Return the menu that More shows in place of the keys. It disappears with them when the game ends."""
     say, solo = language.say, view.kind is RoomKind.PRIVATE
     choices = [(say("guide-skip"), "/skip")] if view.learning else []
-    if solo and not view.used and not view.challenge:
+    if view.kind is RoomKind.DAILY:
+        choices.append((say("card-other-game"), "/new"))
+    elif solo and not view.used and not view.challenge:
         choices.append((say("card-level"), "/new ?"))
     elif solo or (view.used and view.kind is RoomKind.LINK and not view.voted):
         choices.append((say("card-give-up"), f"/giveup {view.game.id}"))

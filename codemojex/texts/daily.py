@@ -25,8 +25,12 @@ class DailyTexts(Topic):
         return self._say("daily-already")
 
     def daily_left(self) -> Html:
-        """The reader goes back from the puzzle to their other games."""
+        """Say that the daily is paused."""
         return self._say("daily-left")
+
+    def daily_left_button(self) -> dict[str, Any]:
+        """Return the button that resumes a paused daily."""
+        return menu([(self._say("button-resume-daily"), "/daily")])
 
     def in_daily(self) -> Html:
         """A game has begun in the reader's room, and their guesses go to the puzzle of the day."""
@@ -39,13 +43,14 @@ class DailyTexts(Topic):
     def daily_next(self, data: Mapping[str, Any]) -> dict[str, Any]:
         """Return the buttons of a ``daily_done`` notice."""
         share = f"/share {data['day']}" if "day" in data else "/share"
+        review = f"/coach {data['game']}" if data.get("game") else "/coach"
         if data.get("reminded", True):
             remind = self._say("button-reminder"), "/daily remind"
         else:
             remind = self._say("button-remind-me"), "/daily remind usual"
         return menu(
             [(self._say("share-button"), share), remind],
-            [(self._say("button-stats"), "/stats"), (self._say("step-coach"), "/coach")],
+            [(self._say("button-stats"), "/stats"), (self._say("step-coach"), review)],
             [(self._say("button-play-on"), "/new")],
         )
 

@@ -41,7 +41,8 @@ def _rating(language: Language, data: Mapping[str, Any]) -> list[Html]:
         return []
     moved = data["moved"]
     key = "ended-rating-up" if moved > 0 else "ended-rating-down" if moved < 0 else "ended-rating"
-    return [language.say(key, rating=data["rating"], change=abs(moved))]
+    how = [language.say("ended-rating-how")] if moved < 0 and data["you_won"] else []
+    return [language.say(key, rating=data["rating"], change=abs(moved)), *how]
 
 
 def _kind(data: Mapping[str, Any]) -> RoomKind:

@@ -14,7 +14,7 @@ from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import menu
 from codemojex.texts.commands import commands_in
 from codemojex.texts.language import Language, Topic, blocks, rows
-from codemojex.texts.markup import Html, looks_blank, plain, typed
+from codemojex.texts.markup import Html, folded, looks_blank, plain, typed
 
 
 class HelpTab(StrEnum):
@@ -61,6 +61,9 @@ class GreetingTexts(Topic):
     def _step(self, name: str) -> tuple[str, str]:
         return self._say(f"step-{name}"), f"/{name}"
 
+    def _resume(self) -> tuple[str, str]:
+        return self._say("step-resume"), "/board"
+
     def greet_group(self, bot: str | None, sees_all: bool) -> Html:
         """The greeting to a group.
 
@@ -78,10 +81,14 @@ class GreetingTexts(Topic):
             return self._say("help-commands", commands=listed)
         return _TABS[tab](self._language)
 
-    def help_buttons(self, shown: HelpTab, *, private: bool = True) -> dict[str, Any]:
-        """Return buttons for the other pages, for playing, and for trying what the page describes."""
+    def help_buttons(self, shown: HelpTab, *, private: bool = True, playing: bool = False) -> dict[str, Any]:
+        """Return buttons for the other pages, for playing, and for trying what the page describes.
+
+        Args:
+            playing: the reader has a game to return to, which may be the daily that Play would pause.
+        """
         tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not shown]
-        steps = [self._step("new")]
+        steps = [self._resume() if playing else self._step("new")]
         if shown in (HelpTab.LEVELS, HelpTab.SCORE):
             steps.append((self._say("step-levels"), "/new ?"))
         elif shown is HelpTab.DAILY:
@@ -98,12 +105,12 @@ class GreetingTexts(Topic):
             else rows(self._say("rules-names"), *symbols.names(self._language, keyboard.chars))
         )
         rating = self._say("rules-rating", start=START, games=PROVISIONAL)
-        return blocks(self._say("rules", cost=HINT_COST), rating, named)
+        return blocks(self._say("rules", cost=HINT_COST), folded(rating), named)
 
-    def rules_buttons(self) -> dict[str, Any]:
-        """The way to the names of each theme."""
+    def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
+        """Return a button for each theme's names and, for a reader who is ``playing``, one back to the game."""
         themes = [(self._say(f"theme-{name}"), f"/rules {name}") for name in THEMES]
-        return menu(themes[:3], themes[3:])
+        return menu(themes[:3], themes[3:], [self._resume()] if playing else [])
 
     def skipped(self) -> Html:
         """A newcomer is led by the hand no more."""

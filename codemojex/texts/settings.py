@@ -41,6 +41,10 @@ class SettingTexts(Topic):
         """What a mode is called, for a button."""
         return plain(self._say(f"mode-{mode}"))
 
+    def mode_button(self, mode: Mode) -> Html:
+        """Return the label of the level chooser's button that switches to a mode."""
+        return self._say("level-mode", mode=self.mode_name(mode))
+
     def setting_changed(self, name: str, word: str) -> Html:
         """A setting is another one from now on."""
         return self._say("setting-changed", what=self._setting(name, word))

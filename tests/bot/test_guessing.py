@@ -30,7 +30,7 @@ async def test_six_emojis_in_private_are_a_guess(desk):
         ("🍎🍌", "you sent 2"),
         ("🍎", "you sent 1"),
         ("Apple", "you sent 1"),
-        ("/guess", "To guess, send 6"),
+        ("/guess", "To guess, pick 6"),
         ("/guess hello", "an emoji called “hello”"),
         ("🍎🍎🍇🍓🍒🍍", "can't repeat"),
         ("🐶🍌🍇🍓🍒🍍", "This game doesn't use"),

@@ -115,7 +115,7 @@ async def test_levels_and_modes_are_chosen_with_buttons(game):
     # when
     await ada.says("/new ?")
     levels, offered = ada.last, "".join(ada.chat.buttons)
-    await ada.presses("points")
+    await ada.presses("Mode: points")
     await ada.presses("hard")
 
     # then
@@ -141,7 +141,7 @@ async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
     # then
     assert not any(word in before for word in ("560", "4 in the right spot", "🟢4"))
     assert ada.saw("560")
-    assert "600 points\n1 game · 1 win\n2 guesses · 1 code cracked" in ada.last
+    assert "Games: 1 · Codes cracked: 1\nPoints: 600" in ada.last
     assert ada.chat.played.mode == "blind"
 
 

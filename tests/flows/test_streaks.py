@@ -60,7 +60,7 @@ async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzl
     # when
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
     result = ada.chat.messages[-1]
-    await runs(ada, "/coach")
+    await runs(ada, f"/coach {game.games[0].id}")
 
     # then
     assert ada.saw("Possible codes before")

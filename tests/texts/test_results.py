@@ -54,4 +54,4 @@ def test_an_ending_offers_other_levels_and_only_buttons_that_work(changes: Any, 
 
 @pytest.mark.parametrize(("moved", "shown"), [(12, "1512 (+12)"), (-8, "1512 (−8)"), (0, "1512 (no change)")])
 def test_an_ending_shows_the_rating_change(moved: int, shown: str) -> None:
-    assert seen(TEXTS.notice("ended", makers.ended(rating=1512, moved=moved))).endswith(shown)
+    assert seen(TEXTS.notice("ended", makers.ended(rating=1512, moved=moved))).splitlines()[2].endswith(shown)

@@ -44,7 +44,7 @@ def invite(turn: Turn) -> None:
         case Lobby():
             _show_lobby(turn, result)
         case Started(left_daily=True):
-            turn.reply(turn.texts.daily_left())
+            turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
 
 
 @command("join", order=110, in_groups=only_in_private, cost=friend_rooms.join.cost)
@@ -60,7 +60,7 @@ def leave(turn: Turn) -> None:
     """Leave the daily or the room of friends."""
     left = friend_rooms.leave(turn.ctx)
     if left.daily:
-        turn.reply(turn.texts.daily_left())
+        turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
     elif left.room is None:
         turn.reply(turn.texts.left(None), turn.texts.steps("invite"))
     else:

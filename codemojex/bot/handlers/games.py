@@ -14,7 +14,7 @@ from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import BadMinutes, BadOption, OneOfAKind
 from codemojex.play.actions import games
-from codemojex.play.actions.games import IfRunning, Queued, Started
+from codemojex.play.actions.games import IfRunning, Queued, Resumed, Started
 from codemojex.play.actions.types import (
     INSTEAD,
     LEAST_MINUTES,
@@ -55,11 +55,13 @@ def new(turn: Turn) -> None:
     match games.start(turn.ctx, wishes, _if_running(turn)):
         case Queued(options):
             turn.show(turn.texts.is_next(options.level))
+        case Resumed(left_daily=True):
+            turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
         case Started(room=room, left_daily=left_daily, dormant_room=dormant):
             if INSTEAD in turn.args and turn.pressed is not None and room.alone:
                 turn.show(turn.texts.instead())
             if left_daily:
-                turn.reply(turn.texts.daily_left())
+                turn.reply(turn.texts.daily_left(), turn.texts.daily_left_button())
             if dormant is not None:
                 turn.reply(turn.texts.room_dormant(dormant), turn.texts.room_dormant_button())
 
@@ -90,7 +92,7 @@ def _choices(texts: Texts, options: GameOptions) -> dict[str, Any]:
         (texts.level_name(level), f"/new {option_words(replace(options, level=level))}") for level in Level
     ]
     modes = [
-        (texts.mode_name(mode), f"/new {_CHOOSE} {option_words(replace(options, mode=mode))}")
+        (texts.mode_button(mode), f"/new {_CHOOSE} {option_words(replace(options, mode=mode))}")
         for mode in Mode
         if mode is not options.mode
     ]

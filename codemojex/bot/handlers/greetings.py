@@ -60,19 +60,21 @@ def help_(turn: Turn) -> None:
     """Show a page of the help, by default how to play."""
     word = turn.words[0] if turn.args else ""
     tab = closest(word, _HELP_PAGES) or HelpTab.START
-    turn.show(turn.texts.help(tab, turn.menu), turn.texts.help_buttons(tab, private=turn.private))
+    playing = turn.private and games.current(turn.ctx) is not None
+    buttons = turn.texts.help_buttons(tab, private=turn.private, playing=playing)
+    turn.show(turn.texts.help(tab, turn.menu), buttons)
 
 
 @command("rules", order=170, senders=ANYONE)
 def rules(turn: Turn) -> None:
     """Show the rules, with the names of the symbols in the given theme or the current game."""
     named = option(closest_name(turn.args[0]) or turn.args[0]) if turn.args else None
+    game = games.current(turn.ctx)
     if named is not None and named[1] in THEMES:
         text = turn.texts.rules(theme=named[1])
     else:
-        game = games.current(turn.ctx)
         text = turn.texts.rules(None if game is None else game.keyboard)
-    turn.show(text, turn.texts.rules_buttons())
+    turn.show(text, turn.texts.rules_buttons(playing=turn.private and game is not None))
 
 
 @command("ping", order=200, senders=ANYONE)

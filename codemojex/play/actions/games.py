@@ -59,9 +59,10 @@ class Started:
 
 @dataclass(frozen=True, slots=True)
 class Resumed:
-    """The game that was already open. Its card is sent again."""
+    """The game that was already open. Its card is sent again. ``left_daily`` is as in `Started`."""
 
     game: GameView
+    left_daily: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,10 +87,12 @@ def start(
     player = ctx.player()
     room, dormant = _room_to_open(ctx)
     if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
+        left_daily = False
         if ctx.actor.private and player.daily is not None:
+            left_daily = bool(daily.busy(ctx.tx, [player.id], ctx.today))
             daily.end(ctx.tx, player.id)
         _send_card_again(ctx, room, game)
-        return Resumed(game)
+        return Resumed(game, left_daily)
     options = complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
     if IfRunning.QUEUE in if_running and room.group_id is not None:
         if games.plan_next(ctx.tx, room, options):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from codemojex.game.calendar import day_before
 from codemojex.game.refusals import NothingToShare
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
@@ -32,7 +31,7 @@ class Shared:
 
 @action()
 def share(ctx: Context, game: int | str | None = None) -> Shared | None:
-    """Return the player's result in a game. The default is today's daily, else yesterday's, else the last game.
+    """Return the player's result in a game, by default the one that they finished last.
 
     Args:
         game: a game id, or the day of a daily as YYYY-MM-DD. In a group, any member may share the group's game.
@@ -44,7 +43,7 @@ def share(ctx: Context, game: int | str | None = None) -> Shared | None:
         NothingToShare: the player has not finished ``game``.
     """
     if game is None:
-        return _daily(ctx, ctx.today) or _daily(ctx, day_before(ctx.today)) or _game(ctx, None)
+        return _latest(ctx)
     found = _daily(ctx, game) if isinstance(game, str) else _game(ctx, game) or _watched(ctx, game)
     if found is None:
         raise NothingToShare
@@ -62,12 +61,21 @@ def shareable(ctx: Context) -> list[Shared]:
     return [each for each in (solo, _daily(ctx, ctx.today)) if each is not None]
 
 
+def _latest(ctx: Context) -> Shared | None:
+    """Return the player's most recent result. A daily counts from their last guess, not from the end of its day."""
+    finished = challenges.finished(ctx.tx, ctx.actor.id)
+    day = daily.last_finished(ctx.tx, ctx.actor.id, None if finished is None else finished.game.closed_at)
+    if day is not None and (puzzle := _daily(ctx, day)) is not None:
+        return puzzle
+    return None if finished is None else _shared(ctx, ctx.player(), finished)
+
+
 def _daily(ctx: Context, day: str) -> Shared | None:
     puzzle = daily.shared(ctx.tx, ctx.actor.id, day)
     return None if puzzle is None else Shared(scorecards.of_daily(puzzle))
 
 
-def _game(ctx: Context, game_id: int | None) -> Shared | None:
+def _game(ctx: Context, game_id: int) -> Shared | None:
     finished = challenges.finished(ctx.tx, ctx.actor.id, game_id)
     return None if finished is None else _shared(ctx, ctx.player(), finished)
 

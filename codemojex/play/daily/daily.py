@@ -25,7 +25,7 @@ from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameOptions, GameState, GameView, Limits
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store.predicates import is_crack
-from codemojex.store.schema import AnyRow, games, guesses, players, rooms
+from codemojex.store.schema import AnyRow, days, games, guesses, players, rooms
 from codemojex.store.statements import listed, upsert
 
 __all__ = [
@@ -35,6 +35,7 @@ __all__ = [
     "busy",
     "end",
     "in_progress",
+    "last_finished",
     "local_day",
     "oldest_day",
     "over",
@@ -139,6 +140,12 @@ def finished(tx: Connection, player_id: int, day: str) -> bool:
     return progress is not None and _done(progress)
 
 
+def last_finished(tx: Connection, player_id: int, after: datetime | None = None) -> str | None:
+    """Return the day of the last daily that a player finished; None if there is none, or it was before ``after``."""
+    row = tx.execute(_LAST_FINISHED, {"player": player_id}).one_or_none()
+    return None if row is None or (after is not None and row.finished_at < after) else str(row.day)
+
+
 def solved(tx: Connection, player_id: int, day: str) -> Solved | None:
     """Return a player's result on ``day``; None until they have finished and all their guesses are scored."""
     progress = _progress(tx, player_id, day)
@@ -188,6 +195,12 @@ _ROOM_OF = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
 _TURN = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
 _BEGUN = select(players.c.daily).where(players.c.id == bindparam("player"))
 _BUSY = select(players.c.id).where(listed(players.c.id, "players"), players.c.daily == bindparam("day"))
+_LAST_FINISHED = (
+    select(days.c.day, days.c.finished_at)
+    .where(days.c.player_id == bindparam("player"))
+    .order_by(days.c.day.desc())
+    .limit(1)
+)
 _PROGRESS = (
     select(*COLUMNS, games.c.id.label("game_id"), games.c.state, games.c.guess_limit, games.c.level)
     .add_columns(

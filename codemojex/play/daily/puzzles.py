@@ -69,6 +69,7 @@ class Solved:
     ahead: int
     kept: bool
     reminded: bool
+    game_id: int | None = None
 
     def told(self, calendar: str, now: datetime, tz: str) -> dict[str, Any]:
         """Return the data of a ``daily_done`` notice.
@@ -82,6 +83,7 @@ class Solved:
             **asdict(self.shared),
             # During a rolling upgrade, release 2272a5b renders "number". It would fail on a lost day in "calendar".
             "number": len(self.shared.guesses) if self.shared.cracked else None,
+            "game": self.game_id,
             "days": calendar,
             "code": self.code,
             "players": self.players,
@@ -196,7 +198,7 @@ def _solved(rows: Sequence[AnyRow]) -> Solved | None:
     )
     kept = row.freeze is not None and date.fromisoformat(row.day) - date.fromisoformat(row.freeze) == _A_DAY
     players = 0 if row.streak is None else row.finished or 0
-    return Solved(shared, row.secret, players, row.ahead or 0, kept, row.reminded)
+    return Solved(shared, row.secret, players, row.ahead or 0, kept, row.reminded, row.game_id)
 
 
 def _solved_query() -> Any:

@@ -37,10 +37,11 @@ daily-best-streak =
     }
 daily-pending = 📅 The daily puzzle will change your rating by about { $change } when the day ends.
 daily-already = You've finished today's puzzle. Your result is on its way.
-daily-left = 📅 Daily puzzle paused. Send /daily to pick up where you left off.
+daily-left = 📅 Daily puzzle paused. You can finish it later today.
 in-daily = 📅 You're still playing the daily puzzle. Finish it first, or send /leave to switch to your room's game now.
 daily-in-group = 📅 No spoilers here! Play the daily puzzle in a private chat with me: { $link }
 button-daily = ▶️ Play
+button-resume-daily = 📅 Resume the daily puzzle
 button-stats = 📊 My stats
 button-play-on = ▶️ New game
 

@@ -10,6 +10,7 @@ new-keyboard = <b>Pick { $places } of these { $n } emojis, in order:</b>
 new-instead = 🔄 Here's a new code.
 new-next = ⏭ <b>Next level: { $level }.</b> It starts a minute after this game ends.
 levels = 🪜 <b>Choose a level</b>
+level-mode = Mode: { $mode }
 level = <b>{ $name }</b>: pick { $places } out of { $size } emojis
 
 ## The board
@@ -38,6 +39,7 @@ card-more = ⋯ More
 card-help = ❓ How to play
 card-names = 📖 Emoji names
 card-level = 🪜 Change level
+card-other-game = ⏸ Play another game
 card-give-up = 🏳️ Give up
 card-back = ◀ Back to the game
 
@@ -147,6 +149,7 @@ ended-code = 🔓 The code: { $symbols }
 ended-rating = Rating: <b>{ $rating }</b> (no change)
 ended-rating-up = 📈 Rating: <b>{ $rating }</b> (+{ $change })
 ended-rating-down = 📉 Rating: <b>{ $rating }</b> (−{ $change })
+ended-rating-how = Use fewer guesses and hints to raise it.
 ended-next = ▶️ The next round starts in a minute.
 step-again = 🔁 Play again
 step-level-down = ⬇️ { $level } level

@@ -20,11 +20,12 @@ step-new = ▶️ Play
 step-daily = 📅 Daily
 step-help = ❓ How to play
 step-board = 📋 Show board
+step-resume = 📋 Return to your game
 step-share = 💌 Share
 step-invite = 👥 New room
 step-settings = ⚙️ Settings
 step-rules = 📖 Emoji names
-step-levels = 🎚 Choose a level
+step-levels = 🪜 Choose a level
 
 ## Groups
 

@@ -5,7 +5,7 @@
 ## Guesses
 
 refused-not-six = A guess needs { $places } emojis, and you sent { $count }. { -free }
-refused-empty = To guess, send { $places } of this game's emojis.
+refused-empty = To guess, pick { $places } of this game's emojis.
 refused-not-a-name =
     { $n ->
         [1] I don't know an emoji called “{ $names }”. { -free }

@@ -10,6 +10,7 @@ new-keyboard = <b>Выбери { $places } из этих { $n } эмодзи п�
 new-instead = 🔄 Вот новый код.
 new-next = ⏭ <b>Следующий уровень: { $level }.</b> Начнём через минуту после этой игры.
 levels = 🪜 <b>Выбери уровень</b>
+level-mode = Режим: { $mode }
 level = <b>{ $name }</b>: { $places } из { $size } эмодзи
 
 ## Поле
@@ -38,6 +39,7 @@ card-more = ⋯ Ещё
 card-help = ❓ Как играть
 card-names = 📖 Названия эмодзи
 card-level = 🪜 Сменить уровень
+card-other-game = ⏸ Другая игра
 card-give-up = 🏳️ Сдаться
 card-back = ◀ Назад к игре
 
@@ -151,6 +153,7 @@ ended-code = 🔓 Код: { $symbols }
 ended-rating = Рейтинг: <b>{ $rating }</b> (без изменений)
 ended-rating-up = 📈 Рейтинг: <b>{ $rating }</b> (+{ $change })
 ended-rating-down = 📉 Рейтинг: <b>{ $rating }</b> (−{ $change })
+ended-rating-how = Чтобы он рос, трать меньше попыток и подсказок.
 ended-next = ▶️ Следующий раунд начнётся через минуту.
 step-again = 🔁 Играть ещё
 step-level-down = ⬇️ { $level }

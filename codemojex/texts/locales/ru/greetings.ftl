@@ -20,11 +20,12 @@ step-new = ▶️ Играть
 step-daily = 📅 Загадка дня
 step-help = ❓ Как играть
 step-board = 📋 Показать поле
+step-resume = 📋 Вернуться к игре
 step-share = 💌 Поделиться
 step-invite = 👥 Новая комната
 step-settings = ⚙️ Настройки
 step-rules = 📖 Названия эмодзи
-step-levels = 🎚 Выбрать уровень
+step-levels = 🪜 Выбрать уровень
 
 ## Группы
 

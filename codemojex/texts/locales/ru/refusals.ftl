@@ -5,7 +5,7 @@
 ## Попытки
 
 refused-not-six = Нужно { $places } эмодзи, а у тебя { $count }. { -free }
-refused-empty = Чтобы сделать попытку, пришли { $places } эмодзи из этой игры.
+refused-empty = Чтобы сделать попытку, выбери { $places } эмодзи из этой игры.
 refused-not-a-name =
     { $n ->
         [1] Я не знаю эмодзи «{ $names }». { -free }

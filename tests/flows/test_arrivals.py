@@ -1,0 +1,85 @@
+"""A new player who uses only buttons can read the rules, switch games, and review or share the right one."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+import pytest
+
+from codemojex.texts import texts_in
+from codemojex.texts.markup import plain
+
+SECRET = "🍎🍌🍇🍓"
+pytestmark = pytest.mark.game(usual="", secret=SECRET, at=datetime(2026, 12, 1, 23, 50, tzinfo=UTC))
+
+
+async def tap(player, *keys, language="en"):
+    for key in keys:
+        await player.presses(plain(texts_in(language).say(key)))
+
+
+async def in_daily(game, language="en"):
+    player = await game.person("Ada", language=language)
+    await player.starts("daily")
+    return player, game.games[0]
+
+
+@pytest.mark.parametrize(("page", "language"), [("card-help", "en"), ("card-names", "ru")])
+async def test_help_leads_back_to_the_daily(game, page, language):
+    ada, daily = await in_daily(game, language)
+
+    await tap(ada, "card-more", page, "step-resume", language=language)
+    await ada.composes(daily.secret)
+
+    assert len(game.games) == 1
+    assert len(await game.guesses_of(daily)) == 1
+
+
+async def test_buttons_pause_and_resume_the_daily(game):
+    ada, daily = await in_daily(game)
+
+    for _ in range(2):  # the first round starts a solo game, and the second resumes it
+        await tap(ada, "card-more", "card-other-game", "button-resume-daily")
+    await ada.guesses(daily.secret)
+
+    assert [len(await game.guesses_of(each)) for each in game.games] == [1, 0]
+
+
+@pytest.mark.parametrize(("shown_again", "minutes"), [(False, 1), (True, 1), (False, 12), (False, 60)])
+async def test_the_review_button_of_a_daily_reviews_that_daily(game, shown_again, minutes):
+    ada, daily = await in_daily(game)
+    await ada.guesses(daily.secret)
+    if shown_again:
+        await ada.says("/daily")
+    result = ada.chat.messages[-1]
+    await game.pass_time(minutes=minutes)
+    await ada.says("/new", SECRET)
+
+    await ada.presses(plain(texts_in("en").say("step-coach")), on=result)
+
+    assert daily.secret in ada.last
+
+
+@pytest.mark.parametrize("minutes", [1, 60])
+@pytest.mark.parametrize("daily_last", [False, True])
+async def test_share_defaults_to_the_game_finished_last(game, daily_last, minutes):
+    ada, daily = await in_daily(game)
+    turns = [("/daily", daily.secret), ("/new", SECRET)]
+    for lines in reversed(turns) if daily_last else turns:
+        await ada.says(*lines)
+        await game.pass_time(minutes=1)
+    await game.pass_time(minutes=minutes)
+
+    await ada.says("/share")
+
+    assert ("?start=daily" if daily_last else "?start=c_") in ada.last
+
+
+@pytest.mark.parametrize(("misses", "explained"), [(0, False), (2, True)])
+async def test_a_win_that_lowers_the_rating_says_how_to_raise_it(game, misses, explained):
+    ada = await game.person("Ada")
+    wrong = [SECRET[1:] + SECRET[0], SECRET[::-1]][:misses]
+
+    await ada.says("/new", *wrong, *["/hint"] * misses, SECRET)
+
+    assert ada.saw(plain(texts_in("en").say("ended-rating-how"))) is explained
