@@ -32,18 +32,20 @@ class Failed(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The size of each run. The defaults fit `make bench` into about a quarter of an hour.
+    """The size of each run. The defaults fit `make bench` into about twenty minutes.
 
     Attributes:
         rates: the guesses per second on the chart.
         target: the rate of the headline rows and the soak test; one of ``rates``.
+        load_s: the length of a run on the chart. It must outlast a game (about 48 s) to include starting new ones.
         steady, overload: the rates at which two versions' latency and peak throughput are compared.
         crowd: the players who offer the overload, which is also the load of the profile.
     """
 
-    rates: tuple[int, ...] = (100, 300, 500, 600)
+    rates: tuple[int, ...] = (100, 300, 400, 500)
     target: int = 500
-    load_s: int = 15
+    load_s: int = 60
+    profile_s: int = 15
     scenario_s: int = 25
     settle_s: int = 10
     tappers: int = 200
@@ -61,6 +63,7 @@ SMOKE = Plan(
     rates=(10, 30),
     target=30,
     load_s=3,
+    profile_s=5,
     scenario_s=8,
     settle_s=2,
     tappers=10,
@@ -152,7 +155,7 @@ def release(plan: Plan, python: str) -> Raw:
 
 def cpu_profile(plan: Plan) -> Raw:
     """Where the CPU time goes at the peak rate, with limits off."""
-    options = SwarmOptions(rate=plan.overload, seconds=max(5, plan.load_s), players=plan.crowd)
+    options = SwarmOptions(rate=plan.overload, seconds=plan.profile_s, players=plan.crowd)
     report, costs = runtime.run(lambda: profile.play(options))
     return {
         "cores": os.cpu_count(),
