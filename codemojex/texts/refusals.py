@@ -32,7 +32,7 @@ def _wanted(key: str) -> Sentence:
 def _unknown(language: Language, refusal: Any) -> Html:
     if len(refusal.found) == 1:
         return language.say("refused-unknown", shown=typed(refusal.shown), position=refusal.position)
-    return language.say("refused-unknown-many", places=_places(language, refusal))
+    return language.say("refused-unknown-many", emojis=_places(language, refusal))
 
 
 def _places(language: Language, refusal: Any) -> Html:

@@ -79,7 +79,7 @@ def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):
 @pytest.mark.parametrize(
     ("secret", "said"),
     [
-        ("🍎🍌🍇", "codemojex: --secret: the code must have 4 to 6 different emojis, got 3.\n"),
+        ("🍎🍌🍇", "codemojex: --secret: the code must have 4 to 6 different emojis, but it has 3.\n"),
         (
             "🐶🍌🍇🍓🍒🍍",
             "codemojex: --secret: 🐶 (spot 1) is not in the fruit theme at level expert; choose from ",

@@ -78,9 +78,9 @@ def test_a_board_speaks_of_no_clock_where_none_runs() -> None:
 @pytest.mark.parametrize(
     ("secret", "said"),
     [
-        ("🍎🍌🍇", "the code must have 6 different emojis at this level, got 3."),
-        ("abcdef<", "the code must have 6 different emojis at this level, got 7."),
-        (" ", "the code must have 6 different emojis at this level, got 0."),
+        ("🍎🍌🍇", "the code must have 6 different emojis at this level, but it has 3."),
+        ("abcdef<", "the code must have 6 different emojis at this level, but it has 7."),
+        (" ", "the code must have 6 different emojis at this level, but it has 0."),
         ("🍎" * 300, "the code is too long"),
         ("🍎🍎🍇🍓🍒🍍", "emojis must not repeat, but 🍎 is in spots 1 and 2."),
         (

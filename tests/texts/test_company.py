@@ -117,7 +117,7 @@ def test_who_finishes_a_day_hears_of_their_streak() -> None:
 
 ⏳ Next puzzle in 7 h 12 min, at 00:00 UTC."""
     )
-    assert "The code was 🍎🍌🍇🍓🍒🍍\n👥 16 of 1,200 players cracked it" in missed
+    assert "The code was 🍎🍌🍇🍓🍒🍍\n👥 16 of 1,200 players have cracked it" in missed
     assert "Your best" not in missed
     assert "A new puzzle is ready" in missed
     assert before == "🏆 Cracked in 5 guesses!\n🔥 3-day streak! Your best is 7 days."

@@ -54,12 +54,12 @@ def test_the_keyboard_of_the_moment_counts() -> None:
         ("abcdez", "This game has no letter z. Use a-h."),
         ("abxdez", "This game has no letters x and z. Use a-h."),
         ("ABXZ", None),
-        ("xabyczde", "This game has no letters x, y and z. Use a-h. Also, a guess needs 6."),
-        ("abz", "This game has no letter z. Use a-h. Also, a guess needs 6."),
+        ("xabyczde", "This game has no letters x, y and z. Use a-h. Also, a guess needs 6 emojis."),
+        ("abz", "This game has no letter z. Use a-h. Also, a guess needs 6 emojis."),
         ("abzz", None),
-        ("bad", "“bad” has 3 letters, but a guess needs 6."),
-        ("ABCD", "“ABCD” has 4 letters, but a guess needs 6."),
-        ("abcdefgh", "“abcdefgh” has 8 letters, but a guess needs 6."),
+        ("bad", "“bad” has 3 letters, but a guess needs 6 emojis."),
+        ("ABCD", "“ABCD” has 4 letters, but a guess needs 6 emojis."),
+        ("abcdefgh", "“abcdefgh” has 8 letters, but a guess needs 6 emojis."),
         (" a b c d e z ", "This game has no letter z. Use a-h."),
         ("abcde", None),
         ("abcdef", None),
@@ -131,9 +131,9 @@ def pinned(*slots: str | None) -> Letters:
         ("grapes d e f", "🍇🍓🍒🍍", None),
         ("abcdef", "🍎🍌🍇🍓🍒🍍", None),
         ("hi", "hi", None),
-        ("cdz", "cdz", "This game has no letter z. Use a-h. Also, you need 4 for the unpinned spots."),
+        ("cdz", "cdz", "This game has no letter z. Use a-h. Also, you need 4 emojis for the unpinned spots."),
         ("cdez", "cdez", "This game has no letter z. Use a-h."),
-        ("abcdefgh", "abcdefgh", "“abcdefgh” has 8 letters, but you need 4 for the unpinned spots."),
+        ("abcdefgh", "abcdefgh", "“abcdefgh” has 8 letters, but you need 4 emojis for the unpinned spots."),
     ],
 )
 def test_with_pins_a_guess_has_fewer_letters(typed: str, sent: str, said: str | None) -> None:
@@ -167,7 +167,7 @@ def test_a_guess_has_as_many_letters_as_the_code() -> None:
         "🍎🍌🍇🍓",
         "abcdef",
     )
-    assert letters.slip("abcdef") == "“abcdef” has 6 letters, but a guess needs 4."
+    assert letters.slip("abcdef") == "“abcdef” has 6 letters, but a guess needs 4 emojis."
     assert "".join(part[1] for part in preview(letters, "ab")) == "   🍎🍌 · ·"
 
 

@@ -73,6 +73,6 @@ async def test_the_letters_are_shown_at_first_and_with_help(echo: EchoBot, you: 
 async def test_a_slip_is_explained_and_an_empty_line_sends_nothing(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         terminal.press("abz\n\nhi\n")
-        await terminal.shows("(This game has no letter z. Use a-h. Also, a guess needs 6.)")
+        await terminal.shows("(This game has no letter z. Use a-h. Also, a guess needs 6 emojis.)")
         await terminal.shows("you said hi")
         assert echo.heard == ["hi"]

@@ -185,7 +185,7 @@ async def test_letters_that_are_no_guess_are_explained_here_and_not_sent(echo: E
         terminal.press("abxdez\r")
         await terminal.shows("This game has no letters x and z. Use a-h.")
         terminal.press("bad\r")
-        await terminal.shows("“bad” has 3 letters, but a guess needs 6.")
+        await terminal.shows("“bad” has 3 letters, but a guess needs 6 emojis.")
         terminal.press("abcdef\r")
         await terminal.shows("you said 🍎🍌🍇🍓🍒🍍")
 

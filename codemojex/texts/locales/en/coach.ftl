@@ -74,4 +74,4 @@ refused-nothing-to-review = You have no finished game to review yet. Start one w
 refused-not-coached-daily = No coaching during the daily puzzle! Ask me for a review when you've finished.
 refused-not-coached-link = No coaching while you're playing against friends! Ask me for a review after the game.
 refused-not-coached-group = In this group, I only coach after the game. An admin can change that in /settings.
-refused-mode-not-coached = I can't coach games in this mode. Try { $modes } mode.
+refused-mode-not-coached = Coaching isn't available in this mode. Try { $modes } mode.

@@ -19,7 +19,7 @@ daily-rank =
 daily-others =
     { $n ->
         [1] 👥 No one else has finished it yet.
-       *[other] 👥 { $cracked } of { NUMBER($n) } players cracked it so far.
+       *[other] 👥 { $cracked } of { NUMBER($n) } players have cracked it so far.
     }
 daily-kept = 🧊 Streak saved! You can skip one day a week.
 daily-next = ⏳ Next puzzle { $left }, at { $time }.

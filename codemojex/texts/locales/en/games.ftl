@@ -91,7 +91,7 @@ pins-rest =
        *[other] Send just the { $n } missing emojis, or all { $places } as usual.
     }
 pins-none = Nothing is pinned. To keep 🍌 in spot 3 of every guess, send /pin 3 🍌.
-perhaps = Is that a guess? Tap it to submit it.
+perhaps = Is that a guess? Tap the button to submit it.
 accepted = Guess submitted: { $symbols }
 not-your-game = You're not in that game. Send /new to start your own.
 button-failed = That didn't work. Please try again.
@@ -116,7 +116,7 @@ hint-start-first-nameless = 💡 I send hints privately. Open a chat with me and
 
 vote = { $n } of { $needed } votes to give up.
 vote-button = 🏳️ Give up { $votes }/{ $needed }
-vote-how = Send /giveup to add yours.
+vote-how = Send /giveup to add your vote.
 vote-named = 🏳️ <b>{ $name }</b> wants to give up.
 giveup-ask = 🏳️ Give up and see the code?
 giveup-yes = Give up

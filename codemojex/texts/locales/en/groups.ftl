@@ -1,2 +1,2 @@
 # Replaces a group's board when it is sent again further down. It may stay pinned.
-board-moved = ⬇️ The board has moved down. Tap /board to see it.
+board-moved = ⬇️ The board is now further down the chat. Tap /board to see it.

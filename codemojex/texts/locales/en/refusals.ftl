@@ -13,7 +13,7 @@ refused-not-a-name =
     }
 refused-too-long = That's too long for a guess. Just send { $places } emojis.
 refused-unknown = This game doesn't use { refused-unknown-place }. { -free }
-refused-unknown-many = This game doesn't use { $places }. { -free }
+refused-unknown-many = This game doesn't use { $emojis }. { -free }
 refused-unknown-place = { $shown } (spot { $position })
 refused-repeated = Emojis can't repeat, and { $symbol } is in spots { $first } and { $position }. { -free }
 refused-forwarded = ↪️ Forwarded messages don't count. Type your guess instead.
@@ -45,7 +45,7 @@ refused-stale-draft = That guess was already sent. Use the buttons on the latest
 
 refused-banned = You've been banned from this game. You can still export or delete your data with /privacy.
 refused-too-much = Not so fast! Wait a moment and try again.
-refused-not-a-player = To play, send messages from your own account.
+refused-not-a-player = To play, send messages as yourself, not anonymously or as a channel.
 refused-admins-only = Only admins can change this group's settings.
 refused-opened-by-admins = Only admins can start games in this group.
 refused-room-not-yours = Only the room's longest-standing member can do that.
@@ -54,13 +54,13 @@ refused-room-not-yours = Only the room's longest-standing member can do that.
 
 refused-game-running = A game is already in progress. See it with /board, or end it with /giveup.
 refused-game-running-alone = You already have a game in progress. Keep playing, or give up and start a new one?
-refused-game-running-here = A game is already in progress. Play yours next?
+refused-game-running-here = A game is already in progress. Start yours when it ends?
 button-instead = Give up and start over
 button-next = ⏭ Play it next
 refused-nothing-to-give-up = There's no game to give up. Start one with /new.
 refused-not-yours-to-give-up = Make a guess first, then you can vote to give up.
 refused-daily-not-given-up = You can't give up on the daily puzzle, but you can take a break with /leave.
-refused-vote-counted = You've already voted. Votes so far: { $n } of { $needed } needed.
+refused-vote-counted = You've already voted. Votes so far: { $n } of { $needed }.
 refused-bad-option =
     I don't know the option “{ $option }”. Try something like <code>/new hard marks animals 15</code>.
     Level: { $levels }
@@ -104,9 +104,9 @@ refused-other = You can't do that right now. Try /help.
 
 ## Errors for a secret code given on the command line
 
-secret-not-six = the code must have { $places } different emojis at this level, got { $count }.
-secret-no-length = the code must have { $least } to { $most } different emojis, got { $count }.
-secret-too-long = the code is too long; it must be just a few different emojis.
+secret-not-six = the code must have { $places } different emojis at this level, but it has { $count }.
+secret-no-length = the code must have { $least } to { $most } different emojis, but it has { $count }.
+secret-too-long = the code is too long; it must be a short row of emojis with no repeats.
 secret-unknown =
     { $n ->
         [1] { $places } is not in the { $theme } theme at level { $level }; choose from { $symbols }.

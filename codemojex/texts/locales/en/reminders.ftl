@@ -9,7 +9,7 @@ reminder-streak =
 reminder-last = I'll stop reminding you if you skip this one too.
 remind-ask = 🔔 Want a reminder at { $time } on days you haven't played?
 remind-on = 🔔 I'll remind you at <b>{ $time }</b> ({ $zone }) on days you haven't played.
-remind-usual = 🔔 On days you haven't played, I'll remind you soon after your usual time. For now, that's { $time }.
+remind-usual = 🔔 On days you haven't played, I'll remind you shortly after the time you usually play. Right now, that means { $time }.
 remind-off = 🔕 Daily reminders are off.
 zone-ask =
     🌍 <b>What time is it where you are?</b>

@@ -22,7 +22,7 @@ setting-mode-about =
     { $modes }
 mode-is = <b>{ $name }</b>: { $about }
 mode-classic = points
-    .about = only a score. An emoji earns 100 in the right spot, and 20 less for each spot it's off by.
+    .about = just a score. An emoji earns 100 in the right spot, and 20 less for each spot it's off by.
 mode-pegs = marks
     .about = how many emojis are in the right spot, and how many are in the wrong spot.
 mode-blind = blind
@@ -32,7 +32,7 @@ setting-name-about = Choose whether other players see your name on the global le
 setting-name-shown = shown
 setting-name-hidden = hidden
 setting-reader = Screen reader
-setting-reader-about = Turn this on to get results in words, with names instead of emojis.
+setting-reader-about = Turn this on to get results in words, with each emoji written out by name.
 setting-reader-off = off
 setting-reader-on = on
 setting-news = Announcements
@@ -103,14 +103,14 @@ privacy-kept = Nothing was deleted.
 privacy-forgotten = ✅ <b>Your data has been deleted.</b> If you come back, you'll start fresh, except that guesses you've used in an unfinished multiplayer game still count.
 privacy-exported = 🔏 Here's everything I store about you.
 privacy-exported-more = 🔏 Here's part { $part } of your data. More is on the way.
-privacy-exported-last = 🔏 Here's part { $part } of your data. That's everything!
+privacy-exported-last = 🔏 Here's the last part of your data (part { $part }).
 privacy-begun-export = 🔏 I'm preparing your data. You'll get one file, or several if you've played a lot.
 privacy-begun-forget = 🔏 I'm deleting your data, including anything you do before I finish. I'll let you know when it's done.
 privacy-goes-on =
     { $n ->
         [0] ⏳ I've got your request and will start on it shortly.
-        [1] ⏳ Still working on it: one record done so far.
-       *[other] ⏳ Still working on it: { $n } records done so far.
+        [1] ⏳ Still working on it: one record processed so far.
+       *[other] ⏳ Still working on it: { $n } records processed so far.
     }
 
 ## Options that players type after /new. Each is a single word; the first one is shown, and the rest are synonyms.

@@ -31,7 +31,7 @@ share-cracked =
        *[other] I cracked it in { $n } guesses!
     }
 share-missed = This one beat me!
-share-group-first = I cracked it on our group's guess #{ $n }!
+share-group-first = I cracked it for our group on guess #{ $n }!
 share-group-cracked = Our group cracked it on guess #{ $n }!
 share-group-missed = This one beat our whole group!
 

@@ -38,11 +38,11 @@ terminal-refused = Couldn't send that: { $why }.
 terminal-long = { $shown }… ({ $length } characters)
 terminal-needs =
     { $n ->
-        [0] a guess needs { $places }, even with every spot pinned
-        [1] you need one for the unpinned spot
-       *[other] you need { $n } for the unpinned spots
+        [0] a guess needs { $places } emojis, even with every spot pinned
+        [1] you need one emoji for the unpinned spot
+       *[other] you need { $n } emojis for the unpinned spots
     }
-terminal-needs-all = a guess needs { $places }
+terminal-needs-all = a guess needs { $places } emojis
 terminal-length =
     { $n ->
         [one] “{ $word }” has { $n } letter, but { $needs }.

@@ -13,7 +13,7 @@ refused-not-a-name =
     }
 refused-too-long = Слишком длинно для попытки. Пришли просто { $places } эмодзи.
 refused-unknown = В этой игре нет { refused-unknown-place }. { -free }
-refused-unknown-many = В этой игре нет { $places }. { -free }
+refused-unknown-many = В этой игре нет { $emojis }. { -free }
 refused-unknown-place = { $shown } (место { $position })
 refused-repeated = Эмодзи не должны повторяться, а { $symbol } стоит на местах { $first } и { $position }. { -free }
 refused-forwarded = ↪️ Пересланные сообщения не считаются. Напиши свою попытку.
