@@ -116,7 +116,7 @@ async def test_the_day_is_that_of_the_message_however_late_it_arrives(desk):
     assert await desk.outcomes([in_time, too_late]) == ["handled", "refused"]
 
 
-async def test_yesterday_is_shared_until_today_is_finished(desk):
+async def test_share_offers_the_last_finished_daily_on_later_days(desk):
     # given
     await desk.private(ADA, "/daily")
     await desk.private(ADA, await secret_of(desk))
@@ -131,7 +131,7 @@ async def test_yesterday_is_shared_until_today_is_finished(desk):
 
     # then
     assert "#333" in yesterday
-    assert "Nothing to share" in await desk.last(ADA)
+    assert "#333" in await desk.last(ADA)
 
 
 @pytest.mark.parametrize(

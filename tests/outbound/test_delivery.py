@@ -69,7 +69,7 @@ def caused(error: TelegramError, cause: Exception) -> TelegramError:
         (caused(NetworkError("ClientOSError"), aiohttp.ClientOSError()), Unknown),
         (caused(NetworkError("ClientPayloadError"), aiohttp.ClientPayloadError()), Unknown),
         (caused(NetworkError("Unknown error in HTTP implementation"), RuntimeError()), Unknown),
-        (NetworkError("Internal Server Error"), Unsent),
+        (NetworkError("Internal Server Error"), Unknown),
         (NotTelegram("HTTP 502 in words that are not Telegram's"), Unknown),
         (Conflict("Conflict"), Unsent),
         (RetryAfter(timedelta(seconds=5)), Unsent),
