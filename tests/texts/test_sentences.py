@@ -96,7 +96,7 @@ def test_a_blind_result_tells_nothing_even_of_data_that_holds_points() -> None:
     said = seen(TEXTS.notice("result", makers.blind(total=560, percent=93, exact=4, misplaced=2, best=560)))
 
     # then
-    assert said == "🍌🍎🍇🍓🍒🍍  saved · 11 guesses left"
+    assert said == "🍌🍎🍇🍓🍒🍍  guess saved · 11 guesses left"
 
 
 def test_a_late_guess_is_told_that_it_does_not_count() -> None:

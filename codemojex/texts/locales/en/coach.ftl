@@ -48,7 +48,7 @@ coach-lesson-narrowed = 🔎 <b>You narrowed { NUMBER($before) } possible codes 
 
 coach-marks = Skill <b>{ $skill }</b>/99 · Luck <b>{ $luck }</b>/99
 coach-marks-luck = Luck <b>{ $luck }</b>/99
-coach-about-skill = Skill: how close you came to the best guesses.
+coach-about-skill = Skill: how your guesses compare with the best possible ones.
 coach-about-luck = Luck: how helpful your results happened to be. 50 is average.
 coach-skill = skill { $skill }
 coach-luck = luck { $luck }

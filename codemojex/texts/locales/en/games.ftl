@@ -53,7 +53,7 @@ aloud-used = { $name }, selected
 
 result-classic = { $symbols }  { $total }/{ $most } · { $percent }%
 result-pegs = { $symbols } 🟢{ $exact } 🔶{ $misplaced }
-result-blind = { $symbols }  saved
+result-blind = { $symbols }  guess saved
 result-crack = 🎉 <b>That's the code!</b>
 result-best = best { $best }
 result-best-now = ✨ best so far
@@ -137,7 +137,7 @@ ended-gave-up-together = 🏳️ <b>You all gave up.</b> Better luck next time!
 ended-clock = ⏰ <b>Time's up!</b>
 ended-out-of-guesses = 🏁 <b>Out of guesses.</b> Better luck next time!
 ended-out-of-guesses-together = 🏁 <b>Everyone is out of guesses.</b>
-ended-moved = 🔀 <b>This game has ended.</b> The group was upgraded and already has another game in progress.
+ended-moved = 🔀 <b>This game has ended.</b> Telegram turned this group into a supergroup, and another game is already in progress there.
 ended-over = 🏁 <b>Game over.</b>
 ended-daily = 📅 <b>The daily puzzle for { $day } has ended.</b>
 ended-daily-first = { $winner } cracked it first.

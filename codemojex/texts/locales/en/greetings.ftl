@@ -63,7 +63,7 @@ help-playing =
     abcd or 1234 (in the order of the buttons)
 
     Stuck? /hint reveals one emoji in the code.
-    Sure of a spot? /pin 3 🍌 puts 🍌 third in your next guesses.
+    Sure of a spot? /pin 3 🍌 keeps 🍌 in spot 3 of your next guesses.
 help-levels =
     <b>Levels</b>
     { $levels }
@@ -117,7 +117,7 @@ command-board = Show the board
     .synonyms = status, show, continue, resume
 command-pin = Keep an emoji in one spot: /pin 3 🍌
     .synonyms = lock
-command-unpin = Unpin an emoji: /unpin 3
+command-unpin = Unpin the emoji in a spot: /unpin 3
     .synonyms = unlock
 command-hint = Reveal one emoji in the code
     .synonyms = clue

@@ -88,6 +88,6 @@ rules-rating =
     <b>Rating and points</b>
     Your rating starts at { $start } and goes up when you crack codes in fewer guesses. Finish { $games } games to get ranked.
     Solo games, rooms and the daily puzzle are rated. Group games and challenges aren't.
-    A hint counts as one guess. If you ask the coach mid-game, you can lose rating but not gain it. Giving up a solo game is a loss.
+    A hint counts as one guess. If you ask the coach mid-game, your rating can go down but not up. Giving up a solo game counts as a loss.
     Each level has a rating cap, so try harder levels to climb higher.
     You also earn points for your best guess in each game, unless you give up. Hints cost points.

@@ -13,7 +13,7 @@ remind-usual = 🔔 On days you haven't played, I'll remind you shortly after th
 remind-off = 🔕 Daily reminders are off.
 zone-ask =
     🌍 <b>What time is it where you are?</b>
-    Tap it below, or send your city like this: <code>/daily zone London</code>
+    Tap your current time below, or send your city like this: <code>/daily zone London</code>
 zone-unknown = I couldn't find a time zone for “{ $place }”.
 zone-set = 🌍 Time zone: <b>{ $zone }</b>. It's { $time } there now.
 zone-others = Daylight saving time varies by country. If one of these fits you better, tap it.
