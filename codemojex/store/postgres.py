@@ -58,6 +58,7 @@ SELECT set_config('idle_in_transaction_session_timeout', '{_ASLEEP_MS}', {{local
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
 """  # noqa: S608 (only constants are interpolated)
+_LOCAL_SETTINGS = _SETTINGS.format(local="true")
 
 # An ordinary transaction reads a few recent rows by their keys, so one plan suits every call. Left to itself,
 # PostgreSQL plans a small batch again on each call, which takes longer than running it, and scans small tables.
@@ -109,18 +110,17 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
         long: it reads many rows, so the server's own planner settings apply.
         durable: its commit waits for the disk.
     """
-    commands = ["BEGIN" if writes else "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"]
     info, now = connection.info, time.monotonic()
-    if _POOLED in info:
-        commands.append(_SETTINGS.format(local="true"))
-    elif long:
-        commands.append(_DEFAULT_PLANNER)
-    elif now - info[_PLANNED_AT] >= PLAN_MAX_AGE_S:
-        commands.append("DISCARD PLANS")
+    pooled = _POOLED in info
+    replan = not pooled and not long and now - info[_PLANNED_AT] >= PLAN_MAX_AGE_S
+    if replan:
         info[_PLANNED_AT] = now
-    if not durable:
-        commands.append("SET LOCAL synchronous_commit = off")
-    connection.exec_driver_sql("; ".join(commands))
+    connection.exec_driver_sql(
+        ("BEGIN" if writes else "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+        + (f"; {_LOCAL_SETTINGS}" if pooled else f"; {_DEFAULT_PLANNER}" if long else "")
+        + ("; DISCARD PLANS" if replan else "")
+        + ("" if durable else "; SET LOCAL synchronous_commit = off")
+    )
 
 
 def plan_each_call(tx: Connection) -> None:

@@ -359,7 +359,7 @@ def _drop(
         tx.execute(_DROPPED, {"ids": part, "now": now})
     # Counted here, because retention deletes the notices.
     for id, count in Counter(row.broadcast_id for row in rows if row.broadcast_id is not None).items():
-        tx.execute(update(broadcasts).where(broadcasts.c.id == id).values(failed=broadcasts.c.failed + count))
+        tx.execute(_ADD_FAILURES, {"broadcast": id, "failures": count})
     return len(rows)
 
 
@@ -405,6 +405,11 @@ _RELEASE = (
     .values(sends=bindparam("arrived"), sending_at=None)
 )
 
+_ADD_FAILURES = (
+    update(broadcasts)
+    .where(broadcasts.c.id == bindparam("broadcast"))
+    .values(failed=broadcasts.c.failed + bindparam("failures"))
+)
 _DROPPED = (
     update(guesses)
     .where(listed(guesses.c.id, "ids"), guesses.c.told_at.is_(None))
