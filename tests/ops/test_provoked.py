@@ -18,7 +18,7 @@ from codemojex.cli import doctor
 from codemojex.local.telegram import LocalTelegram
 from codemojex.ops import readiness
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import read_settings
+from codemojex.settings import BadSettings, read_settings
 from codemojex.store import deployment
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import rooms
@@ -130,10 +130,16 @@ async def test_every_finding_of_the_doctor_is_provoked(
     def no_program(_: object) -> None:
         raise emq.EmqError("no server is installed")
 
+    def invalid_proxy(_: object) -> None:
+        raise BadSettings("ALL_PROXY must be an HTTP or SOCKS5 URL")
+
     with monkeypatch.context() as patch:
         patch.setattr(doctor, "look_up", no_program)
         away = {"telegram_token": "8:notOfThisDatabase", "telegram_api_url": "http://127.0.0.1:9"}
         bare = await _look(codemojex_home=tmp_path, **away)
+        patch.setattr(doctor.connections, "make_bot", invalid_proxy)
+        misrouted = await _look(codemojex_home=tmp_path, **away)
+    assert misrouted["telegram"][0].seen == "the proxy setting is invalid"
     assert bare["queue"][0].seen == "no server is installed"
     assert bare["telegram"][0].seen.startswith("no response")
 

@@ -86,7 +86,7 @@ def played(starts_processes: None, short_folder: Path, request: pytest.FixtureRe
         game.stdin.write(b"/new\n")
         game.stdin.flush()
         until = time.monotonic() + WITHIN_S
-        while not re.search(r"hidden|open http", said.read_text("utf-8")):
+        while not re.search(r"Crack the code|open http", said.read_text("utf-8")):
             assert game.poll() is None, said.read_text("utf-8")
             assert time.monotonic() < until, said.read_text("utf-8")
             time.sleep(0.05)

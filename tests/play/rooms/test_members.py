@@ -74,12 +74,12 @@ async def test_a_code_lets_in_however_it_is_typed(store, typed):
     assert await store.read(lambda tx: members.chats_of(tx, room.id)) == [ADA.id, BO.id]
 
 
-async def test_joining_again_changes_nothing(store):
+async def test_joining_again_only_marks_the_member_as_active(store):
     room = await _open(store)
     await _join(store, BO, room.code)
-    before = await rows_of(store, schema.members)
+    ada, bo = await rows_of(store, schema.members)
     await _join(store, BO, room.code, LATER)
-    assert await rows_of(store, schema.members) == before
+    assert await rows_of(store, schema.members) == [ada, (*bo[:-1], LATER)]
 
 
 @pytest.mark.parametrize("code", ["", "ZZZZZZ", "2026-12-01", "🍎" * 200, "%"])
