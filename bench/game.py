@@ -38,6 +38,7 @@ class Plan:
         rates: the guesses per second on the chart.
         target: the rate of the headline rows and the soak test; one of ``rates``.
         load_s: the length of a run on the chart. It must outlast a game (about 48 s) to include starting new ones.
+        capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady, overload: the rates at which two versions' latency and peak throughput are compared.
         crowd: the players who offer the overload, which is also the load of the profile.
     """
@@ -47,6 +48,7 @@ class Plan:
     load_s: int = 60
     profile_s: int = 15
     scenario_s: int = 25
+    capped_s: int = 90
     settle_s: int = 10
     tappers: int = 200
     audience: int = 800
@@ -65,6 +67,7 @@ SMOKE = Plan(
     load_s=3,
     profile_s=5,
     scenario_s=8,
+    capped_s=8,
     settle_s=2,
     tappers=10,
     audience=10,
@@ -116,6 +119,7 @@ def scenarios(plan: Plan) -> Raw:
     """A bot-wide limit with one sender and with three, and players who use the buttons."""
     timing = {"seconds": plan.scenario_s, "settle": plan.settle_s}
     capped = _PRIVATE | timing | {"global-limit": GLOBAL_LIMIT, "rate": 2 * GLOBAL_LIMIT, "players": 100}
+    capped["seconds"] = plan.capped_s
     tapping = _PRIVATE | timing | {"taps": True, "players": plan.tappers}
     variants = (capped, capped | {"notifiers": 3}, tapping, tapping | {"broadcast": plan.audience})
     return {"runs": [swarm(options) for options in variants]}

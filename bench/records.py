@@ -12,7 +12,9 @@ from typing import Any
 
 ROOT = Path(__file__).parents[1]
 
-_MEASURED = ("codemojex", "emq", "lua", "native", "alembic", "requirements.txt", ":(glob)bench/**/*.py")
+# A game run records its own options, so the code that chooses them and writes the page is not listed.
+_PRODUCT = ("codemojex", "emq", "lua", "native", "alembic", "requirements.txt")
+_MEASURED = (*_PRODUCT, "bench/peers", "bench/floor.py", "bench/profile.py", "bench/rig.py")
 
 Raw = dict[str, Any]
 

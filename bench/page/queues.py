@@ -92,7 +92,9 @@ def _ratios(names: Sequence[str], enqueue: Mapping[str, float], drain: Mapping[s
             "claim and complete calls for the other.\n"
             "  It shows what the server can do when the client costs nothing. emq reaches "
             f"{enqueue[RAW] / enqueue[BASELINE]:.0%} "
-            f"of it when enqueueing and {drain[RAW] / drain[BASELINE]:.0%} when draining."
+            f"of it when enqueueing and {drain[RAW] / drain[BASELINE]:.0%} when draining.\n"
+            "  A worker is timed from its first handler call to its last, which leaves out the first claim and the "
+            "last completions.\n  A share near 100%, or just above it, therefore means that the server is the limit."
         )
     return "\n".join(lines)
 
