@@ -82,7 +82,7 @@ async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
     # then: nobody knows whose vote it would be
     assert ended == "gave_up"
     assert group.played.open
-    assert "your own account" in group.last
+    assert "as yourself" in group.last
 
 
 async def test_who_writes_as_a_channel_cannot_score(game):
