@@ -115,7 +115,7 @@ def _is_queue_name(value: str) -> str:
 
 
 def _is_public(value: str | None) -> str | None:
-    """Validate a webhook URL."""
+    """Validate a URL that Telegram or its clients connect to."""
     if value is None:
         return None
     _is_web_root(value)
@@ -227,6 +227,9 @@ class Settings(BaseSettings):
     webhook_listen: Annotated[str, AfterValidator(_is_address)] = "127.0.0.1:8080"
     webhook_secret: Annotated[SecretStr | None, AfterValidator(_is_secret)] = None
 
+    miniapp_url: Annotated[str | None, AfterValidator(_is_public)] = None
+    miniapp_listen: Annotated[str, AfterValidator(_is_address)] = "127.0.0.1:8090"
+
     daily_tz: Annotated[str, AfterValidator(_is_zone)] = "UTC"
     guesses_alone: int | None = Field(None, ge=1, le=1_000)
     guesses_group: int = Field(30, ge=1, le=1_000)
@@ -293,6 +296,11 @@ class Settings(BaseSettings):
     def listen_on(self) -> tuple[str, int]:
         """Host and port of WEBHOOK_LISTEN."""
         return _host_and_port(self.webhook_listen)
+
+    @property
+    def miniapp_on(self) -> tuple[str, int] | None:
+        """Host and port of MINIAPP_LISTEN; None if the Mini App is off."""
+        return None if self.miniapp_url is None else _host_and_port(self.miniapp_listen)
 
     @property
     def ops_on(self) -> tuple[str, int] | None:

@@ -54,6 +54,7 @@ class Overrides:
         clock: what time it is for the game, aware UTC; None: what the database's server says.
         simulated: Telegram is, and has another bot at each start: the database belongs to none of them.
         monitored: send heartbeats although simulated, so that a load test can be watched in the console.
+        miniapp_host: the origin of a local page that frames the Mini App and supplies Telegram's script.
     """
 
     usual: Wishes = field(default_factory=Wishes)
@@ -63,6 +64,7 @@ class Overrides:
     clock: Callable[[], datetime] | None = None
     simulated: bool = False
     monitored: bool = False
+    miniapp_host: str | None = None
 
 
 class App:
