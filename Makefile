@@ -1,7 +1,7 @@
-# Development and CI tasks. They need only Python 3.11 or later and make.
+# Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint types docs reference bench bench-peers bench-growth audit-deps clean picture freeze-release
+.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture freeze-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -39,6 +39,15 @@ $(VENV)/tests: requirements-dev.txt $(VENV)/runs
 	@$(PIP) -r requirements-dev.txt >&2
 	@touch $@
 
+# Linters for the Mini App's page, and two scripts that the browser tests load. Nothing else needs Node.js.
+JS := .ci/js
+JS_TOOLS := $(JS)/node_modules/.package-lock.json
+NPM := $(shell command -v npm)
+
+$(JS_TOOLS): $(JS)/package.json $(JS)/package-lock.json
+	@test -n "$(NPM)" || { echo "npm was not found. Install Node.js 20 or later." >&2; exit 1; }
+	@cd $(JS) && $(NPM) ci --loglevel=error >&2
+
 PREFIX ?= $(HOME)/.local
 # A separate environment, unaffected by this checkout and by other programs.
 INSTALLED = $(PREFIX)/lib/codemojex
@@ -68,7 +77,7 @@ QUICK_TESTS = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(
 test: $(VENV)/tests lint ## Install dependencies, lint, and run the quick tests.
 	@$(BIN)/python $(QUICK_TESTS) --durations 5 --durations-min 1 $(ARGS)
 
-test-all: $(VENV)/tests $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
+test-all: $(VENV)/tests $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
 	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
 
 # These two create their environment under build/ on every run, and leave $(VENV) as it is.
@@ -100,6 +109,10 @@ lint: $(VENV)/tests ## Check style, types and import rules.
 	@$(BIN)/mypy --num-workers auto || { test $$? = 2 && $(BIN)/mypy; } # its workers time out on a busy machine
 	@$(BIN)/lint-imports
 
+lint-js: $(JS_TOOLS) ## Check the style and types of the Mini App's page; ARGS=--write fixes the style. Needs Node.js.
+	@$(JS)/node_modules/.bin/biome check --error-on-warnings $(ARGS)
+	@$(JS)/node_modules/.bin/tsc --project $(JS)
+
 types: $(VENV)/tests ## Check emq and sample user code with pyright. Needs Node.js.
 	@$(BIN)/python .ci/check_types.py
 
@@ -119,7 +132,7 @@ picture: $(VENV)/tests ## Retake the screenshots in the README and docs. Needs C
 	@$(BIN)/python -m tests.local.web.picture $(ARGS)
 
 clean: ## Remove the virtual environment, caches and build output.
-	rm -rf $(VENV) bench/.peers .mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis dist build
+	rm -rf $(VENV) $(JS)/node_modules bench/.peers .mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis dist build
 
 bench: $(VENV)/tests ## Benchmark the game and the queue; writes bench/README.md. ARGS=--help lists the options.
 	@$(BIN)/python -m bench $(ARGS)
