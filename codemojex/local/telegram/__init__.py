@@ -19,6 +19,7 @@ from codemojex.local.telegram.chats import Chat, Status
 from codemojex.local.telegram.faults import Fault, FaultKind
 from codemojex.local.telegram.groups import Channel, Group
 from codemojex.local.telegram.inline import InlineAnswer, InlineResult
+from codemojex.local.telegram.mini_apps import Launch
 from codemojex.local.telegram.model import Event, EventKind, Message, User
 from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.refusals import CannotDo
@@ -39,6 +40,7 @@ __all__ = [
     "Group",
     "InlineAnswer",
     "InlineResult",
+    "Launch",
     "LocalTelegram",
     "Message",
     "Options",

@@ -8,6 +8,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from codemojex.local.telegram.chats import Chat, Status
+from codemojex.local.telegram.inline_keyboards import check_web_app
 from codemojex.local.telegram.members import member
 from codemojex.local.telegram.model import EventKind, Raw
 from codemojex.local.telegram.parameters import (
@@ -43,7 +44,7 @@ def get_me(world: World, values: Values) -> Raw:
         "can_read_all_group_messages": not world.options.privacy,
         "supports_inline_queries": world.options.inline,
         "can_connect_to_business": False,
-        "has_main_web_app": False,
+        "has_main_web_app": world.options.main_web_app is not None,
         "has_topics_enabled": world.options.topics,
     }
 
@@ -298,16 +299,15 @@ def set_menu_button(world: World, values: Values) -> bool:
         raise bad_request("can't parse menu button: invalid type specified")
     fields = {"type", "text", "web_app"} if kind == "web_app" else {"type"}
     if kind == "web_app":
-        url = mapping("web_app", button.get("web_app")).get("url")
-        if not button.get("text") or not str(url).startswith("https://"):
-            raise bad_request("a Web App menu button needs a text and an HTTPS URL")
+        check_web_app(button.get("web_app"), "menu button")
+        if not button.get("text"):
+            raise bad_request("menu button text must be non-empty")
     world.menu_buttons[_private(world, values)] = only("MenuButton", button, frozenset(fields))
     return True
 
 
 def get_menu_button(world: World, values: Values) -> Raw:
-    chat = _private(world, values)
-    return world.menu_buttons.get(chat) or world.menu_buttons.get(None, {"type": "default"})
+    return world.menu_button(_private(world, values))
 
 
 def _private(world: World, values: Values) -> int | None:

@@ -118,6 +118,7 @@ METHODS: dict[str, Method] = {
         Method("sendChatAction", message_methods.ACTION_FIELDS, message_methods.chat_action),
         Method("answerCallbackQuery", account_methods.ANSWER_FIELDS, account_methods.answer_callback),
         Method("answerInlineQuery", inline_methods.ANSWER_FIELDS, inline_methods.answer_inline),
+        Method("savePreparedInlineMessage", inline_methods.PREPARE_FIELDS, inline_methods.save_prepared),
         Method("setMyCommands", account_methods.COMMAND_FIELDS, account_methods.set_commands),
         Method("getMyCommands", account_methods.SCOPE_FIELDS, account_methods.get_commands),
         Method("deleteMyCommands", account_methods.SCOPE_FIELDS, account_methods.delete_commands),

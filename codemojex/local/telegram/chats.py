@@ -74,6 +74,11 @@ class Chat:
         return str(self.raw["type"])
 
     @property
+    def instance(self) -> str:
+        """The opaque `chat_instance` of callback queries and Mini App launches."""
+        return str(-self.id)
+
+    @property
     def box(self) -> str:
         """Whose message counter it draws from: supergroups and channels have their own."""
         return f"message:{self.id}" if self.kind in ("supergroup", "channel") else "message"

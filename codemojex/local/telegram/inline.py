@@ -46,6 +46,21 @@ class InlineAnswer:
 
 
 @dataclass(frozen=True, slots=True)
+class PreparedMessage:
+    """A message that one user can send from a Mini App.
+
+    Attributes:
+        chat_types: where it can be sent: "user", "bot", "group" or "channel".
+        expires_at: Unix seconds.
+    """
+
+    user_id: int
+    result: InlineResult
+    chat_types: frozenset[str]
+    expires_at: int
+
+
+@dataclass(frozen=True, slots=True)
 class _Query:
     person_id: int
     text: str

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from typing import Any
+from urllib.parse import urlsplit
 
+from codemojex.local.access import is_loopback
 from codemojex.local.telegram.model import Raw
 from codemojex.local.telegram.parameters import only
 from codemojex.local.telegram.refusals import Refusal, bad_request, not_modelled
@@ -13,13 +15,16 @@ MAX_BUTTONS = 100
 _LONGEST_COPY = 256
 _LONGEST_QUERY = 256
 _SWITCHES = ("switch_inline_query", "switch_inline_query_current_chat")
-_ACTIONS = frozenset({"callback_data", "url", *_SWITCHES, "copy_text"})
+_ACTIONS = frozenset({"callback_data", "url", *_SWITCHES, "copy_text", "web_app"})
 _FIELDS = frozenset({"text", "style", "icon_custom_emoji_id", *_ACTIONS})
 _OTHER_MARKUP = ("keyboard", "remove_keyboard", "force_reply")
 
 
-def inline_keyboard(markup: Any) -> Raw | None:
+def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
     """The keyboard to keep with a message, None for an empty one.
+
+    Args:
+        private: the bot sends the message to a private chat, the only place for `web_app` buttons.
 
     Raises:
         Refusal: 400: not an inline keyboard, or a button Telegram would not take.
@@ -37,7 +42,28 @@ def inline_keyboard(markup: Any) -> Raw | None:
     kept = [[_button(button) for button in row] for row in rows if row]
     if sum(map(len, kept)) > MAX_BUTTONS:
         raise bad_request("reply markup is too long")
+    if not private and any("web_app" in button for row in kept for button in row):
+        raise bad_request("BUTTON_TYPE_INVALID")
     return {"inline_keyboard": kept} if kept else None
+
+
+def check_web_app(info: Any, button: str) -> None:
+    """Validate a WebAppInfo object. As in Telegram's test environment, loopback does not need HTTPS.
+
+    Args:
+        button: the kind of button, for the error message.
+    """
+    if not isinstance(info, dict) or not isinstance(info.get("url"), str):
+        raise bad_request(f'can\'t parse {button}: Field "web_app" must be an Object with a "url"')
+    url = only("WebAppInfo", info, frozenset({"url"}))["url"]
+    try:
+        parts = urlsplit(url)
+    except ValueError:
+        parts = None
+    if parts is None or not parts.hostname:
+        raise bad_request(f"{button} Web App URL '{url}' is invalid: Wrong HTTP URL")
+    if parts.scheme != "https" and not (parts.scheme == "http" and is_loopback(parts.hostname)):
+        raise bad_request(f"{button} Web App URL '{url}' is invalid: Only HTTPS links are allowed")
 
 
 def _button(button: Any) -> Raw:
@@ -54,6 +80,8 @@ def _button(button: Any) -> Raw:
     [action] = actions
     if action == "copy_text":
         _check_copy(button[action])
+    elif action == "web_app":
+        check_web_app(button[action], "inline keyboard button")
     else:
         _check(action, button[action])
     return dict(button)

@@ -1,11 +1,12 @@
-"""The Bot API method answerInlineQuery, and validation of inline results."""
+"""The Bot API methods answerInlineQuery and savePreparedInlineMessage, and validation of inline results."""
 
 from __future__ import annotations
 
 import re
+import secrets
 from typing import Any
 
-from codemojex.local.telegram.inline import InlineResult
+from codemojex.local.telegram.inline import InlineResult, PreparedMessage
 from codemojex.local.telegram.inline_keyboards import inline_keyboard
 from codemojex.local.telegram.media_methods import CAPTION_FIELDS, message_caption
 from codemojex.local.telegram.message_methods import (
@@ -31,6 +32,8 @@ _MOST_RESULTS = 50
 _LONGEST_ID = 64
 _LONGEST_OFFSET = 64
 _CACHE_S = 300
+_PREPARED_S = 86_400
+_CHAT_TYPES = ("user", "bot", "group", "channel")
 _START = re.compile(r"[A-Za-z0-9_-]{1,64}")
 
 ANSWER_FIELDS = {
@@ -40,6 +43,11 @@ ANSWER_FIELDS = {
     "is_personal": boolean,
     "next_offset": string,
     "button": mapping,
+}
+PREPARE_FIELDS: dict[str, Reader] = {
+    "user_id": integer,
+    "result": mapping,
+    **{f"allow_{kind}_chats": boolean for kind in _CHAT_TYPES},
 }
 _TEXT = {name: reader for name, reader in TEXT_FIELDS.items() if name not in ("reply_markup", "text")}
 _TEXT["message_text"] = string
@@ -81,6 +89,19 @@ def answer_inline(world: World, values: Values) -> bool:
     return True
 
 
+def save_prepared(world: World, values: Values) -> Raw:
+    """Store a message that the user can send with a Mini App's `shareMessage`."""
+    user_id, result = needed(values, "user_id"), _result(world, needed(values, "result"))
+    if user_id not in world.users:
+        raise bad_request("user not found")
+    chat_types = frozenset(kind for kind in _CHAT_TYPES if values.get(f"allow_{kind}_chats"))
+    if not chat_types:
+        raise bad_request("at least one chat type must be allowed")
+    identity, expires_at = secrets.token_urlsafe(12), world.now() + _PREPARED_S
+    world.prepared[identity] = PreparedMessage(user_id, result, chat_types, expires_at)
+    return {"id": identity, "expiration_date": expires_at}
+
+
 def _button(button: Values) -> tuple[str, str]:
     if "web_app" in button:
         raise not_modelled('inline results buttons with "web_app"')
@@ -108,7 +129,7 @@ def _result(world: World, given: Any) -> InlineResult:
     if kind == "article" and not found.get("title", "").strip():
         raise bad_request("ARTICLE_TITLE_EMPTY")
     content = _content(world, found)
-    keyboard = inline_keyboard(found["reply_markup"]) if "reply_markup" in found else None
+    keyboard = inline_keyboard(found["reply_markup"], private=False) if "reply_markup" in found else None
     if keyboard is not None:
         content["reply_markup"] = keyboard
     return InlineResult(identity, found.get("title", ""), found.get("description", ""), content)

@@ -162,15 +162,18 @@ def message_text(world: World, values: Values) -> Raw:
     return content
 
 
-def reply_markup(values: Values) -> Raw | None:
+def reply_markup(chat: Chat, values: Values) -> Raw | None:
     """The inline keyboard, None without one."""
-    return inline_keyboard(values["reply_markup"]) if "reply_markup" in values else None
+    if "reply_markup" not in values:
+        return None
+    private = chat.kind == "private" and "inline_message_id" not in values
+    return inline_keyboard(values["reply_markup"], private=private)
 
 
 def reachable_chat(world: World, values: Values) -> Chat:
     """The chat to write to, if the bot may write there."""
     identity = needed(values, "chat_id")
-    if identity not in world.chats and world.shares_group(identity):
+    if identity not in world.chats and world.has_met(identity):
         raise forbidden("bot can't initiate conversation with a user")
     chat = world.chat(identity)
     chat.check_writable()
@@ -184,7 +187,7 @@ def envelope(chat: Chat, values: Values) -> Raw:
     found: Raw = {}
     if values.get("message_effect_id"):
         found["effect_id"] = _effect(chat, values["message_effect_id"])
-    keyboard = reply_markup(values)
+    keyboard = reply_markup(chat, values)
     if keyboard is not None:
         found["reply_markup"] = keyboard
     if values.get("protect_content"):
@@ -355,7 +358,7 @@ def changed(world: World, chat: Chat, message: Message, content: Raw, values: Va
     Raises:
         Refusal: 400: it has both already.
     """
-    markup = reply_markup(values)
+    markup = reply_markup(chat, values)
     after = content if markup is None else {**content, "reply_markup": markup}
     names = (*CONTENT, "reply_markup")
     if all(message.raw.get(name) == after.get(name) for name in names):

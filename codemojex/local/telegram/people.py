@@ -9,7 +9,7 @@ from datetime import datetime
 from codemojex.local.telegram import entities as marks
 from codemojex.local.telegram.chat_view import ChatView, SharedChatView
 from codemojex.local.telegram.chats import Chat, Status
-from codemojex.local.telegram.inline import InlineAnswer
+from codemojex.local.telegram.inline import InlineAnswer, PreparedMessage
 from codemojex.local.telegram.members import ANONYMOUS, AS_CHANNEL, change, member
 from codemojex.local.telegram.message_methods import (
     forwarded,
@@ -220,7 +220,7 @@ class Person(ChatView):
             shown = {"chat": chat.raw, "message_id": seen.message_id, "date": 0}
         identity = str(self._world.counters.next("callback"))
         self._world.callbacks[identity] = Callback(chat.id, self.id, expired=expired)
-        query = {"id": identity, "from": self.user.raw(), "chat_instance": str(-chat.id), "data": data}
+        query = {"id": identity, "from": self.user.raw(), "chat_instance": chat.instance, "data": data}
         # Of what people sent by way of the bot it learns no chat.
         query |= {"inline_message_id": inline_id(seen)} if "via_bot" in seen.raw else {"message": shown}
         self._world.update("callback_query", query)
@@ -269,6 +269,37 @@ class Person(ChatView):
                 chosen["inline_message_id"] = inline_id(sent)
             self._world.update("chosen_inline_result", chosen)
         return sent
+
+    def prepared(self, prepared_id: str) -> PreparedMessage:
+        """Return a message that the bot has prepared for this person.
+
+        Raises:
+            CannotDo: it does not exist, has expired or is for another user.
+        """
+        prepared = self._world.prepared.get(prepared_id)
+        if prepared is None or prepared.user_id != self.id or prepared.expires_at <= self._world.now():
+            raise CannotDo("this prepared message has expired or is for another user")
+        return prepared
+
+    async def send_prepared(self, prepared_id: str, where: SharedChatView | None = None) -> Message:
+        """Send a prepared message to a chat, as a Mini App's `shareMessage` does.
+
+        Raises:
+            CannotDo: the message is unavailable, or the bot did not allow this type of chat.
+        """
+        prepared = self.prepared(prepared_id)
+        chat_type = "bot" if where is None else where.chat.kind.removeprefix("super")
+        if chat_type not in prepared.chat_types:
+            raise CannotDo(f"this prepared message cannot be sent to {chat_type} chats")
+        return self._post(where, {**prepared.result.content, "via_bot": self._world.bot_raw}, None, None)
+
+    async def allow_messages(self) -> None:
+        """Accept a Mini App's `requestWriteAccess`. The bot can then write first, and gets a service message."""
+        if self.id in self._world.chats and self._chat().bot.present:
+            return
+        if not self._chat().bot.present:
+            await self.unblock()
+        self._post(None, {"write_access_allowed": {"from_request": True}}, None, None)
 
     async def react(self, message: Message | int, *emojis: str, where: SharedChatView | None = None) -> None:
         """React to a message with these emojis instead of those before; none takes them back."""

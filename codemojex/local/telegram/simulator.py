@@ -15,6 +15,7 @@ from codemojex.local.telegram.faults import Fault, FaultInjector, Faults
 from codemojex.local.telegram.files import Upload
 from codemojex.local.telegram.fixtures import Fixtures
 from codemojex.local.telegram.history import EventStreams, History
+from codemojex.local.telegram.mini_apps import MiniApps
 from codemojex.local.telegram.model import Event, Message, Raw, User
 from codemojex.local.telegram.updates import Delivery
 from codemojex.local.telegram.world import Counters, Options, World
@@ -36,6 +37,7 @@ class Simulator(Fixtures, FaultInjector):
         bot = User(int(identity), "codemojex", username=settings.username, is_bot=True)
         super().__init__(World(bot, Counters(state), settings))
         self.faults = Faults(faults)
+        self.mini_apps = MiniApps(self.world, self.token)
         self._api = BotApi(self.world, self.token, self.faults)
         self.chronicle = History()
         """Everything the bot did, by number."""
@@ -109,6 +111,10 @@ class Simulator(Fixtures, FaultInjector):
     def set_menu_button(self, text: str, url: str) -> None:
         """Make the default menu button open a Web App, as BotFather does."""
         self.world.menu_buttons[None] = {"type": "web_app", "text": text, "web_app": {"url": url}}
+
+    def set_main_web_app(self, url: str | None) -> None:
+        """Set or remove the main Mini App, as BotFather does."""
+        self.world.options = replace(self.world.options, main_web_app=url)
 
     # -- updates ---------------------------------------------------------------------------------
 

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.files import Files
-from codemojex.local.telegram.inline import InlineQueries
+from codemojex.local.telegram.inline import InlineQueries, PreparedMessage
 from codemojex.local.telegram.model import Event, EventKind, Message, Raw, User
 from codemojex.local.telegram.refusals import CannotDo, bad_request
 from codemojex.local.telegram.updates import UpdateQueue, WebhookPusher, WebhookRetries
@@ -161,6 +161,8 @@ class Options:
 
     history: bool = True
     """Keep each message's earlier states and the log of events. A load test cannot afford the memory."""
+    main_web_app: str | None = None
+    """The URL of the main Mini App, as set with BotFather. ``t.me/BOT?startapp`` links open it."""
 
     def __post_init__(self) -> None:
         for name in ("global_limit", "latency_s"):
@@ -197,6 +199,9 @@ class World:
         self.callbacks: dict[str, Callback] = {}
         self.files = Files()
         self.inline = InlineQueries(self.now)
+        self.prepared: dict[str, PreparedMessage] = {}
+        self.app_users: set[int] = set()
+        """The users who have opened a Mini App of the bot."""
         self.bot_raw = bot.raw()
         self._listeners: dict[int | None, list[Listener]] = {}
 
@@ -217,9 +222,15 @@ class World:
             raise bad_request("chat not found")
         return found
 
-    def shares_group(self, user_id: int) -> bool:
-        """Return whether the user is or was in a group that the bot knows."""
+    def has_met(self, user_id: int) -> bool:
+        """Return whether the user has opened the bot's Mini App, or has been in a group that the bot knows."""
+        if user_id in self.app_users:
+            return True
         return any(chat.known and user_id in chat.members for chat in self.chats.values())
+
+    def menu_button(self, chat_id: int | None) -> Raw:
+        """Return the menu button of a private chat, or the default one for None."""
+        return self.menu_buttons.get(chat_id) or self.menu_buttons.get(None, {"type": "default"})
 
     def open_chat(self, raw: Raw) -> Chat:
         """The chat described by ``raw``, known to the bot from now on."""
