@@ -25,7 +25,7 @@ from sqlalchemy.util import greenlet_spawn
 
 from codemojex.background.retry import Retry
 from codemojex.compat.transactions import run_async
-from codemojex.store import postgres
+from codemojex.store import changes, postgres
 from codemojex.store.driver_errors import Fault, explained, fault_of, reason_of
 from codemojex.store.errors import MalformedDatabaseUrl, StoreDown, StoreError, StoreLocked, TryAgain
 from codemojex.store.sqlite import OpenFiles, begin, in_thread, prepare
@@ -131,14 +131,20 @@ class _Mode(NamedTuple):
     writes: bool
     long: bool
     durable: bool = True
+    changed: set[changes.Topic] | None = None
 
 
 class Store:
-    """The database, as transactions."""
+    """The database, as transactions.
+
+    Attributes:
+        listeners: called after each transaction that has noted `changes`.
+    """
 
     def __init__(self, url: URL, connections: int = CONNECTIONS) -> None:
         self.url = url
         self.counts = StoreCounts()
+        self.listeners: list[changes.Listener] = []
         self._sqlite = url.get_backend_name() == "sqlite"
         # In one process the writers of a SQLite file queue here, in order; the file's own lock is
         # for other processes, and there who comes first is left to chance.
@@ -182,22 +188,33 @@ class Store:
         """
         if self._log:
             self._log.check()
-        result = await self._until_alone(fn, attempts, _Mode(writes=True, long=long, durable=durable))
-        if self._log:
-            await self._log.committed(durable=durable)
+        changed: set[changes.Topic] = set()
+        try:
+            result = await self._until_alone(fn, attempts, _Mode(True, long, durable, changed))
+            if self._log:
+                await self._log.committed(durable=durable)
+        finally:
+            if changed:  # also after an error, which may have been in the reply to COMMIT
+                for listener in self.listeners:
+                    listener(changed)
         return result
 
-    async def read(self, fn: Use[T], *, attempts: int = 8, long: bool = False) -> T:
+    async def read(self, fn: Use[T], *, attempts: int = 8, long: bool = False, durable: bool = False) -> T:
         """Run ``fn(tx)`` on one snapshot of the database; writing is an error.
 
         Args:
             attempts, long: as for `transact`.
+            durable: return only when the durable commits that it saw are on disk. SQLite shows a commit to readers
+                shortly before that; PostgreSQL does not.
 
         Raises:
             StoreDown: the database does not answer, or met others in every attempt.
             StoreLocked: a lock that it needs was somebody else's in every attempt.
         """
-        return await self._until_alone(fn, attempts, _Mode(writes=False, long=long))
+        result = await self._until_alone(fn, attempts, _Mode(writes=False, long=long))
+        if durable and self._log:
+            await self._log.sync()
+        return result
 
     async def aclose(self) -> None:
         """Close every connection. The store can be used again; it then opens new ones."""
@@ -270,6 +287,8 @@ class Store:
         with self._begin(tx, mode):
             self.counts.begun += 1
             self.counts.waited_s += time.monotonic() - asked
+            if mode.changed is not None:
+                changes.collect(tx, mode.changed)
             result = in_thread(fn, tx) if mode.long and self._sqlite else fn(tx)
             if isinstance(result, CoroutineType):
                 result = run_async(fn, tx, result)

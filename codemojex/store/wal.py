@@ -64,13 +64,20 @@ class WriteAheadLog:
         Raises:
             StoreDown: The log could not be synced.
         """
-        loop = asyncio.get_running_loop()
         if durable:
-            await loop.run_in_executor(self._threads, self._sync)
-            self.check()
+            await self.sync()
         if self._checkpoint_is_due():
             async with self._writers:
-                await loop.run_in_executor(self._threads, self._checkpoint)
+                await asyncio.get_running_loop().run_in_executor(self._threads, self._checkpoint)
+
+    async def sync(self) -> None:
+        """Wait until every commit so far, of any process, is on disk.
+
+        Raises:
+            StoreDown: The log could not be synced.
+        """
+        await asyncio.get_running_loop().run_in_executor(self._threads, self._sync)
+        self.check()
 
     def check(self) -> None:
         """Raise `StoreDown` if a sync has failed. The kernel reports lost writes once, so a retry proves nothing."""

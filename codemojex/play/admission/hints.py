@@ -13,6 +13,7 @@ from codemojex.game.refusals import AlreadySolved, GameOver, NoHintsLeft, OutOfG
 from codemojex.game.secret import Dice
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
+from codemojex.store import changes
 from codemojex.store.locks import lock_game
 from codemojex.store.schema import games, guesses, hints
 
@@ -57,6 +58,7 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, dice: Dic
     number = len(had) + 1
     values = {"game_id": game.id, "player_id": player.id, "number": number, "symbol": symbol, "asked_at": now}
     tx.execute(insert(hints), values)
+    changes.note(tx, changes.player(player.id))
     return Hint(symbol, number, EACH - number)
 
 

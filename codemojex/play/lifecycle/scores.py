@@ -25,6 +25,7 @@ from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store import changes
 from codemojex.store.predicates import is_crack
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, JobId, UtcDateTime, games, guesses, players, rooms
@@ -209,6 +210,9 @@ def write_scores(tx: Connection, rows: Sequence[AnyRow], now: datetime) -> list[
     ]
     # The rows are locked and were found without a score, so each of these writes one.
     tx.execute(_score(tx.dialect.name), {"scores": scores, "now": now})
+    changes.note(tx, *(changes.player(result.player_id) for result in results.values()))
+    # Thousands may have the daily open, and none of them sees another's guesses.
+    changes.note(tx, *(changes.game(result.game_id) for result in results.values() if result.day is None))
     return [results[id] for id in sorted(results)]
 
 

@@ -29,6 +29,7 @@ from codemojex.play.results.seasons import Ended
 from codemojex.play.results.standings import Place, Standings, standings
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store import changes
 from codemojex.store.locks import lock_finishers
 from codemojex.store.predicates import IS_OPEN, is_crack
 from codemojex.store.schema import (
@@ -322,6 +323,7 @@ def settle_all(
     scored, cracks = _last_scores(tx, games, now)
     causes |= dict.fromkeys(cracks, EndReason.CRACKED)
     latest = close(tx, causes, cracks, now)
+    changes.note(tx, *map(changes.game, causes), *(changes.room(game.room_id) for game in games))
     untold = untold_results(tx, causes)
     tables = standings(tx, causes, [result.id for result in untold])
     reword_late(tx, [game.id for game in games if _ends_at_once(game, cracks)], tables)

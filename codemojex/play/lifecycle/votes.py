@@ -28,7 +28,7 @@ from codemojex.play.people.pseudonyms import is_pseudonym
 from codemojex.play.rooms import games, members
 from codemojex.play.rooms.games import EndReason, GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
-from codemojex.store import schema
+from codemojex.store import changes, schema
 from codemojex.store.locks import lock_game
 from codemojex.store.schema import guesses, notices, votes
 from codemojex.store.statements import listed, upsert
@@ -157,6 +157,7 @@ def _vote(
         raise NotYoursToGiveUp
     values = {"game_id": game.id, "player_id": player.id, "voted_at": now}
     new = tx.execute(_cast(tx.dialect.name), values).one_or_none()
+    changes.note(tx, changes.game(game.id))
     vote = _count(tx, game.id, playing)
     if new is None and vote.votes < vote.needed:
         raise VoteCounted(vote.votes, vote.needed)

@@ -38,6 +38,7 @@ from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store import changes
 from codemojex.store.locks import lock_player
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
@@ -222,6 +223,7 @@ def forget(
     tx.execute(delete(cards).where(cards.c.player_id == player.id))
     erase_traces(tx, player.id)
     tx.execute(delete(players).where(players.c.id == player.id))
+    changes.note(tx, changes.player(player.id))
     return ForgottenPlayer([ref for ref in told if ref.chat_id != player.id])
 
 
@@ -241,11 +243,11 @@ def forget_some(tx: Connection, player: Player, now: datetime) -> int:
         if len(found) == SOME:
             _forget_games(tx, player, sorted(set(found)), now)
             return SOME
-    for rows_of, *changes in _BESIDE_GAMES:
+    for rows_of, *statements in _BESIDE_GAMES:
         found = list(tx.execute(rows_of, some).scalars())
         if len(found) == SOME:
-            for change in changes:
-                tx.execute(change, {"ids": found})
+            for statement in statements:
+                tx.execute(statement, {"ids": found})
             return SOME
     return 0
 

@@ -17,6 +17,7 @@ from codemojex.game.refusals import BadMinutes, BadOption, GameRunning, GuessRef
 from codemojex.game.secret import Dice, commitment, draw
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import Room, RoomKind
+from codemojex.store import changes
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses
@@ -170,6 +171,7 @@ def open_game(
     }
     row = tx.execute(_open(tx.dialect.name), values).one_or_none()
     if row is not None:
+        changes.note(tx, changes.room(room.id))
         return as_view(row)
     present = running(tx, room)
     if present is None:

@@ -17,6 +17,7 @@ from codemojex.game.refusals import NoSuchRoom
 from codemojex.game.secret import Dice
 from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
+from codemojex.store import changes
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import AnySelect, finishes, games, members, players, rooms
@@ -134,6 +135,7 @@ def change_code(tx: Connection, room: Room, dice: Dice) -> str:
         code = _draw(dice)
         if tx.execute(_LINK.where(rooms.c.code == code)).first() is None:
             tx.execute(update(rooms).where(rooms.c.id == room.id).values(code=code, title=code))
+            changes.note(tx, changes.room(room.id))
             return code
     raise TryAgain("cannot generate an unused room code")
 
@@ -237,11 +239,13 @@ def _open(tx: Connection, now: datetime, dice: Dice) -> Room:
 def _enter(tx: Connection, room: Room, player_id: int, now: datetime) -> None:
     values = {"room_id": room.id, "player_id": player_id, "joined_at": now}
     tx.execute(_come(tx.dialect.name), values)
+    changes.note(tx, changes.player(player_id), changes.room(room.id))
 
 
 def _go(tx: Connection, player_id: int, now: datetime) -> None:
     here = members.c.player_id == player_id, _PRESENT
-    tx.execute(update(members).where(*here).values(left_at=now))
+    left = tx.execute(update(members).where(*here).values(left_at=now).returning(members.c.room_id))
+    changes.note(tx, changes.player(player_id), *map(changes.room, left.scalars()))
 
 
 @cache

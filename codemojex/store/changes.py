@@ -1,0 +1,44 @@
+"""Record what a transaction changes, so that live views can be refreshed after its commit.
+
+This works like PostgreSQL's NOTIFY, on either database: code that writes calls `note`, and the `Store` passes the
+topics to its listeners when the transaction has ended. A topic is only a hint to read again. It may be reported for a
+write that was rolled back, and it is lost if the process dies.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import NewType
+
+from sqlalchemy import Connection
+
+Topic = NewType("Topic", str)
+Listener = Callable[[Collection[Topic]], None]
+"""Receives the topics of one transaction. It must not block or raise."""
+
+_TOPICS = "codemojex_changes"
+
+
+def player(player_id: int) -> Topic:
+    """Return the topic of what only this player sees."""
+    return Topic(f"p{player_id}")
+
+
+def game(game_id: int) -> Topic:
+    """Return the topic of what everyone in a game sees."""
+    return Topic(f"g{game_id}")
+
+
+def room(room_id: int) -> Topic:
+    """Return the topic of a room's members, its code and which game is open in it."""
+    return Topic(f"r{room_id}")
+
+
+def note(tx: Connection, *topics: Topic) -> None:
+    """Record that this transaction changes ``topics``. It runs no statement."""
+    tx.info.get(_TOPICS, set()).update(topics)
+
+
+def collect(tx: Connection, topics: set[Topic]) -> None:
+    """Make `note` add to ``topics`` for the transaction that has just begun."""
+    tx.info[_TOPICS] = topics
