@@ -1,0 +1,36 @@
+"""A player's private notes on a game: symbols crossed out, and symbols locked to a position. They affect no rule."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from codemojex.game.keyboards import Keyboard
+from codemojex.game.refusals import BadPosition, NotOnKeyboard, PinTaken
+
+
+@dataclass(frozen=True, slots=True)
+class Notes:
+    """One player's notes. ``locked`` has a symbol or None for each position."""
+
+    crossed_out: tuple[str, ...] = ()
+    locked: tuple[str | None, ...] = ()
+
+
+def check_notes(notes: Notes, keyboard: Keyboard) -> Notes:
+    """Return ``notes`` with each crossed-out symbol once, and with an entry in ``locked`` for every position.
+
+    Raises:
+        BadPosition: ``locked`` is longer than the code.
+        NotOnKeyboard: a symbol is not on the keyboard.
+        PinTaken: a symbol is locked to two positions.
+    """
+    if len(notes.locked) > keyboard.places:
+        raise BadPosition(len(notes.locked), keyboard.places)
+    for symbol in (*notes.crossed_out, *notes.locked):
+        if symbol is not None and symbol not in keyboard.chars:
+            raise NotOnKeyboard(symbol)
+    for index, symbol in enumerate(notes.locked):
+        if symbol is not None and (first := notes.locked.index(symbol)) < index:
+            raise PinTaken(symbol, first + 1)
+    free = (None,) * (keyboard.places - len(notes.locked))
+    return Notes(tuple(dict.fromkeys(notes.crossed_out)), notes.locked + free)

@@ -1,0 +1,58 @@
+"""Tokens for the link from a group's board to its game in the Mini App.
+
+A token names a chat and a topic and is signed, so nothing is stored. It grants no access by itself: anyone can
+forward a link, so the front end must also check that the user is a member of the group.
+"""
+
+from __future__ import annotations
+
+import base64
+import hmac
+import re
+import struct
+
+from sqlalchemy import Connection, bindparam, func, select
+
+from codemojex.play.rooms.rooms import ChatRef
+from codemojex.store.schema import chats
+
+_PLACE = struct.Struct(">qq")
+_SIGNATURE_BYTES = 14  # makes 30 bytes in all, which base64 encodes without padding
+_TOKEN = re.compile(r"[A-Za-z0-9_-]{40}")
+
+
+def token(key: bytes, chat_id: int, thread_id: int = 0) -> str:
+    """Return the token of a group or one of its topics: 40 characters that are valid in a ``start_param``.
+
+    Args:
+        key: `Rules.key`, the bot token as bytes.
+    """
+    place = _PLACE.pack(chat_id, thread_id)
+    signature = hmac.digest(key, b"codemojex group link " + place, "sha256")[:_SIGNATURE_BYTES]
+    return base64.urlsafe_b64encode(place + signature).decode()
+
+
+def parse(key: bytes, text: str) -> tuple[int, int] | None:
+    """Return the chat id and topic that a token was made for, or None if ``text`` is not a valid token."""
+    if not _TOKEN.fullmatch(text):
+        return None
+    chat_id, thread_id = _PLACE.unpack_from(base64.urlsafe_b64decode(text))
+    return (chat_id, thread_id) if hmac.compare_digest(text, token(key, chat_id, thread_id)) else None
+
+
+def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
+    """Return the group of a token, or the supergroup that it has become. None if either is unknown."""
+    place = parse(key, text)
+    if place is None:
+        return None
+    chat_id, thread_id = place
+    row = tx.execute(_GROUP, {"chat": chat_id}).one_or_none()
+    return None if row is None else ChatRef(row.id, row.kind, row.title, thread_id)
+
+
+_linked = chats.alias("linked")
+_GROUP = (
+    select(chats.c.id, chats.c.kind, chats.c.title)
+    .join(_linked, chats.c.id == func.coalesce(_linked.c.moved_to, _linked.c.id))
+    .where(_linked.c.id == bindparam("chat"))
+)
