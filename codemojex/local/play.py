@@ -25,7 +25,8 @@ from codemojex.local.play_isolation import isolating_overrides
 from codemojex.local.play_options import GameSetup, PlayOptions, read_options
 from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, chat, lettered
-from codemojex.local.web import People, Site, Storage, Symbols
+from codemojex.local.web import Listener, People, Site, Storage, Symbols
+from codemojex.local.web.listener import free_address
 from codemojex.logs import start_logs
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.admission import drafts, routing
@@ -142,9 +143,14 @@ async def play_here(options: PlayOptions) -> int:
     """
     chosen = read_options(options)
     isolation = await isolating_overrides(read_settings(_env_file=None, webhook_url=None))
-    with _home(options.ephemeral) as home, saved_games.locked(home):
+    with _home(options.ephemeral) as home, saved_games.locked(home), contextlib.ExitStack() as stack:
+        listener, app_url, app_listen = None, None, "127.0.0.1:0"
+        if options.web:
+            listener = stack.enter_context(contextlib.closing(Listener(home / "page.key")))
+            app_listen = free_address()
+            app_url = f"http://{app_listen}/"
         # On a page people talk in groups as well, where the bot is to see plain guesses.
-        async with _telegram(home, Options(privacy=not options.web)) as telegram:
+        async with _telegram(home, Options(privacy=not options.web, main_web_app=app_url)) as telegram:
             # Only what the environment says counts: a .env file is a deployment's.
             settings = read_settings(
                 _env_file=None,
@@ -153,16 +159,24 @@ async def play_here(options: PlayOptions) -> int:
                 telegram_api_url=telegram.url,
                 telegram_proxy=None,
                 webhook_url=None,
+                miniapp_url=app_url,
+                miniapp_listen=app_listen,
                 guesses_per_second=0,  # one person at one keyboard floods nobody
                 acts_per_second=0,
                 **isolation,
             )
             with (home / "play.log").open("a", encoding="utf-8") as log:
                 start_logs(settings, log)
-                return await _play(telegram, settings, chosen, options)
+                return await _play(telegram, settings, chosen, options, listener)
 
 
-async def _play(telegram: LocalTelegram, settings: Settings, chosen: GameSetup, options: PlayOptions) -> int:
+async def _play(
+    telegram: LocalTelegram,
+    settings: Settings,
+    chosen: GameSetup,
+    options: PlayOptions,
+    listener: Listener | None,
+) -> int:
     """Run the system, and the chat or the page beside it; the first to end ends the other."""
     loop, web = asyncio.get_running_loop(), options.web
     # Before the bot starts: it may have something to tell from the last time.
@@ -172,7 +186,13 @@ async def _play(telegram: LocalTelegram, settings: Settings, chosen: GameSetup, 
         run.run(
             settings,
             run.EVERYTHING,
-            overrides=wiring.Overrides(chosen.usual, chosen.secret, Budgets.loopback(), simulated=True),
+            overrides=wiring.Overrides(
+                chosen.usual,
+                chosen.secret,
+                Budgets.loopback(),
+                simulated=True,
+                miniapp_host=None if listener is None else listener.origin,
+            ),
             upgrade=True,
             started=lambda app, supervisor: started.set_result((app, supervisor)),
         )
@@ -188,7 +208,7 @@ async def _play(telegram: LocalTelegram, settings: Settings, chosen: GameSetup, 
         raise BadSettings("the game did not start in time; see play/play.log in CODEMOJEX_HOME")
     app, supervisor = started.result()
     if person is None:
-        sitting = asyncio.create_task(_page(telegram, settings, chosen))
+        sitting = asyncio.create_task(_page(telegram, settings, chosen, listener))
     else:
         sitting = asyncio.create_task(_terminal(telegram, person, app, chosen, options.ephemeral))
     try:
@@ -237,14 +257,16 @@ async def _terminal(
         await asyncio.gather(following, return_exceptions=True)
 
 
-async def _page(telegram: LocalTelegram, settings: Settings, chosen: GameSetup) -> int:
+async def _page(
+    telegram: LocalTelegram, settings: Settings, chosen: GameSetup, listener: Listener | None
+) -> int:
     """Several people chat on a page, until this is cancelled."""
     crowd = People(telegram)
     album = Storage(crowd, settings.home / "page.json")
     album.restore()
     crowd.settle()
     names = {symbol.char: symbol.name for theme in THEMES.values() for symbol in theme.symbols}
-    site = Site(crowd, Symbols(names, chosen.board.chars), settings.home / "page.key")
+    site = Site(crowd, Symbols(names, chosen.board.chars), listener)
     await site.start()
     sys.stdout.write(f"codemojex: open {site.url} in a browser; Ctrl-C here ends the game.\n")
     sys.stdout.flush()

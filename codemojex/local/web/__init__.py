@@ -1,7 +1,8 @@
 """A web chat client for the local Telegram, which can act as several people."""
 
+from codemojex.local.web.listener import Listener
 from codemojex.local.web.rendering import Symbols
 from codemojex.local.web.site import Site
 from codemojex.local.web.storage import People, Storage
 
-__all__ = ["People", "Site", "Storage", "Symbols"]
+__all__ = ["Listener", "People", "Site", "Storage", "Symbols"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from dataclasses import asdict
 from typing import Annotated, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
@@ -88,6 +89,29 @@ class Removal(_Asked):
     message: int
 
 
+class AppLaunch(_Asked):
+    """A press of the menu button, unless a `link` or a message's `button` is given."""
+
+    person: int
+    chat: int
+    link: Text | None = None
+    message: int = 0
+    button: Word | None = None
+
+
+class Prepared(_Asked):
+    person: int
+    id: Word
+
+
+class PreparedSend(Prepared):
+    chat: int
+
+
+class WriteAccess(_Asked):
+    person: int
+
+
 class Actions:
     """The acts by name; each takes the asked for values and gives what the page needs to go on."""
 
@@ -105,6 +129,10 @@ class Actions:
             "react": (Reaction, self._react),
             "edit": (Edit, self._edit),
             "delete": (Removal, self._delete),
+            "launch": (AppLaunch, self._launch),
+            "preview": (Prepared, self._preview),
+            "share": (PreparedSend, self._share),
+            "allow": (WriteAccess, self._allow),
         }
 
     async def do(self, name: str, body: bytes) -> Raw:
@@ -179,6 +207,38 @@ class Actions:
     async def _delete(self, asked: Removal) -> Raw:
         person, room = self._place(asked.person, asked.chat)
         await person.delete(asked.message, where=room)
+        return {}
+
+    # -- in a Mini App ---------------------------------------------------------------------------
+
+    async def _launch(self, asked: AppLaunch) -> Raw:
+        person, room = self._place(asked.person, asked.chat)
+        apps = self._telegram.mini_apps
+        if asked.link is not None:
+            launch = apps.from_link(person, asked.link, room)
+        elif asked.button is None:
+            launch = apps.from_menu(person)
+        elif states := person.history(asked.message):
+            launch = apps.from_button(person, states[-1], asked.button)
+        else:
+            raise CannotDo(f"there is no message {asked.message} in this chat")
+        return asdict(launch)
+
+    async def _preview(self, asked: Prepared) -> Raw:
+        """Return the text of a prepared message, and the ids of the chats that it can be sent to."""
+        person = self._person(asked.person)
+        prepared = person.prepared(asked.id)
+        chats = [person.id] if "bot" in prepared.chat_types else []
+        if "group" in prepared.chat_types:
+            chats += [group.id for group in self._crowd.groups.values() if group.status(person).present]
+        return {"text": Message(prepared.result.content).text, "chats": chats}
+
+    async def _share(self, asked: PreparedSend) -> Raw:
+        person, room = self._place(asked.person, asked.chat)
+        return {"message": (await person.send_prepared(asked.id, room)).message_id}
+
+    async def _allow(self, asked: WriteAccess) -> Raw:
+        await self._person(asked.person).allow_messages()
         return {}
 
     # -- inside ----------------------------------------------------------------------------------

@@ -44,6 +44,8 @@ def service(raw: Raw) -> str | None:
         return f"{who} opened the topic {raw['forum_topic_created'].get('name', '')}"
     if "pinned_message" in raw:
         return f"{who} pinned {_beginning(raw['pinned_message']) or 'a message'}"
+    if "write_access_allowed" in raw:
+        return "You allowed this bot to message you"
     if any(name in raw for name in _MIGRATED):
         return "The group became a supergroup"
     return None
@@ -88,9 +90,9 @@ class Symbols:
 
 def everything(telegram: LocalTelegram, symbols: Symbols) -> Raw:
     """The whole state: the bot, the people, every chat with its newest messages."""
-    bot = telegram.world.bot
+    bot, app_label = telegram.world.bot, telegram.world.menu_button(None).get("text")
     return {
-        "bot": {"id": bot.id, "name": bot.first_name, "username": bot.username},
+        "bot": {"id": bot.id, "name": bot.first_name, "username": bot.username, "app": app_label},
         "people": [person(each) for each in telegram.people.values()],
         "chats": [
             *(private(telegram, each) for each in telegram.people.values()),
@@ -112,13 +114,13 @@ def person(found: Person) -> Raw:
 
 
 def private(telegram: LocalTelegram, found: Person) -> Raw:
-    """The private chat of somebody with the bot."""
+    """The private chat of somebody with the bot. Rendering it does not let the bot write there."""
     return {
         "id": found.id,
         "kind": "private",
         "title": telegram.world.bot.first_name,
         "members": [found.id],
-        "pinned": list(found.chat.pinned),
+        "pinned": [each.message_id for each in found.pinned],
         "messages": newest(telegram, found.messages),
     }
 
@@ -188,6 +190,8 @@ def _button(button: Raw) -> Raw:
     shown = {"label": button["text"]} | ({"style": button["style"]} if "style" in button else {})
     if "callback_data" in button:
         return shown | {"data": button["callback_data"]}
+    if "web_app" in button:
+        return shown | {"app": True}
     if "copy_text" in button:
         return shown | {"copy": button["copy_text"]["text"]}
     if "switch_inline_query_current_chat" in button:

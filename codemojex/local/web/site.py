@@ -5,21 +5,25 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from aiohttp import WSCloseCode, web
 from aiohttp.typedefs import Handler
 from pydantic import ValidationError
 
 from codemojex.http_server import app_runner
-from codemojex.local.access import Access, Address, keep, recall
+from codemojex.local.access import Access
 from codemojex.local.telegram import CannotDo
 from codemojex.local.web import rendering
 from codemojex.local.web.actions import NEVER, Actions
 from codemojex.local.web.feed import Feed
+from codemojex.local.web.listener import Listener
 from codemojex.local.web.rendering import Symbols
 from codemojex.local.web.storage import People
 
 _STATIC = Path(__file__).parent / "static"
+# The Mini App loads this stand-in for Telegram's script from another origin, and must not learn the page's key.
+_APP_SCRIPT = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
 _LEAVE_S = 2.0
 BODY_BYTES = 100_000
@@ -40,7 +44,6 @@ _POLICY = "; ".join(
     ]
 )
 _HEADERS = {
-    "Content-Security-Policy": _POLICY,
     "Cache-Control": "no-store",
     "Cross-Origin-Opener-Policy": "same-origin",
     "Cross-Origin-Resource-Policy": "same-origin",
@@ -56,29 +59,27 @@ class Site:
     Args:
         crowd: who sits there.
         symbols: emojis with their names, and those of the palette.
-        kept: where the address is kept from one start to the next; None: each start has another.
+        listener: where to listen; by default a free port, with a new key.
     """
 
-    def __init__(self, crowd: People, symbols: Symbols, kept: Path | None = None) -> None:
-        self.crowd, self._symbols, self._kept = crowd, symbols, kept
+    def __init__(self, crowd: People, symbols: Symbols, listener: Listener | None = None) -> None:
+        self.crowd, self._symbols, self._listener = crowd, symbols, listener
         self.feed = Feed(crowd.telegram)
         self._acts = Actions(crowd, self.feed)
         self._access = Access("")
         self._sockets: dict[web.WebSocketResponse, web.Request] = {}
         self._runner: web.AppRunner | None = None
-        self._port = 0
         self.url = ""
 
     async def start(self) -> None:
-        """Listen on 127.0.0.1, at the kept address where its port is free. ``url`` is then what to open."""
-        address = recall(self._kept)
-        try:
-            await self._listen(address)
-        except OSError:
-            # Somebody else has the port, and with it whatever old tabs ask there for: the old key is theirs too.
-            await self._listen(Address.fresh())
-        keep(self._kept, Address(self._port, self._access.token))
-        self.url = f"http://127.0.0.1:{self._port}/{self._access.token}/"
+        """Serve the page. ``url`` is then the address to open."""
+        listener = self._listener or Listener()
+        self._access = Access(listener.key)
+        self._access.open(listener.port)
+        self._runner = app_runner(self._app(), _LEAVE_S)
+        await self._runner.setup()
+        await web.SockSite(self._runner, listener.socket).start()
+        self.url = f"{listener.origin}/{listener.key}/"
 
     async def stop(self) -> None:
         """Tell every page that it is over, and close."""
@@ -97,22 +98,11 @@ class Site:
 
     # -- inside ----------------------------------------------------------------------------------
 
-    async def _listen(self, address: Address) -> None:
-        self._access = Access(address.key)
-        runner = app_runner(self._app(), _LEAVE_S)
-        await runner.setup()
-        try:
-            await web.TCPSite(runner, "127.0.0.1", address.port).start()
-        except OSError:
-            await runner.cleanup()
-            raise
-        self._runner, self._port = runner, runner.addresses[0][1]
-        self._access.open(self._port)
-
     def _app(self) -> web.Application:
         app = web.Application(middlewares=[self._guard], client_max_size=BODY_BYTES)
-        app.on_response_prepare.append(_add_headers)
+        app.on_response_prepare.append(self._add_headers)
         root = f"/{self._access.token}"
+        app.router.add_get(_APP_SCRIPT, self._app_script)
         app.router.add_get(f"{root}/", self._page)
         app.router.add_static(f"{root}/static/", _STATIC)
         app.router.add_get(f"{root}/state", self._state)
@@ -123,8 +113,23 @@ class Site:
 
     @web.middleware
     async def _guard(self, request: web.Request, handler: Handler) -> web.StreamResponse:
-        self._access.check(request, request.path.split("/")[1])
+        if request.path != _APP_SCRIPT:
+            self._access.check(request, request.path.split("/")[1])
         return await handler(request)
+
+    async def _add_headers(self, request: web.Request, response: web.StreamResponse) -> None:
+        """Add the security headers. The page may frame the bot's Mini App, and nothing else."""
+        response.headers.update(_HEADERS)
+        policy = _POLICY
+        if (app_url := self.crowd.telegram.world.options.main_web_app) is not None:
+            parts = urlsplit(app_url)
+            policy += f"; frame-src {parts.scheme}://{parts.netloc}"
+        response.headers["Content-Security-Policy"] = policy
+        if request.path == _APP_SCRIPT:
+            response.headers["Cross-Origin-Resource-Policy"] = "cross-origin"
+
+    async def _app_script(self, request: web.Request) -> web.StreamResponse:
+        return web.FileResponse(_STATIC / "js" / "telegram-web-app.js")
 
     async def _page(self, request: web.Request) -> web.StreamResponse:
         return web.FileResponse(_STATIC / "index.html")
@@ -190,11 +195,6 @@ class Site:
                     await socket.send_json({"kind": "entries", "entries": entries})
                     after = int(entries[-1]["n"])
                 await self.feed.wait(after)
-
-
-async def _add_headers(request: web.Request, response: web.StreamResponse) -> None:
-    """Put the headers that keep the page to itself on a response."""
-    response.headers.update(_HEADERS)
 
 
 def _sentence(words: str) -> str:

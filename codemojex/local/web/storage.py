@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import json
 from collections.abc import Iterable
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -161,9 +162,14 @@ class Storage:
 
     def _fill(self, chat: Chat, kept: Raw) -> None:
         """Put back what was said; what the bot of that run said is this bot's, which may go on editing it."""
-        bot = self._crowd.telegram.world.bot
+        world = self._crowd.telegram.world
+        bot = world.bot
         for raw in kept["messages"]:
-            chat.keep(Message(_said_by(bot.raw(), raw)), SHOWN_MESSAGES)
+            message = Message(_said_by(bot.raw(), raw))
+            for button in chain.from_iterable(message.keyboard):
+                if "web_app" in button and world.options.main_web_app is not None:
+                    button["web_app"]["url"] = world.options.main_web_app  # its port changes in each run
+            chat.keep(message, SHOWN_MESSAGES)
         for number, given in kept["reactions"].items():
             users = {int(user): emojis for user, emojis in given.items()}
             chat.reactions[int(number)] = {

@@ -9,13 +9,13 @@ import pytest
 
 from codemojex.local.access import Address, keep, recall
 from codemojex.local.telegram import LocalTelegram
-from codemojex.local.web import People, Site, Symbols
+from codemojex.local.web import Listener, People, Site, Symbols
 from tests.ports import held
 
 
 async def _url(kept):
     async with LocalTelegram() as telegram:
-        site = Site(People(telegram), Symbols({}, ()), kept)
+        site = Site(People(telegram), Symbols({}, ()), Listener(kept))
         await site.start()
         await site.stop()
         return site.url

@@ -8,7 +8,7 @@ from playwright.async_api import expect
 
 from codemojex.local.access import recall
 from codemojex.local.telegram import LocalTelegram
-from codemojex.local.web import People, Site, Symbols
+from codemojex.local.web import Listener, People, Site, Symbols
 from tests.local.web.tab import PHONE, Desk
 from tests.ports import held
 
@@ -111,6 +111,6 @@ async def test_a_page_comes_back_by_itself_when_the_game_is_started_again(browse
 async def _started(telegram, kept):
     crowd = People(telegram)
     crowd.settle()
-    site = Site(crowd, Symbols({}, ()), kept)
+    site = Site(crowd, Symbols({}, ()), Listener(kept))
     await site.start()
     return site

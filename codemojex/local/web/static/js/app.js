@@ -5,6 +5,7 @@ import { Deeds } from "./deeds.js";
 import { Composer } from "./composer.js";
 import { avatar } from "./looks.js";
 import { Toast, alertWith, askGroup, askPerson, menu } from "./overlay.js";
+import { Sheets } from "./sheets.js";
 import { Side } from "./side.js";
 import { Store } from "./store.js";
 import { nextTheme, setTheme, theme } from "./theme.js";
@@ -27,6 +28,7 @@ const wire = new Wire(store, {
 });
 
 const deeds = new Deeds(store, wire, toast);
+const sheets = new Sheets(at("app"), store, deeds, link);
 
 // -- what people do --------------------------------------------------------------------------------
 
@@ -42,6 +44,10 @@ function link(url, anchor) {
   if (shared !== null) return carry(anchor, shared);
   const payload = deeds.payload(url);
   if (payload === null) return false;
+  if (url.searchParams.has("startapp")) {
+    sheets.launch({ link: url.href });
+    return true;
+  }
   go(store.me, store.me);
   deeds.start(payload);
   return true;
@@ -143,6 +149,7 @@ const actions = {
   press: (message, data) => deeds.press(message, data),
   copy: (text) => deeds.copy(text),
   ask,
+  app: (button) => sheets.launch(button),
   react: (message, emoji) => deeds.react(message, emoji),
   menu: (event, message) => deeds.menu(event, message, (target) => composer.point(target)),
   seen: () => store.markRead(),
@@ -175,6 +182,8 @@ function head() {
   const names = chat.members.map((id) => store.people.get(id)?.name ?? "somebody");
   at("chat-avatar").replaceChildren(avatar(chat.id, chat.title, { bot: chat.kind === "private" }));
   at("chat-title").replaceChildren(h("bdi", {}, chat.title));
+  at("open-app").hidden = chat.kind !== "private" || !store.bot.app;
+  at("open-app").lastElementChild.textContent = store.bot.app;
   at("chat-about").textContent =
     chat.kind === "private" ? `bot · private chat of ${name}` : `${names.join(", ")} and the bot`;
 }
@@ -210,6 +219,7 @@ store.addEventListener("change", ({ detail }) => {
   if (detail.what === "chat" && detail.chat === store.here) head(); // its members are others now
   if (detail.what === "place") {
     head();
+    sheets.draw();
     composer.open(); // first: it decides how much room the messages have
     thread.open();
   }
@@ -230,6 +240,7 @@ document.addEventListener("keydown", (event) => {
   if (event.key === "Escape" && free && document.activeElement?.id !== "text") composer.focus();
 });
 at("back").addEventListener("click", () => (location.hash = `#${store.me}`));
+at("open-app").addEventListener("click", () => sheets.launch());
 at("new").addEventListener("click", newThing);
 at("newcomer").addEventListener("click", () => newPerson({}));
 at("skip").addEventListener("click", (event) => {
@@ -238,6 +249,7 @@ at("skip").addEventListener("click", (event) => {
 });
 at("theme").addEventListener("click", () => {
   setTheme(nextTheme());
+  sheets.sendTheme();
   themeButton();
 });
 themeButton();

@@ -8,7 +8,7 @@ import { avatar, bytes, clusters, emojiSize, time, tone } from "./looks.js";
  * The row of a message.
  *
  * `view` says how it is seen: `mine`, `group`, the `store`, the `chat`; `act` what can be done: `link`, `command`,
- * `press`, `copy`, `ask`, `jump`, `react`, `menu`.
+ * `press`, `copy`, `ask`, `app`, `jump`, `react`, `menu`.
  */
 export function bubble(message, view, act) {
   if (message.service)
@@ -209,9 +209,10 @@ function key(message, button, place, view, act) {
       button.label,
     );
   }
-  const own = button.copy
-    ? () => act.copy(button.copy)
-    : "ask" in button && ((event) => act.ask(event.currentTarget, button.ask, button.here));
+  const own =
+    (button.copy && (() => act.copy(button.copy))) ||
+    (button.app && (() => act.app({ message: message.id, button: button.label }))) ||
+    ("ask" in button && ((event) => act.ask(event.currentTarget, button.ask, button.here)));
   if (own) return h("button", { ...attributes, type: "button", on: { click: own } }, button.label);
   const name = view.store.symbols.names[button.label];
   const waits = view.store.waits(view.chat.id, message.id, button.data);

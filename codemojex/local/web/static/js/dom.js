@@ -24,6 +24,7 @@ export function h(tag, attributes = {}, ...children) {
 const PATHS = {
   back: "M15 5l-7 7 7 7",
   send: "M4 12l16-8-6 16-3-7-7-1z",
+  app: "M5 5h5.5v5.5H5zM13.5 5H19v5.5h-5.5zM5 13.5h5.5V19H5zM13.5 13.5H19V19h-5.5z",
   plus: "M12 5v14M5 12h14",
   pencil: "M4 20l1-5L16 4l4 4L9 19l-5 1z",
   menu: "M5 7h14M5 12h14M5 17h9",

@@ -1,4 +1,4 @@
-// What lies above the page: toasts and alerts, menus, and the dialogs for new people and groups.
+// What lies above the page: toasts and alerts, menus, and dialogs.
 
 import { h, icon, roam } from "./dom.js";
 import { avatar } from "./looks.js";
@@ -178,6 +178,35 @@ export function askGroup(people, me, done) {
   form("New group", "Create", fields, () => {
     const members = boxes.filter((each) => each.box.checked).map((each) => Number(each.box.value));
     done({ title: title.value, members });
+  });
+}
+
+/** Ask a yes-or-no question. Resolves to true if the button `verb` is pressed. */
+export function askConsent(title, question, verb) {
+  return new Promise((resolve) => {
+    const dialog = form(title, verb, h("p", {}, question), () => resolve(true));
+    dialog.addEventListener("close", () => resolve(false));
+  });
+}
+
+/** Preview a message and ask where to send it. Resolves to one of `chats`, or to null if cancelled. */
+export function askChat(text, chats) {
+  const rows = chats.map((chat, index) =>
+    h(
+      "label",
+      { class: "pick" },
+      h("input", { type: "radio", name: "chat", value: index, checked: index === 0 }),
+      avatar(chat.id, chat.title, { size: "small", bot: chat.kind === "private" }),
+      h("bdi", {}, chat.title),
+    ),
+  );
+  const fields = [
+    h("p", { class: "preview", dir: "auto" }, text),
+    h("fieldset", {}, h("legend", {}, "Send to"), h("div", { class: "picks" }, rows)),
+  ];
+  return new Promise((resolve) => {
+    const dialog = form("Share", "Send", fields, () => resolve(chats[dialog.querySelector(":checked").value]));
+    dialog.addEventListener("close", () => resolve(null));
   });
 }
 

@@ -1,0 +1,212 @@
+// One open Mini App: a header, an iframe, and the client's side of Telegram's postMessage protocol.
+
+import { h, icon } from "./dom.js";
+
+const VERSION = "8.0";
+const PLATFORM = "weba";
+const SIDES = ["top", "right", "bottom", "left"];
+// Telegram's theme parameters, and the client's CSS variables that supply them.
+const THEME = {
+  bg_color: "--panel",
+  secondary_bg_color: "--page",
+  section_bg_color: "--panel",
+  header_bg_color: "--panel",
+  bottom_bar_bg_color: "--page",
+  section_separator_color: "--line",
+  text_color: "--ink",
+  hint_color: "--ink-soft",
+  subtitle_text_color: "--ink-soft",
+  section_header_text_color: "--accent",
+  link_color: "--accent",
+  accent_text_color: "--accent",
+  button_color: "--accent",
+  button_text_color: "--accent-ink",
+  destructive_text_color: "--danger",
+};
+
+export class Sheet {
+  #listening = new AbortController();
+  #resizes = new ResizeObserver(() => this.#sendLayout());
+  #listens = false; // until the app has spoken, the frame may still hold about:blank
+
+  /** `client` handles `close()`, `openLink(url)`, `sharePrepared(id)` and `allowMessages()`. */
+  constructor(launch, botName, personName, client) {
+    this.client = client;
+    this.origin = new URL(launch.url).origin;
+    this.frame = h("iframe", {
+      src: address(launch),
+      title: `${botName} Mini App`,
+      allow: "clipboard-write",
+      sandbox: "allow-scripts allow-same-origin allow-forms allow-popups allow-popups-to-escape-sandbox",
+    });
+    this.back = button("back", "Back", () => this.#send("back_button_pressed"));
+    this.back.hidden = true;
+    this.close = button("close", "Close the Mini App", client.close);
+    this.header = h(
+      "header",
+      { class: "sheet-head" },
+      this.back,
+      h(
+        "div",
+        { class: "chat-names" },
+        h("h2", {}, botName),
+        h("p", {}, "Mini App · ", h("bdi", {}, personName)),
+      ),
+      this.close,
+    );
+    this.element = h(
+      "section",
+      { class: "sheet", role: "dialog", "aria-label": `Mini App of ${personName}` },
+      this.header,
+      this.frame,
+    );
+    this.element.addEventListener("keydown", (event) => {
+      if (event.key !== "Escape") return;
+      event.stopPropagation();
+      client.close();
+    });
+    addEventListener("message", (event) => this.#receive(event), { signal: this.#listening.signal });
+    this.#resizes.observe(this.frame);
+  }
+
+  focus() {
+    this.frame.focus();
+  }
+
+  setVisible(visible) {
+    if (this.element.hidden !== visible) return;
+    this.element.hidden = !visible;
+    this.#send("visibility_changed", { is_visible: visible });
+  }
+
+  sendTheme() {
+    this.#send("theme_changed", { theme_params: themeParams() });
+  }
+
+  remove() {
+    this.#listening.abort();
+    this.#resizes.disconnect();
+    this.element.remove();
+  }
+
+  #send(eventType, eventData) {
+    if (this.#listens)
+      this.frame.contentWindow?.postMessage(JSON.stringify({ eventType, eventData }), this.origin);
+  }
+
+  #receive(event) {
+    if (event.source !== this.frame.contentWindow || event.origin !== this.origin) return;
+    const message = parse(event.data);
+    if (!message) return;
+    this.#listens = true;
+    this.#handle(message.eventType, message.eventData ?? {});
+  }
+
+  /** Handle one request. Like Telegram Web, ignore haptics, swipes and unknown events. */
+  async #handle(type, data) {
+    switch (type) {
+      case "web_app_request_theme":
+        return this.sendTheme();
+      case "web_app_expand":
+      case "web_app_request_viewport":
+      case "web_app_request_safe_area":
+      case "web_app_request_content_safe_area":
+        return this.#sendLayout();
+      case "web_app_setup_back_button":
+        if (!data.is_visible && document.activeElement === this.back) this.focus();
+        this.back.hidden = !data.is_visible;
+        return;
+      case "web_app_set_header_color":
+        return this.#paintHeader(data);
+      case "web_app_close":
+        return this.client.close();
+      case "web_app_open_link":
+        return this.client.openLink(String(data.url));
+      case "web_app_open_tg_link":
+        return this.client.openLink(`https://t.me/${String(data.path_full).replace(/^\//u, "")}`);
+      case "web_app_send_prepared_message": {
+        const error = await this.client.sharePrepared(String(data.id));
+        return error ? this.#send("prepared_message_failed", { error }) : this.#send("prepared_message_sent");
+      }
+      case "web_app_request_write_access": {
+        const allowed = await this.client.allowMessages();
+        return this.#send("write_access_requested", { status: allowed ? "allowed" : "cancelled" });
+      }
+    }
+  }
+
+  #sendLayout() {
+    if (this.element.hidden) return;
+    const style = getComputedStyle(this.element);
+    const insets = (size) => Object.fromEntries(SIDES.map((side) => [side, size(side)]));
+    this.#send("viewport_changed", {
+      width: this.frame.clientWidth,
+      height: this.frame.clientHeight,
+      is_expanded: true,
+      is_state_stable: true,
+    });
+    this.#send(
+      "safe_area_changed",
+      insets((side) => Number.parseFloat(style.getPropertyValue(`--app-inset-${side}`)) || 0),
+    );
+    // The header is above the frame, so no control of the client covers the app.
+    this.#send(
+      "content_safe_area_changed",
+      insets(() => 0),
+    );
+  }
+
+  /** Use a theme colour or `#rrggbb` as the header's background, and keep its text readable. */
+  #paintHeader({ color, color_key: key }) {
+    const { style } = this.header;
+    if (/^#[\da-f]{6}$/iu.test(color)) {
+      const [red, green, blue] = color.match(/\w\w/gu).map((pair) => Number.parseInt(pair, 16));
+      style.colorScheme = 0.299 * red + 0.587 * green + 0.114 * blue < 128 ? "dark" : "light";
+      style.background = color;
+    } else if (Object.hasOwn(THEME, key)) {
+      style.colorScheme = "";
+      style.background = `var(${THEME[key]})`;
+    }
+  }
+}
+
+function button(name, label, click) {
+  const attributes = { type: "button", class: "icon-button", "aria-label": label, title: label };
+  return h("button", { ...attributes, on: { click } }, icon(name));
+}
+
+/** The app's URL with the launch parameters. Only our stand-in script reads `hostOrigin`. */
+function address(launch) {
+  const url = new URL(launch.url);
+  if (launch.start_param) url.searchParams.set("tgWebAppStartParam", launch.start_param);
+  url.hash = Object.entries({
+    tgWebAppData: launch.init_data,
+    tgWebAppVersion: VERSION,
+    tgWebAppPlatform: PLATFORM,
+    tgWebAppThemeParams: JSON.stringify(themeParams()),
+    hostOrigin: location.origin,
+  })
+    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+    .join("&");
+  return url.href;
+}
+
+/** The client's colours as `#rrggbb`. Only an element can resolve their `light-dark()` values. */
+function themeParams() {
+  const probe = document.body.appendChild(h("span", { hidden: true }));
+  const colours = Object.entries(THEME).map(([name, variable]) => {
+    probe.style.color = `var(${variable})`;
+    const channels = getComputedStyle(probe).color.match(/\d+/gu).slice(0, 3);
+    return [name, `#${channels.map((each) => Number(each).toString(16).padStart(2, "0")).join("")}`];
+  });
+  probe.remove();
+  return Object.fromEntries(colours);
+}
+
+function parse(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
