@@ -5,16 +5,26 @@ By default, aiohttp would read and decompress a rejected body only to discard it
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any
 
 from aiohttp import web
+from aiohttp.http import HttpProcessingError
 from aiohttp.web_request import BaseRequest
 
 from codemojex.settings import BadSettings
 
 HEADER_BYTES = 64 * 1024
 """One request header. Browsers send the cookies of every application on a host, whatever its port."""
+
+MAX_HEADERS = 64
+"""The number of headers in a request to a `public_runner`."""
+
+# Longer than common proxies keep an idle connection, so that they do not reuse one that is being closed.
+_IDLE_S = 130.0
+# After a restart, every client reconnects at once.
+_BACKLOG = 2_048
 
 # No legitimate client compresses its requests.
 _AS_IT_COMES: dict[str, Any] = {"auto_decompress": False, "lingering_time": 0.0, "access_log": None}
@@ -48,7 +58,54 @@ def server_runner(
     return web.ServerRunner(server, shutdown_timeout=stop_s)
 
 
-async def listen(runner: web.AppRunner, host: str, port: int, variable: str) -> None:
+def public_runner(
+    handle: Callable[[BaseRequest], Awaitable[web.StreamResponse]],
+    malformed: Callable[[HttpProcessingError], web.StreamResponse],
+    stop_s: float,
+) -> web.ServerRunner:
+    """Return a runner for a handler whose requests carry credentials. It is cancelled if its client disconnects.
+
+    Args:
+        malformed: returns the response to a request that is not valid HTTP. By default, aiohttp would log a
+            traceback that quotes the offending header.
+    """
+
+    async def answer(request: BaseRequest) -> web.StreamResponse:
+        response = await handle(request)
+        await _part(request, response)
+        return response
+
+    class Connection(web.RequestHandler):
+        __slots__ = ()
+
+        def handle_error(
+            self,
+            request: BaseRequest,
+            status: int = 500,
+            exc: BaseException | None = None,
+            message: str | None = None,
+        ) -> web.StreamResponse:
+            if not isinstance(exc, HttpProcessingError):
+                return super().handle_error(request, status, exc, message)
+            response = malformed(exc)
+            response.force_close()
+            return response
+
+    class Server(web.Server):
+        def __call__(self) -> web.RequestHandler:
+            return Connection(
+                self,
+                loop=asyncio.get_running_loop(),
+                keepalive_timeout=_IDLE_S,
+                max_field_size=HEADER_BYTES,
+                max_headers=MAX_HEADERS,
+                **_AS_IT_COMES,
+            )
+
+    return web.ServerRunner(Server(answer, handler_cancellation=True), shutdown_timeout=stop_s)
+
+
+async def listen(runner: web.BaseRunner, host: str, port: int, variable: str) -> None:
     """Make ``runner``, which must be set up, listen on ``host`` and ``port``. Port 0 picks a free one.
 
     Args:
@@ -58,7 +115,7 @@ async def listen(runner: web.AppRunner, host: str, port: int, variable: str) -> 
         BadSettings: the address is unavailable.
     """
     try:
-        await web.TCPSite(runner, host, port).start()
+        await web.TCPSite(runner, host, port, backlog=_BACKLOG).start()
     except OSError as error:
         raise BadSettings(
             f"{variable}: cannot listen on {host}:{port} ({error.strerror}). Choose a free address."

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from codemojex.bot.polling import Poller
     from codemojex.bot.record import BotRecord
     from codemojex.bot.webhook import Webhook
+    from codemojex.miniapp.server import MiniAppServer
     from codemojex.outbound.callback_answers import CallbackAnswers
     from codemojex.outbound.notifier import Notifier
     from codemojex.outbound.wakeups import NoticeIntake
@@ -64,7 +65,7 @@ class Parts:
         notify_queue, coach_queue: the names of the other queues.
         clock: the clock used for timestamps in the database.
         folders: the local data folders of the ``database`` and the ``queue``, if they are embedded.
-        bot, outbound, worker, coach: None if the process does not run it.
+        bot, miniapp, outbound, worker, coach: None if the process does not run it.
         restarts: how often each part has been restarted after a crash.
     """
 
@@ -76,6 +77,7 @@ class Parts:
     bursts: Bursts
     clock: Callable[[], datetime]
     bot: BotParts | None = None
+    miniapp: MiniAppServer | None = None
     outbound: OutboundParts | None = None
     worker: ScoreWorker | None = None
     coach: CoachWorker | None = None

@@ -65,7 +65,7 @@ async def open_telegram_parts(
 
     Raises:
         InvalidToken: Telegram does not know the token.
-        BadSettings: the database belongs to another bot.
+        BadSettings: the database belongs to another bot, or MINIAPP_LISTEN is unavailable.
     """
     telegram = await stack.enter_async_context(open_bot(settings))
     if not app.overrides.simulated:
@@ -74,7 +74,13 @@ async def open_telegram_parts(
     if not bot:
         return [], outbound
     await introduce(telegram, app.store, polls=settings.webhook_url is None)
-    return _bot_parts(app, telegram, await _source(stack, settings)), outbound
+    runner, parts = _bot_parts(app, telegram, await _source(stack, settings))
+    if settings.miniapp_url is not None:
+        from codemojex.process.miniapp import open_miniapp
+
+        # It stops first, so that the bursts still enqueue the guesses of its last requests.
+        parts = [*await open_miniapp(stack, app, runner, telegram), *parts]
+    return parts, outbound
 
 
 async def check_owner(store: Store, bot: Bot) -> None:
@@ -118,8 +124,8 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     ]
 
 
-def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> list[Part]:
-    """Intake and bursts of one bot; without a source, Telegram posts to its webhook."""
+def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner, list[Part]]:
+    """Return the process's runner and the parts of the bot. Without a source, Telegram posts to the webhook."""
     settings, notifier = app.settings, app.notifier
 
     def reread() -> None:
@@ -145,7 +151,8 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> list[Part]:
         questions.wake()
 
     after = AfterCommit(app.bursts.add, app.announce, answers.answer, reread, wake)
-    intake = Intake(Runner(app.store, rules, after), bot)
+    runner = Runner(app.store, rules, after)
+    intake = Intake(runner, bot)
     entry: Poller | Webhook
     if source is None:
         entry = Webhook(bot, intake.handle, WebhookAddress.of(settings))
@@ -153,7 +160,7 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> list[Part]:
         entry = Poller(source, intake, Handover(app.queue.command, bot.id))
     record = BotRecord(bot, entry if isinstance(entry, Webhook) else None)
     app.watched.bot = BotParts(entry, record, intake, answers, outage_notifier)
-    return [
+    return runner, [
         Part("intake", entry.run, entry.stop),
         Part("updates put off", intake.run, intake.stop),
         Part("record", record.run, record.stop),

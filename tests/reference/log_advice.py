@@ -17,6 +17,8 @@ ADVICE = {
     "delay_notice.failed": _DATABASE,
     "delay_notice.sent": f"Enqueueing has failed for three seconds. {_QUEUE}",
     "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",
+    "miniapp.database_unavailable": _DATABASE,
+    "miniapp.request_failed": _BUG,
     "polling.database_unavailable": _DATABASE,
     "polling.failed": "Check the network if it continues. Telegram keeps updates for a day.",
     "polling.standby": "Nothing, if the other process is yours. This one takes over when it stops.",

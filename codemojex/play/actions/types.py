@@ -5,9 +5,12 @@ Front ends import them from here, because the modules that define them also writ
 
 from codemojex.play.admission.drafts import Key as DraftKey
 from codemojex.play.admission.drafts import Remove
+from codemojex.play.context.actor import Actor
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.outbox.buttons import Action as Key
 from codemojex.play.outbox.buttons import Offers, Removal, Tap, read_tap
+from codemojex.play.people.languages import language_for
+from codemojex.play.people.players import Person
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT, GameOptions
@@ -22,17 +25,20 @@ __all__ = [
     "NEXT",
     "PERSONAL",
     "Act",
+    "Actor",
     "DraftKey",
     "GameOptions",
     "Key",
     "Offers",
     "Period",
+    "Person",
     "Removal",
     "Remove",
     "RequestKind",
     "Setting",
     "Tap",
     "Wishes",
+    "language_for",
     "option_words",
     "read_tap",
     "settings_of",

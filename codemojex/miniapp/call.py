@@ -1,0 +1,80 @@
+"""What a route's handler receives: one authenticated request, and the services of the process."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import ParamSpec, TypeVar
+
+from aiohttp import web
+from telegram import Bot
+
+from codemojex.miniapp.auth import Launch
+from codemojex.miniapp.bodies import Body, parse_body
+from codemojex.miniapp.errors import ApiError
+from codemojex.miniapp.stats import MiniAppStats
+from codemojex.play.actions.action import Action
+from codemojex.play.actions.runner import Runner
+from codemojex.play.actions.types import Actor
+from codemojex.texts.language import Language
+
+_P = ParamSpec("_P")
+_R = TypeVar("_R")
+_B = TypeVar("_B", bound=Body)
+
+_MAX_ID = 2**63 - 1
+
+
+@dataclass(frozen=True, slots=True)
+class Services:
+    """What all requests share."""
+
+    runner: Runner
+    bot: Bot
+    stats: MiniAppStats
+
+
+@dataclass(frozen=True, slots=True)
+class Call:
+    """An authenticated request.
+
+    Attributes:
+        language: for the text in the response.
+        params: the values of the placeholders in the route's path.
+        content: the raw body.
+    """
+
+    services: Services
+    request: web.BaseRequest
+    launch: Launch
+    language: Language
+    params: Mapping[str, str]
+    content: bytes
+
+    @property
+    def actor(self) -> Actor:
+        """The player, acting in their private chat."""
+        return Actor.in_private(self.launch.person)
+
+    def body(self, model: type[_B]) -> _B:
+        """Return the validated body; see `parse_body`."""
+        return parse_body(self.content, model)
+
+    def number(self, name: str) -> int:
+        """Return a placeholder of the path as a positive integer; see `parse_id`."""
+        return parse_id(name, self.params[name])
+
+    async def run(self, action: Action[_P, _R], /, *args: _P.args, **kwargs: _P.kwargs) -> _R:
+        """Run an action as `actor`."""
+        return await self.services.runner.run(self.actor, action, *args, **kwargs)
+
+
+def parse_id(name: str, text: str) -> int:
+    """Return ``text`` as a positive integer that fits the database.
+
+    Raises:
+        ApiError: it is anything else.
+    """
+    if text.isascii() and text.isdigit() and len(text) < 20 and 0 < int(text) <= _MAX_ID:
+        return int(text)
+    raise ApiError("bad_request", f"{name} must be an integer from 1 to {_MAX_ID}")

@@ -1,0 +1,33 @@
+"""JSON responses, and the headers that every response carries."""
+
+from __future__ import annotations
+
+from types import MappingProxyType
+
+import orjson
+from aiohttp import web
+
+HEADERS = MappingProxyType(
+    {
+        "Cache-Control": "no-store",
+        "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
+        "Referrer-Policy": "no-referrer",
+        "X-Content-Type-Options": "nosniff",
+    }
+)
+"""Static files replace the cache policy, and the page also replaces the content security policy."""
+
+
+def dumps(value: object) -> bytes:
+    """Encode a value as JSON, with times in ISO 8601 UTC."""
+    return orjson.dumps(value, option=orjson.OPT_UTC_Z | orjson.OPT_NAIVE_UTC)
+
+
+def json_response(value: object, status: int = 200) -> web.Response:
+    """Return a response with ``value`` as its body."""
+    return web.Response(body=dumps(value), status=status, content_type="application/json", headers=HEADERS)
+
+
+def no_content() -> web.Response:
+    """Return an empty response with status 204."""
+    return web.Response(status=204, headers=HEADERS)

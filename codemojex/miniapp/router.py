@@ -1,0 +1,58 @@
+"""Match a request's method and path against a table of routes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import dataclass
+
+from aiohttp import web
+
+from codemojex.miniapp.call import Call
+from codemojex.miniapp.errors import ApiError
+
+
+@dataclass(frozen=True, slots=True)
+class Route:
+    """One operation of the API.
+
+    Attributes:
+        path: relative to MINIAPP_URL. A ``{name}`` stands for one segment.
+        streams: the handler is cancelled when its client disconnects. Other handlers always finish.
+    """
+
+    method: str
+    path: str
+    handler: Callable[[Call], Awaitable[web.StreamResponse]]
+    streams: bool = False
+
+
+class Router:
+    """Finds the route for a request."""
+
+    def __init__(self, routes: Iterable[Route]) -> None:
+        self._routes = [(re.compile(re.sub(r"\{(\w+)\}", r"(?P<\1>[^/]+)", r.path)), r) for r in routes]
+
+    def knows(self, path: str) -> bool:
+        """Return whether any route has this path."""
+        return any(pattern.fullmatch(path) for pattern, _ in self._routes)
+
+    def resolve(self, method: str, path: str) -> tuple[Route, dict[str, str]]:
+        """Return the matching route and the values of its placeholders.
+
+        Raises:
+            ApiError: ``not_found`` or ``method_not_allowed``.
+        """
+        allowed = []
+        for pattern, route in self._routes:
+            if found := pattern.fullmatch(path):
+                if route.method == method:
+                    return route, found.groupdict()
+                allowed.append(route.method)
+        raise method_not_allowed(allowed) if allowed else ApiError("not_found", "no route has this path")
+
+
+def method_not_allowed(allowed: Iterable[str]) -> ApiError:
+    """Return the error for a path that accepts only the ``allowed`` methods."""
+    methods = ", ".join(allowed)
+    return ApiError("method_not_allowed", f"the method must be one of: {methods}", {"Allow": methods})

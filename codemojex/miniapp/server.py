@@ -1,0 +1,184 @@
+"""The Mini App's HTTP server. Every request that is not for a public file is authenticated here, before routing."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable
+
+import structlog
+from aiohttp import web
+from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
+
+from codemojex.background.retry import should_log
+from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.http_server import HEADER_BYTES, MAX_HEADERS, listen, public_runner
+from codemojex.locales import DEFAULT, LANGUAGES
+from codemojex.miniapp.auth import Authenticator, Launch
+from codemojex.miniapp.bodies import read_body
+from codemojex.miniapp.call import Call, Services
+from codemojex.miniapp.errors import ApiError, Rejection, error_response
+from codemojex.miniapp.router import Router, method_not_allowed
+from codemojex.miniapp.routes import ROUTES
+from codemojex.miniapp.site import Site
+from codemojex.play.actions.types import language_for
+from codemojex.store.errors import StoreDown
+from codemojex.texts.language import Language, language
+
+log = structlog.get_logger(__name__)
+
+MAX_IN_FLIGHT = 2_000
+"""API requests that are being handled at once, not counting event streams."""
+
+_STOP_S = 2.0
+
+
+class MiniAppServer:
+    """Serves the page and the API.
+
+    Attributes:
+        stats: the counters for metrics.
+        address: the host and port of the listener, with the real port if 0 was configured; None unless listening.
+    """
+
+    def __init__(self, services: Services, authenticator: Authenticator, site: Site) -> None:
+        self.services = services
+        self.stats = services.stats
+        self.address: tuple[str, int] | None = None
+        self._authenticator = authenticator
+        self._site = site
+        self._router = Router(ROUTES)
+        self._runner = public_runner(self._respond, self._malformed, _STOP_S)
+        self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
+        self._outages = 0
+        self._stop = asyncio.Event()
+
+    async def listen(self, host: str, port: int) -> None:
+        """Start accepting requests.
+
+        Raises:
+            BadSettings: the address is unavailable.
+        """
+        await self._runner.setup()
+        await listen(self._runner, host, port, "MINIAPP_LISTEN")
+        self.address = host, self._runner.addresses[0][1]
+        log.info("Mini App listening", event_key="miniapp.listening", host=host, port=self.address[1])
+
+    async def run(self) -> None:
+        """Serve until `stop`, then `close`."""
+        await self._stop.wait()
+        await self.close()
+
+    def stop(self) -> None:
+        """Ask `run` to return."""
+        self._stop.set()
+
+    async def close(self) -> None:
+        """Stop listening, and give the requests in flight two seconds to finish."""
+        self.address = None
+        try:
+            async with asyncio.timeout(_STOP_S):
+                await self._runner.cleanup()
+                if self._in_flight:  # their clients have disconnected
+                    await asyncio.wait(self._in_flight)
+        except TimeoutError:
+            for task in self._in_flight:
+                task.cancel()
+            await self._runner.cleanup()
+
+    async def _respond(self, request: web.BaseRequest) -> web.StreamResponse:
+        try:
+            response = await self._dispatch(request)
+        except ApiError as error:
+            response = self._reject(error, _language(request))
+        self.stats.responses[response.status] += 1
+        return response
+
+    async def _dispatch(self, request: web.BaseRequest) -> web.StreamResponse:
+        path = self._relative(request.path)
+        if path.startswith("api/"):
+            return await self._api(request, path)
+        if path not in self._site.files:
+            raise ApiError("not_found", "no file has this path")
+        if request.method not in ("GET", "HEAD"):
+            raise method_not_allowed(["GET", "HEAD"])
+        return self._site.files[path].response(request)
+
+    def _relative(self, path: str) -> str:
+        """Return ``path`` relative to MINIAPP_URL, whether or not the proxy has stripped the URL's own path."""
+        path, prefix = path.removeprefix("/"), self._site.prefix
+        # A stripped path can start with the prefix too, if that is /api or /static.
+        if not prefix or not f"{path}/".startswith(f"{prefix}/"):
+            return path
+        return path if path in self._site.files or self._router.knows(path) else path[len(prefix) + 1 :]
+
+    async def _api(self, request: web.BaseRequest, path: str) -> web.StreamResponse:
+        began = time.monotonic()
+        launch = self._authenticator.authenticate(request.headers.get("Authorization"))
+        spoken = _language(request, launch)
+        try:
+            route, params = self._router.resolve(request.method, path)
+            call = Call(self.services, request, launch, spoken, params, await read_body(request))
+            if len(self._in_flight) >= MAX_IN_FLIGHT:
+                raise ApiError("unavailable", "too many concurrent requests")
+        except ApiError as error:
+            return self._reject(error, spoken)
+        if route.streams:
+            return await self._handle(route.handler, call)
+        # Cancelling a handler between its commit and the effects of that commit would leave a guess unenqueued.
+        task = asyncio.create_task(self._handle(route.handler, call))
+        self._in_flight.add(task)
+        task.add_done_callback(self._in_flight.discard)
+        response = await asyncio.shield(task)
+        self.stats.latency.add(time.monotonic() - began)
+        return response
+
+    async def _handle(
+        self, handler: Callable[[Call], Awaitable[web.StreamResponse]], call: Call
+    ) -> web.StreamResponse:
+        """Call a handler, and turn whatever it raises into an error response."""
+        try:
+            response = await handler(call)
+        except (ApiError, GuessRefused, GameRefused) as error:
+            return self._reject(error, call.language)
+        except StoreDown as error:
+            self._outages += 1
+            if should_log(self._outages):
+                log.warning(
+                    "database unavailable; asking Mini App clients to retry",
+                    event_key="miniapp.database_unavailable",
+                    error=str(error),
+                    requests=self._outages,
+                )
+            return self._reject(ApiError("unavailable", "the database is unavailable"), call.language)
+        except Exception:
+            log.exception("Mini App request failed", event_key="miniapp.request_failed")
+            return self._reject(ApiError("internal_error"), call.language)
+        self._outages = 0
+        return response
+
+    def _reject(self, error: Rejection, spoken: Language) -> web.Response:
+        self.stats.errors[error.reason] += 1
+        return error_response(error, spoken)
+
+    def _malformed(self, cause: HttpProcessingError) -> web.Response:
+        if isinstance(cause, LineTooLong):
+            error = ApiError("headers_too_large", f"the URL or a header is too long ({HEADER_BYTES} bytes)")
+        else:
+            error = ApiError(
+                "bad_request", f"the request must be valid HTTP with at most {MAX_HEADERS} headers"
+            )
+        response = self._reject(error, language(DEFAULT))
+        self.stats.responses[response.status] += 1
+        return response
+
+
+def _language(request: web.BaseRequest, launch: Launch | None = None) -> Language:
+    """Return the language of the response, without reading the database, which may be the reason for an error.
+
+    The page names the session's language in ``Accept-Language``. A browser's own list yields to Telegram's language.
+    """
+    accepted = request.headers.get("Accept-Language", "")
+    if accepted in LANGUAGES or launch is None:
+        return language(language_for(accepted.partition(",")[0]))
+    return language(language_for(launch.person.language))

@@ -1,0 +1,102 @@
+"""The public files: the page, its assets and its texts. They are read and compressed once, at startup."""
+
+from __future__ import annotations
+
+import gzip
+import hashlib
+import html
+import re
+from collections.abc import Mapping
+from pathlib import Path
+from urllib.parse import unquote, urlsplit
+
+from aiohttp import web
+
+from codemojex.locales import LANGUAGES
+from codemojex.miniapp.responses import HEADERS, dumps
+from codemojex.texts.miniapp import strings
+
+STATIC = Path(__file__).with_name("static")
+
+TELEGRAM_SCRIPT = "https://telegram.org/js/telegram-web-app.js"
+TELEGRAM_WEB = "https://web.telegram.org"
+
+# Only these are served. The system's own table varies between machines, and nosniff makes a wrong type fatal.
+_TYPES = {
+    ".css": "text/css; charset=utf-8",
+    ".js": "text/javascript; charset=utf-8",
+    ".png": "image/png",
+    ".svg": "image/svg+xml",
+}
+_ACCEPTS_GZIP = re.compile(r"\bgzip\b(?!\s*;\s*q=0(?![.0]*[1-9]))", re.IGNORECASE)
+
+
+class File:
+    """A file in memory. Clients revalidate it on every use, so an upgrade takes effect at the next launch."""
+
+    def __init__(self, content: bytes, content_type: str, headers: Mapping[str, str] | None = None) -> None:
+        self._content = content
+        self._compressed = gzip.compress(content, mtime=0)
+        self._tag = hashlib.sha256(content).hexdigest()[:20]
+        self._type = content_type
+        caching = {"Cache-Control": "no-cache", "ETag": f'W/"{self._tag}"', "Vary": "Accept-Encoding"}
+        self._headers = {**HEADERS, **caching, **(headers or {})}
+
+    def response(self, request: web.BaseRequest) -> web.Response:
+        """Return the file, compressed if the client accepts that, or 304 if the client's copy is current."""
+        if any(tag.value in (self._tag, "*") for tag in request.if_none_match or ()):
+            return web.Response(status=304, headers=self._headers)
+        headers = {**self._headers, "Content-Type": self._type}
+        if _ACCEPTS_GZIP.search(request.headers.get("Accept-Encoding", "")):
+            return web.Response(body=self._compressed, headers={**headers, "Content-Encoding": "gzip"})
+        return web.Response(body=self._content, headers=headers)
+
+
+class Site:
+    """Everything that is served without authentication.
+
+    Args:
+        url: MINIAPP_URL.
+        host: `Overrides.miniapp_host`.
+
+    Attributes:
+        prefix: the decoded path of ``url``, without slashes at either end.
+        files: by path, relative to ``url``. The page's path is empty.
+    """
+
+    def __init__(self, url: str, host: str | None = None) -> None:
+        path = urlsplit(url).path.strip("/")
+        self.prefix = unquote(path)
+        self.files = {
+            f"static/{file.relative_to(STATIC).as_posix()}": File(file.read_bytes(), _TYPES[file.suffix])
+            for file in STATIC.rglob("*")
+            if file.suffix in _TYPES and file.is_file()
+        }
+        for code in LANGUAGES:
+            self.files[f"texts/{code}.json"] = File(dumps(strings(code)), "application/json")
+        self.files[""] = _page(f"/{path}/" if path else "/", host)
+
+
+def _page(base: str, host: str | None) -> File:
+    script = TELEGRAM_SCRIPT if host is None else f"{host}/js/telegram-web-app.js"
+    page = (STATIC / "index.html").read_text("utf-8").replace("{{telegram_script}}", html.escape(script))
+    # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
+    # behind a proxy that strips the path, the server does not see whether the slash was there.
+    page = page.replace("<head>", f'<head><base href="{html.escape(base)}">', 1)
+    policy = {
+        "default-src": "'none'",
+        "script-src": f"'self' {script}",
+        "style-src": "'self'",
+        "img-src": "'self' data:",
+        "connect-src": "'self'",
+        "base-uri": "'self'",
+        "form-action": "'none'",
+        "frame-ancestors": TELEGRAM_WEB if host is None else _names(host),
+    }
+    header = "; ".join(f"{directive} {sources}" for directive, sources in policy.items())
+    return File(page.encode(), "text/html; charset=utf-8", {"Content-Security-Policy": header})
+
+
+def _names(host: str) -> str:
+    """Return the origins of the local host page, which answers under both names of the loopback address."""
+    return " ".join(dict.fromkeys([host, host.replace("//127.0.0.1:", "//localhost:")]))

@@ -1,0 +1,34 @@
+"""The parts that serve the Mini App. Imported only if MINIAPP_URL is set."""
+
+from __future__ import annotations
+
+import contextlib
+
+from telegram import Bot
+
+from codemojex.miniapp.auth import Authenticator
+from codemojex.miniapp.call import Services
+from codemojex.miniapp.server import MiniAppServer
+from codemojex.miniapp.site import Site
+from codemojex.miniapp.stats import MiniAppStats
+from codemojex.play.actions.runner import Runner
+from codemojex.process.supervisor import Part
+from codemojex.process.wiring import App
+
+
+async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runner, bot: Bot) -> list[Part]:
+    """Start listening, and return the Mini App's parts in the order in which they stop.
+
+    Raises:
+        BadSettings: MINIAPP_LISTEN is unavailable.
+    """
+    settings = app.settings
+    if settings.miniapp_url is None or settings.miniapp_on is None:
+        return []
+    services = Services(runner, bot, MiniAppStats())
+    site = Site(settings.miniapp_url, app.overrides.miniapp_host)
+    server = MiniAppServer(services, Authenticator(settings.token(), app.clock), site)
+    stack.push_async_callback(server.close)
+    await server.listen(*settings.miniapp_on)
+    app.watched.miniapp = server
+    return [Part("mini app", server.run, server.stop)]

@@ -1,0 +1,25 @@
+"""The messages of the Mini App API's errors, as plain text."""
+
+from __future__ import annotations
+
+from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.texts.language import Language
+from codemojex.texts.markup import plain
+from codemojex.texts.refusals import refused
+
+
+def error_message(language: Language, reason: str) -> str:
+    """Return the message for ``reason``. Errors that only a faulty client causes share one message."""
+    key = _key(reason)
+    return plain(language.say(key if language.knows(key) else "api-other"))
+
+
+def refusal_message(language: Language, refusal: GuessRefused | GameRefused) -> str:
+    """Return the chat's message for a refusal, unless the app has its own because that one names a command."""
+    if not language.knows(_key(refusal.reason)) and (said := refused(language, refusal)):
+        return plain(said)
+    return error_message(language, refusal.reason)
+
+
+def _key(reason: str) -> str:
+    return f"api-{reason.replace('_', '-')}"

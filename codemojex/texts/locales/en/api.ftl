@@ -1,0 +1,22 @@
+### Errors in the Mini App, named api-REASON. A refusal that is not listed here uses its chat message.
+
+api-other = That didn't work. Please try again.
+api-auth-missing = Open this game from Telegram to play.
+api-auth-invalid = I couldn't sign you in. Close the game and open it again from Telegram.
+api-auth-expired = Your session has expired. Close the game and open it again.
+api-unavailable = The game is unavailable right now. Please try again in a moment.
+api-under-maintenance = 🛠 I'm down for maintenance. Please come back soon.
+api-banned = You've been banned from this game. You can still export or delete your data in our chat.
+api-too-much = Not so fast! Wait a moment and try again.
+api-too-fast = Not so fast! Wait a moment before your next guess.
+api-not-a-member = This game is only for members of the group.
+api-membership-unknown = I couldn't check that you're in this group. Try again, or play in the group's chat.
+api-no-such-group = That link no longer works. Use the button on the group's latest board.
+api-no-such-game = I can't find that game.
+api-not-your-game = You're not in that game.
+api-no-game = No game in progress.
+api-game-over = That game is over.
+api-day-over = That daily puzzle has ended. Today's is waiting for you!
+api-game-running = Finish your current game first.
+api-nothing-to-give-up = There's no game to give up.
+api-daily-not-given-up = You can't give up on the daily puzzle, but you can come back to it later today.
