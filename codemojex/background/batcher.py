@@ -34,6 +34,11 @@ class Batcher(Generic[T, R]):
         self._waiting: deque[tuple[T, asyncio.Future[R]]] = deque()
         self._serving: asyncio.Task[None] | None = None
 
+    @property
+    def waiting(self) -> int:
+        """The number of calls that are not in a batch yet."""
+        return len(self._waiting)
+
     async def ask(self, item: T) -> R:
         """The result for ``item``; an outage is raised to each of a batch, another error to whom it belongs."""
         answer: asyncio.Future[R] = asyncio.get_running_loop().create_future()
@@ -55,7 +60,8 @@ class Batcher(Generic[T, R]):
     async def _serve_all(self) -> None:
         while self._waiting:
             batch = [self._waiting.popleft() for _ in range(min(self._most, len(self._waiting)))]
-            await self._serve_batch([call for call in batch if not call[1].done()])
+            if wanted := [call for call in batch if not call[1].done()]:
+                await self._serve_batch(wanted)
 
     async def _serve_batch(self, batch: Sequence[tuple[T, asyncio.Future[R]]]) -> None:
         try:

@@ -24,6 +24,7 @@ from codemojex.play.lifecycle.schedules import Opening
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import Limits
+from codemojex.process.change_relay import ChangeRelay
 from codemojex.process.connections import Connections
 from codemojex.process.server_guard import ServerGuard
 from codemojex.process.supervisor import Part
@@ -72,6 +73,7 @@ class App:
 
     Attributes:
         clock: the time of the game, aware UTC.
+        changes: tells other processes which Mini App streams to refresh.
         notifier: None where the process sends no messages.
     """
 
@@ -83,6 +85,8 @@ class App:
         self.guess_lanes = GuessLanes(open_.queue, settings.guess_queue, settings.guess_shards)
         self.bursts = Bursts(self.guess_lanes, self.store, clock=clock, shard_of=self.guess_lanes.shard_of)
         self._waker = Waker(open_.queue.queue(settings.notify_queue).lanes)
+        self.changes = ChangeRelay(open_.queue, settings.guess_queue)
+        self.store.listeners.append(self.changes.add)
         self.queue = open_.queue
         self._server = open_.server
         self.overrides = overrides
@@ -156,6 +160,7 @@ class App:
         parts = [
             Part("sweep", self.sweeper.run, self.sweeper.stop),
             Part("shards", self.guess_lanes.run, self.guess_lanes.stop),
+            Part("change relay", self.changes.publish, self.changes.stop),
         ]
         if self.notifier is None:
             parts.append(Part("wake-ups", self._waker.run, self._waker.stop))

@@ -19,6 +19,7 @@ ADVICE = {
     "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",
     "miniapp.database_unavailable": _DATABASE,
     "miniapp.request_failed": _BUG,
+    "miniapp.subscription_failed": "Restore the queue server, or let its user subscribe to the guess queue's channels.",
     "polling.database_unavailable": _DATABASE,
     "polling.failed": "Check the network if it continues. Telegram keeps updates for a day.",
     "polling.standby": "Nothing, if the other process is yours. This one takes over when it stops.",

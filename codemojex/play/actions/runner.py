@@ -4,25 +4,31 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable
-from typing import ParamSpec, TypeVar
+from collections.abc import Callable, Sequence
+from datetime import datetime
+from functools import partial
+from typing import Any, ParamSpec, TypeVar
 
 from sqlalchemy import Connection
 
 from codemojex.game.admission import Rate
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions.action import Action
+from codemojex.play.actions.batching import SharedTransactions
 from codemojex.play.context import Actor, AfterCommit, Context, Rules, Session
-from codemojex.play.context.rate_limits import RateLimiter, Refusal, rates
+from codemojex.play.context.rate_limits import Act, RateLimiter, Refusal, rates
 from codemojex.play.people import access
 from codemojex.play.people.access import Gate
-from codemojex.store.engine import Store
+from codemojex.store.engine import Store, StoreDown
 
 P = ParamSpec("P")
 R = TypeVar("R")
+T = TypeVar("T")
 
 GATE_MAX_AGE_S = 2.0
 """How long a ban or a change of the maintenance mode can take to reach a process."""
+
+_ACTIONS_AT_ONCE = 8  # each runs its own statements, and on SQLite the event loop waits for them
 
 
 class Runner:
@@ -36,6 +42,7 @@ class Runner:
         self._limiter = RateLimiter(rates(rules.acts_per_second, guesses))
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
+        self._actions = SharedTransactions(partial(self._commit, _call_each), _ACTIONS_AT_ONCE)
 
     async def load_gate(self) -> Gate:
         """Read the bans and the maintenance mode from the database."""
@@ -43,20 +50,13 @@ class Runner:
         return self._gate
 
     async def run(self, actor: Actor, action: Action[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
-        """Run one action in its own transaction and return its result.
+        """Run one action and return its result once it is committed. Concurrent calls share a transaction.
 
         Raises:
             GuessRefused, GameRefused: the action was refused. What it wrote before refusing is committed.
             StoreError: the database failed. The transaction may have committed.
         """
-        # Charged at once, so that concurrent requests count against each other and a flood costs no query.
-        at, check = self.rules.clock(), self._limiter.begin()
-        try:
-            check.charge(actor.id, action.cost, at)
-        finally:
-            self._limiter.keep(check)
-        if time.monotonic() - self._gate_loaded_at > GATE_MAX_AGE_S:
-            await self.load_gate()
+        at = self.charge(actor, action.cost)
 
         def work(session: Session) -> R | Refusal:
             try:
@@ -65,10 +65,38 @@ class Runner:
             except (GuessRefused, GameRefused) as refusal:
                 return session.rates.charge_refusal(actor.id, action.cost, at, refusal)
 
-        result = await self.transact(work, self._gate)
+        result: R | Refusal = await self._actions.run(actor.id, work)
         if isinstance(result, GuessRefused | GameRefused):
             raise result
         return result
+
+    def charge(self, actor: Actor, cost: Sequence[Act]) -> datetime:
+        """Count a request against the actor's rate limits, and return its time.
+
+        It counts at once, so that concurrent requests count against each other and a flood costs no query.
+
+        Raises:
+            TooMuch: a limit is exceeded.
+        """
+        at, check = self.rules.clock(), self._limiter.begin()
+        try:
+            check.charge(actor.id, cost, at)
+        finally:
+            self._limiter.keep(check)
+        return at
+
+    async def read(self, work: Callable[[Session], R], *, durable: bool = False) -> R:
+        """Run ``work`` on a snapshot of the database. It must not write, and it checks access itself.
+
+        Args:
+            durable: see `Store.read`. Set it if a player is shown the result.
+        """
+        gate = await self._recent_gate()
+        return await self.store.read(lambda tx: work(self._session(tx, gate)), durable=durable)
+
+    async def close(self) -> None:
+        """Cancel the requests that are waiting for a transaction."""
+        await self._actions.close()
 
     async def transact(self, work: Callable[[Session], R], gate: Gate) -> R:
         """Run ``work`` in one transaction. After the commit, apply its rate limit charges and effects.
@@ -80,7 +108,7 @@ class Runner:
         """
 
         def attempt(tx: Connection) -> tuple[Session, R]:
-            session = Session(tx, self.rules.clock(), self.rules, gate, self._limiter.begin())
+            session = self._session(tx, gate)
             return session, work(session)
 
         try:
@@ -94,3 +122,24 @@ class Runner:
         self._limiter.keep(session.rates)
         self.after.dispatch(session.effects)
         return result
+
+    async def _commit(self, apply: Callable[[Session, Sequence[T]], R], requests: Sequence[T]) -> R:
+        gate = await self._recent_gate()
+        try:
+            return await self.transact(lambda session: apply(session, requests), gate)
+        except StoreDown:
+            # Unlike an update from Telegram, the request may never come again, or may go to another process.
+            self.after.reread()
+            raise
+
+    async def _recent_gate(self) -> Gate:
+        if time.monotonic() - self._gate_loaded_at > GATE_MAX_AGE_S:
+            await self.load_gate()
+        return self._gate
+
+    def _session(self, tx: Connection, gate: Gate) -> Session:
+        return Session(tx, self.rules.clock(), self.rules, gate, self._limiter.begin())
+
+
+def _call_each(session: Session, calls: Sequence[Callable[[Session], Any]]) -> list[Any]:
+    return [call(session) for call in calls]

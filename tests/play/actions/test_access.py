@@ -215,7 +215,9 @@ async def test_effects_lost_with_the_reply_to_a_commit_are_reread(runner, dispat
         patch.setattr(runner.store, "transact", commit_and_fail)
         with pytest.raises(StoreDown):
             await runner.run(ADA, guesses.submit, GUESS)
+    assert dispatched.calls == ["reread"]
     resent = await runner.run(ADA, guesses.submit, GUESS)
 
     assert resent.receipt.duplicate
-    assert (dispatched.guesses, dispatched.calls) == ([], ["reread"])
+    # Once more, because the commit may still have been in progress the first time.
+    assert (dispatched.guesses, dispatched.calls) == ([], ["reread", "reread"])

@@ -1,0 +1,57 @@
+"""Let concurrent requests share a transaction, and so one wait for the disk."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Generic, TypeVar
+
+from codemojex.background.batcher import Batcher
+from codemojex.store.engine import StoreDown, StoreLocked, is_outage
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+MAX_WAITING = 2_000
+"""Further requests are refused at once. Their clients would time out before the database had caught up."""
+
+
+class SharedTransactions(Generic[T, R]):
+    """Commits requests in batches. A request that fails, or that needs a locked row, does not hold up the others.
+
+    Batches run in their own task, so cancelling a request never separates a commit from its effects.
+
+    Args:
+        commit: applies requests in one transaction, and returns a result for each.
+        most: the maximum number of requests in a transaction.
+    """
+
+    def __init__(self, commit: Callable[[Sequence[T]], Awaitable[Sequence[R]]], most: int) -> None:
+        self._together = Batcher(commit, most, is_outage)
+        self._alone = Batcher(commit, 1, is_outage)
+        self._blocked: set[int] = set()  # players whose last request waited for a lock in vain
+
+    async def run(self, player_id: int, request: T) -> R:
+        """Return the result of a player's request once it is committed.
+
+        Raises:
+            StoreError: the database failed or is too far behind. The request may have been committed.
+        """
+        if player_id not in self._blocked:
+            try:
+                return await _ask(self._together, request)
+            except StoreLocked:
+                self._blocked.add(player_id)
+        result = await _ask(self._alone, request)
+        self._blocked.discard(player_id)
+        return result
+
+    async def close(self) -> None:
+        """Cancel the waiting requests, and give those in flight a moment to commit."""
+        await self._together.close()
+        await self._alone.close()
+
+
+async def _ask(batcher: Batcher[T, R], request: T) -> R:
+    if batcher.waiting >= MAX_WAITING:
+        raise StoreDown(f"The database is too busy: {MAX_WAITING} requests are waiting for it.")
+    return await batcher.ask(request)

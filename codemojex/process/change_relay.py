@@ -1,0 +1,106 @@
+"""Pass the topics of `store.changes` between processes, over the queue server's pub/sub.
+
+Every process publishes, because a worker cannot know whether some bot serves the Mini App. While no other process is
+subscribed, that costs one message a second at most. A message holds the ids of players, games and rooms, and nothing
+else. Messages can be lost, so subscribers must also poll the database.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections.abc import Callable, Collection
+from contextlib import aclosing
+from itertools import islice
+
+import structlog
+
+import emq
+from codemojex.background.retry import Retry, rest, should_log
+from codemojex.store.changes import Listener, Topic
+from emq.connection.urls import parse_url
+
+log = structlog.get_logger(__name__)
+
+UNHEARD_PAUSE_S = 1.0
+"""The time between messages while no other process is subscribed, or the server is unavailable."""
+
+_MAX_TOPICS = 5_000  # in one message; the subscribers' poll finds the rest
+_FIRST_WAIT_S, _LONGEST_WAIT_S = 0.1, 5.0
+
+
+class ChangeRelay:
+    """Publishes this process's changes, and receives those of other processes.
+
+    Args:
+        guess_queue: GUESS_QUEUE, which identifies the deployment on a shared server.
+
+    Attributes:
+        subscribed: this process is receiving changes.
+    """
+
+    def __init__(self, conn: emq.Connector, guess_queue: str) -> None:
+        self.subscribed = False
+        self._conn = conn
+        # An ACL that allows the queue's channels allows this one. Unlike keys, channels span all database numbers.
+        self._channel = f"emq:{{{guess_queue}}}:codemojex.changes.{parse_url(conn.url).options.get('db', 0)}"
+        self._sender = secrets.token_hex(4)
+        self._pending: set[Topic] = set()
+        self._changed = asyncio.Event()
+        self._stop = asyncio.Event()
+
+    def add(self, topics: Collection[Topic]) -> None:
+        """Publish ``topics`` with the next message. This is a `Listener`."""
+        self._pending.update(islice(topics, _MAX_TOPICS - len(self._pending)))
+        self._changed.set()
+
+    async def publish(self) -> None:
+        """Publish until `stop`. Topics that are added while a message is in flight go in the next."""
+        while not self._stop.is_set():
+            await self._changed.wait()
+            self._changed.clear()
+            if self._pending and not await self._send():
+                await rest(self._stop, UNHEARD_PAUSE_S)
+
+    def stop(self) -> None:
+        """Make `publish` return."""
+        self._stop.set()
+        self._changed.set()
+
+    async def receive(self, changed: Listener, missed: Callable[[], None]) -> None:
+        """Pass the topics of other processes to ``changed`` until cancelled, reconnecting as needed.
+
+        Args:
+            missed: called whenever a subscription begins, because earlier messages were not received.
+        """
+        retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
+        while True:
+            try:
+                async with aclosing(await self._conn.listen(self._channel)) as subscription:
+                    self.subscribed = True
+                    retry.succeeded()
+                    missed()
+                    while (message := await subscription.next()) is not None:
+                        sender, *topics = message.decode("ascii", "replace").split(" ")
+                        if sender != self._sender:
+                            changed([Topic(topic) for topic in topics])
+            except emq.EmqError as error:
+                if should_log(retry.failures + 1):
+                    log.warning(
+                        "cannot subscribe to changes; Mini App results may arrive a few seconds late",
+                        event_key="miniapp.subscription_failed",
+                        error=str(error),
+                    )
+            finally:
+                self.subscribed = False
+            await retry.pause()
+
+    async def _send(self) -> bool:
+        """Publish the pending topics, and return whether another process received them."""
+        message = " ".join([self._sender, *self._pending])
+        self._pending.clear()
+        try:
+            receivers: int = await self._conn.command("PUBLISH", self._channel, message)
+        except emq.EmqError:
+            return False  # the subscribers log the cause, which affects them too
+        return receivers > self.subscribed
