@@ -7,19 +7,13 @@ from collections.abc import Awaitable, Sequence
 from datetime import datetime
 
 import structlog
-from telegram import (
-    Bot,
-    BotCommand,
-    BotCommandScope,
-    BotCommandScopeAllGroupChats,
-    MenuButtonCommands,
-    MenuButtonDefault,
-)
+from telegram import Bot, BotCommand, BotCommandScope, BotCommandScopeAllGroupChats
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.background.retry import rest
 from codemojex.bot.descriptions import publish_description, publish_short_description
 from codemojex.bot.handlers import command_table
+from codemojex.bot.menu_button import publish_menu_button
 from codemojex.bot.webhook import Webhook
 from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.store.engine import Store, StoreDown
@@ -29,12 +23,13 @@ from codemojex.texts import texts_in
 log = structlog.get_logger(__name__)
 
 
-async def introduce(bot: Bot, store: Store, *, polls: bool) -> None:
+async def introduce(bot: Bot, store: Store, *, polls: bool, app_url: str | None = None) -> None:
     """Publish the bot's descriptions and command menus in each language, and log if privacy mode is on.
 
     Args:
         polls: this process polls. A leftover webhook would make every poll fail, so it is deleted.
             Pending updates are kept.
+        app_url: the Mini App that the menu button should open, if any.
 
     Raises:
         InvalidToken: Telegram rejects the token.
@@ -50,7 +45,7 @@ async def introduce(bot: Bot, store: Store, *, polls: bool) -> None:
         *(_show(bot, code) for code in LANGUAGES),
         _best_effort(publish_description(bot, store)),
         _best_effort(publish_short_description(bot, store)),
-        _best_effort(_show_menu(bot)),
+        _best_effort(publish_menu_button(bot, store, app_url)),
     )
     if not bot.bot.can_read_all_group_messages:
         log.info(
@@ -86,12 +81,6 @@ async def _show_commands(
     wanted = tuple(BotCommand(name, what) for name, what in listed)
     if await bot.get_my_commands(scope, spoken) != wanted:
         await bot.set_my_commands(wanted, scope, spoken)
-
-
-async def _show_menu(bot: Bot) -> None:
-    """Make the chat's menu button list the commands, unless the operator has chosen another."""
-    if isinstance(await bot.get_chat_menu_button(), MenuButtonDefault):
-        await bot.set_chat_menu_button(menu_button=MenuButtonCommands())
 
 
 _EVERY_S = 20.0

@@ -15,6 +15,7 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.outbound import render_cards
+from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.group_boards import GroupBoard
 from codemojex.outbound.messages import Outgoing, compose
 from codemojex.outbound.rate_limits import Budgets
@@ -143,6 +144,7 @@ class ChatSelection:
     now: datetime
     patience: Timeouts
     chat: Addressee = field(default_factory=Addressee)
+    app_links: AppLinks | None = None
     wanted: CardRequest | None = None
     message: Outgoing | None = None
     unmarked: list[Notice] = field(default_factory=list)
@@ -268,6 +270,8 @@ class ChatSelection:
     def _render(self, card: Card, waiting: Sequence[Notice], view: CardView) -> Outgoing | None:
         if not render_cards.is_needed(self.tx, card, waiting, view):
             return None
+        if self.app_links is not None:
+            view = view._replace(app_link=self.app_links.for_card(card))
         ending = view.game.id in self._ending
         if card.kind is CardKind.BOARD:
             budgets = self.patience.budgets

@@ -6,6 +6,7 @@ import random
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.rate_limits import Budgets
 
 
@@ -25,6 +26,7 @@ class NotifierOptions:
         grace_s: how long messages in flight may take after `stop`. It also covers a held message.
         dice: 0 to 1, for pauses after failures.
         tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
+        app_links: set if cards should link to the Mini App.
     """
 
     budgets: Budgets = field(default_factory=Budgets)
@@ -36,3 +38,4 @@ class NotifierOptions:
     grace_s: float = 8.5
     dice: Callable[[], float] = random.random
     tz: str = "UTC"
+    app_links: AppLinks | None = None

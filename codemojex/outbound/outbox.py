@@ -78,6 +78,7 @@ class Outbox:
         self._texts_for = texts_for
         self._clock = clock
         self._tz = options.tz
+        self._app_links = options.app_links
         self._patience = Timeouts(timedelta(seconds=options.abandoned_s), options.budgets)
         self._send_within_s = options.abandoned_s - options.send_limit_s
         self._claiming: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
@@ -160,7 +161,9 @@ class Outbox:
             for chat_id, found in message_groups(tx, there).items():
                 chat = about[chat_id]
                 texts = self._texts_for(chat.language)
-                selections[chat_id] = selection = ChatSelection(tx, texts, now, self._patience, chat)
+                selections[chat_id] = selection = ChatSelection(
+                    tx, texts, now, self._patience, chat, self._app_links
+                )
                 due = [group for group in found if group.priority <= lowest[chat_id]]
                 deferred[chat_id] = found[len(due)].priority if len(due) < len(found) else None
                 selection.choose(due)

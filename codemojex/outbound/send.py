@@ -19,6 +19,7 @@ from datetime import datetime
 from typing import Any, cast
 
 import orjson
+import structlog
 from telegram import Bot, InputFile, ReplyParameters
 from telegram.constants import ParseMode
 from telegram.error import (
@@ -58,6 +59,8 @@ from codemojex.store.engine import StoreDown
 from codemojex.telegram_http import NO_CONNECTION, GatewayError, NotTelegram, trouble, wait_s
 from codemojex.texts.markup import Html, plain
 from emq import parse
+
+log = structlog.get_logger(__name__)
 
 _NO_PREVIEW = '{"is_disabled":true}'
 _CONFETTI = "5046509860389126442"  # the 🎉 effect; Telegram does not document these ids and may retire them
@@ -220,6 +223,7 @@ async def deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads 
     """Send ``message`` once; markup that Telegram cannot parse goes again as plain text, once.
 
     A message for a closed or deleted topic goes to the chat itself. Where media is forbidden, a picture's text is sent.
+    If Telegram rejects the Mini App's URL, the message is sent without that button.
 
     Args:
         limit_s: seconds for all of it, from connecting to the answer; past it the answer counts as lost.
@@ -243,6 +247,13 @@ async def _deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads
             said = error.message.lower()
             if markup and "can't parse entities" in said:
                 markup = False
+            elif "button" in said and (rest := _without_app_buttons(message.markup)) is not None:
+                log.warning(
+                    "Telegram rejected the Mini App's button",
+                    event_key="miniapp.button_rejected",
+                    error=error.message,
+                )
+                message = message._replace(markup=rest)
             elif message.celebrates:  # the error for a rejected effect is undocumented, so retry after any
                 message = message._replace(celebrates=False)
             elif message.picture is not None and any(words in said for words in _NO_MEDIA):
@@ -256,6 +267,13 @@ async def _deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads
             if isinstance(outcome, Unknown) and outcome.server_error and message.edits is not None:
                 return Unsent(None, unreachable=False, reason=outcome.reason)  # repeating an edit is harmless
             return outcome
+
+
+def _without_app_buttons(markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
+    """Return ``markup`` without its `web_app` buttons, or None if it has none."""
+    rows = (markup or {}).get("inline_keyboard", [])
+    kept = [[button for button in row if "web_app" not in button] for row in rows]
+    return None if kept == rows else {"inline_keyboard": [row for row in kept if row]}
 
 
 def _goes_elsewhere(message: Outgoing) -> bool:

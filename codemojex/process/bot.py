@@ -21,6 +21,7 @@ from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.ops.parts import BotParts, OutboundParts
+from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
@@ -73,7 +74,7 @@ async def open_telegram_parts(
     outbound = _outbound_parts(app, telegram) if notifier else []
     if not bot:
         return [], outbound
-    await introduce(telegram, app.store, polls=settings.webhook_url is None)
+    await introduce(telegram, app.store, polls=settings.webhook_url is None, app_url=_button_url(app))
     runner, parts = _bot_parts(app, telegram, await _source(stack, settings))
     if settings.miniapp_url is not None:
         from codemojex.process.miniapp import open_miniapp
@@ -113,7 +114,9 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     settings, budgets = app.settings, app.overrides.budgets
     if settings.telegram_max_rate is not None:
         budgets = replace(budgets, overall=Rate.smooth(settings.telegram_max_rate))
-    options = NotifierOptions(budgets, parallel=budgets.at_once, tz=settings.daily_tz)
+    app_url = _button_url(app)
+    links = None if app_url is None else AppLinks(bot, app_url)
+    options = NotifierOptions(budgets, parallel=budgets.at_once, tz=settings.daily_tz, app_links=links)
     shared = SharedBudgets(app.queue, bot.id, budgets) if budgets.shared else None
     notifier = app.notifier = Notifier(app.store, bot, texts_in, options, Clock(app.clock), shared)
     wakeups = NoticeIntake(app.queue, settings.notify_queue, notifier.wake)
@@ -184,7 +187,14 @@ def _rules(app: App) -> Rules:
         tz=settings.daily_tz,
         acts_per_second=settings.acts_per_second,
         key=settings.token().encode(),
+        app_url=_button_url(app),
     )
+
+
+def _button_url(app: App) -> str | None:
+    """Return MINIAPP_URL if buttons can open it. Only the local web client accepts plain HTTP."""
+    url, local = app.settings.miniapp_url, app.overrides.miniapp_host is not None
+    return url if url is not None and (url.startswith("https://") or local) else None
 
 
 @contextlib.asynccontextmanager

@@ -24,6 +24,11 @@ def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
     return {"inline_keyboard": buttons}
 
 
+def app_button(label: str, url: str) -> dict[str, Any]:
+    """Return a button that opens the Mini App. In a group, Telegram would reject the whole message."""
+    return {"text": plain(label), "web_app": {"url": url}}
+
+
 def share_url(text: str, link: str) -> str:
     """Return a URL that lets the user pick a chat and send it ``link`` and ``text``. It needs no inline mode."""
     return f"https://t.me/share/url?{urlencode({'url': link, 'text': plain(text)}, quote_via=quote)}"

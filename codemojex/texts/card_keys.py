@@ -9,7 +9,7 @@ from codemojex.play.admission.drafts import GAP
 from codemojex.play.outbox.buttons import Action, Tap, button, key_rows, page_row
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.cards import CardView
-from codemojex.texts.buttons import menu
+from codemojex.texts.buttons import app_button, menu
 from codemojex.texts.language import Language
 from codemojex.texts.markup import plain
 
@@ -30,12 +30,15 @@ def keys(language: Language, view: CardView) -> dict[str, Any] | None:
 
 
 def _shared(language: Language, view: CardView) -> Rows:
-    """Return the emoji keys of a group, and the buttons that page through its guesses."""
+    """Return the emoji keys of a group, the buttons that page through its guesses, and the link to the Mini App."""
     game = view.game
     rows: Rows = key_rows(game.id, game.keyboard, None)["inline_keyboard"] if view.playing else []
     pages = [(plain(language.say("card-earlier")), view.page + 1)] if view.page < view.pages else []
     pages += [(plain(language.say("card-later")), view.page - 1)] if view.page > 1 else []
-    return [*rows, page_row(game.id, *pages)] if pages else rows
+    last = page_row(game.id, *pages)
+    if view.playing and view.app_link is not None:
+        last.append({"text": plain(language.say("open-app")), "url": view.app_link})
+    return [*rows, last] if last else rows
 
 
 def _own(language: Language, view: CardView) -> Rows:
@@ -68,4 +71,6 @@ def _more(language: Language, view: CardView) -> Rows:
     elif solo or (view.used and view.kind is RoomKind.LINK and not view.voted):
         choices.append((say("card-give-up"), f"/giveup {view.game.id}"))
     markup = menu([(say("card-help"), "/help"), (say("card-names"), "/rules")], choices)
-    return [*markup["inline_keyboard"], page_row(view.game.id, (plain(say("card-back")), _KEYS_PAGE))]
+    app = [] if view.app_link is None else [app_button(say("open-app"), view.app_link)]
+    back = page_row(view.game.id, (plain(say("card-back")), _KEYS_PAGE))
+    return [*markup["inline_keyboard"], [*back, *app]]

@@ -11,7 +11,7 @@ from codemojex.game.rating import PROVISIONAL, START
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, GameView
 from codemojex.texts import marks, options, symbols
-from codemojex.texts.buttons import menu
+from codemojex.texts.buttons import app_button, menu
 from codemojex.texts.commands import commands_in
 from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html, folded, looks_blank, plain, typed
@@ -40,6 +40,10 @@ class GreetingTexts(Topic):
         """The same on its profile, and where somebody shares it."""
         return plain(self._say("about-short"))
 
+    def menu_button(self) -> str:
+        """Return the label of the menu button that opens the Mini App, in plain text."""
+        return plain(self._say("menu-button"))
+
     def start(self, name: str | None) -> Html:
         """The greeting."""
         hello = (
@@ -49,10 +53,13 @@ class GreetingTexts(Topic):
         )
         return rows(hello, self._say("start"))
 
-    def start_buttons(self, add_to_group: str) -> dict[str, Any]:
-        """What to do first; ``add_to_group`` is the link that does."""
+    def start_buttons(self, add_to_group: str, app_url: str | None = None) -> dict[str, Any]:
+        """Return the greeting's buttons, given the links that add the bot to a group and open the Mini App."""
         add = self._say("start-add"), add_to_group
-        return menu([self._step("new"), self._step("daily")], [self._step("help"), add])
+        markup = menu([self._step("new"), self._step("daily")], [self._step("help"), add])
+        if app_url is not None:
+            markup["inline_keyboard"].insert(1, [app_button(self._say("open-app"), app_url)])
+        return markup
 
     def steps(self, *names: str) -> dict[str, Any]:
         """Buttons with these commands in a row, as the next thing to do."""

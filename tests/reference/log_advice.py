@@ -17,6 +17,7 @@ ADVICE = {
     "delay_notice.failed": _DATABASE,
     "delay_notice.sent": f"Enqueueing has failed for three seconds. {_QUEUE}",
     "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",
+    "miniapp.button_rejected": "Set `MINIAPP_URL` to a public HTTPS address. The message was sent without the button.",
     "miniapp.database_unavailable": _DATABASE,
     "miniapp.request_failed": _BUG,
     "miniapp.subscription_failed": "Restore the queue server, or let its user subscribe to the guess queue's channels.",

@@ -59,7 +59,7 @@ class Buttons:
         return any(self._letters.is_symbol(str(button["text"])) for row in message.keyboard for button in row)
 
     def rows(self, message: Message) -> list[list[str]]:
-        """The labels with their numbers, as they are drawn; what only opens an address has none."""
+        """The labels with their numbers, as they are drawn; links have none, and Mini App buttons are omitted."""
         if self.composes(message):
             return []
         number, rows = 0, []
@@ -69,7 +69,7 @@ class Buttons:
                 if "callback_data" in button:
                     number += 1
                     said.append(f"[{number} {button['text']}]")
-                elif not str(button.get("url")).startswith(_TO_FRIENDS):
+                elif "web_app" not in button and not str(button.get("url")).startswith(_TO_FRIENDS):
                     said.append(f"[{button['text']}] {button.get('url', '')}".rstrip())
             rows += [said] if said else []
         return rows

@@ -16,6 +16,7 @@ from codemojex.local.telegram import CannotDo, Event, Group, LocalTelegram, Mess
 from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.model import Raw
 from codemojex.local.web.rendering import SHOWN_MESSAGES, clipped
+from codemojex.outbound.app_links import group_app_link
 
 log = structlog.get_logger(__name__)
 
@@ -162,19 +163,26 @@ class Storage:
 
     def _fill(self, chat: Chat, kept: Raw) -> None:
         """Put back what was said; what the bot of that run said is this bot's, which may go on editing it."""
-        world = self._crowd.telegram.world
-        bot = world.bot
+        bot = self._crowd.telegram.world.bot
         for raw in kept["messages"]:
             message = Message(_said_by(bot.raw(), raw))
             for button in chain.from_iterable(message.keyboard):
-                if "web_app" in button and world.options.main_web_app is not None:
-                    button["web_app"]["url"] = world.options.main_web_app  # its port changes in each run
+                self._renew_app_button(button, chat)
             chat.keep(message, SHOWN_MESSAGES)
         for number, given in kept["reactions"].items():
             users = {int(user): emojis for user, emojis in given.items()}
             chat.reactions[int(number)] = {
                 user if user in self._crowd.people else bot.id: emojis for user, emojis in users.items()
             }
+
+    def _renew_app_button(self, button: Raw, chat: Chat) -> None:
+        """Point a saved button at this run's Mini App. Its port and the bot's token change in each run."""
+        telegram = self._crowd.telegram
+        options = telegram.world.options
+        if "web_app" in button and options.main_web_app is not None:
+            button["web_app"]["url"] = options.main_web_app
+        elif "?startapp=g_" in button.get("url", ""):
+            button["url"] = group_app_link(options.username, telegram.token, chat.id)
 
     def _of_person(self, person: Person) -> Raw:
         chat = self._crowd.telegram.world.chats.get(person.id)

@@ -30,6 +30,7 @@ class Rules:
         acts_per_second: the rate limit on commands, from which the others follow; 0 disables them.
         boards: boards of very large games, cached for a few seconds.
         key: the HMAC key for `mark`; must be the same in all processes and across restarts.
+        app_url: the Mini App's address, if buttons in chat should open it.
     """
 
     limits: Limits
@@ -42,6 +43,7 @@ class Rules:
     acts_per_second: float = 0.0
     boards: dict[tuple[int, bool], SharedBoard] = field(default_factory=dict, repr=False)
     key: bytes = field(default_factory=lambda: secrets.token_bytes(32), repr=False)
+    app_url: str | None = None
 
     def mark(self, player_id: int) -> str:
         """Return the keyed hash that identifies a player after they are forgotten; see `pseudonyms`."""

@@ -61,6 +61,7 @@ class CardView(NamedTuple):
         hints: how many its player has received.
         voted: its player has voted to give up this game in a room of friends.
         challenge: a friend's challenge led to this game.
+        app_link: opens the game in the Mini App, if that is available.
     """
 
     game: GameView
@@ -84,6 +85,7 @@ class CardView(NamedTuple):
     hints: int = 0
     voted: bool = False
     challenge: bool = False
+    app_link: str | None = None
 
     @property
     def shared(self) -> bool:

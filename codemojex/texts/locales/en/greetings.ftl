@@ -13,6 +13,8 @@ start-named = 👋 Hi, <b>{ $name }</b>!
 start-nameless = 👋 Hi!
 start = I pick a secret code of emojis, and you crack it in as few guesses as you can. Tap Play and learn as you go!
 start-add = 👥 Add to a group
+open-app = 📱 Open app
+menu-button = Open app
 
 ## Buttons that suggest a next step
 

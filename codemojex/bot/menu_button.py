@@ -1,0 +1,50 @@
+"""Publish the menu button of private chats, unless the operator has set their own with BotFather.
+
+Telegram does not say who set the button, so the database keeps a digest of each one that the bot has published.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from datetime import UTC, datetime
+
+from telegram import Bot, MenuButton, MenuButtonCommands, MenuButtonWebApp, WebAppInfo
+
+from codemojex.play.outbox import once
+from codemojex.play.people.languages import DEFAULT
+from codemojex.store.engine import Store
+from codemojex.texts import texts_in
+
+
+async def publish_menu_button(bot: Bot, store: Store, app_url: str | None) -> None:
+    """Make the menu button open the Mini App at ``app_url``, or list the commands if that is None."""
+    shown = await bot.get_chat_menu_button()
+    if isinstance(shown, MenuButtonWebApp) and not await _is_ours(bot, store, shown):
+        return
+    wanted: MenuButton = MenuButtonCommands()
+    if app_url is not None:
+        # Telegram has one default button for all languages.
+        wanted = MenuButtonWebApp(texts_in(DEFAULT).menu_button(), WebAppInfo(app_url))
+    if _subject(shown) == _subject(wanted):
+        return
+    await _record(bot, store, wanted)  # first, so that a crash cannot leave an unrecorded button
+    await bot.set_chat_menu_button(menu_button=wanted)
+    if app_url is not None:
+        await _record(bot, store, await bot.get_chat_menu_button())  # Telegram normalizes the URL
+
+
+async def _is_ours(bot: Bot, store: Store, button: MenuButtonWebApp) -> bool:
+    return await store.read(lambda tx: once.is_recorded(tx, bot.id, _subject(button)))
+
+
+async def _record(bot: Bot, store: Store, button: MenuButton) -> None:
+    if isinstance(button, MenuButtonWebApp):
+        await store.transact(lambda tx: once.first_time(tx, bot.id, _subject(button), datetime.now(UTC)))
+
+
+def _subject(button: MenuButton) -> str:
+    """Return a short name that identifies a button's label and URL."""
+    if not isinstance(button, MenuButtonWebApp):
+        return button.type
+    content = f"{button.text}\n{button.web_app.url.rstrip('/')}"
+    return f"menu-{hashlib.sha256(content.encode()).hexdigest()[:16]}"

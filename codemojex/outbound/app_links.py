@@ -1,0 +1,35 @@
+"""The links from game cards to the Mini App."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from telegram import Bot
+
+from codemojex.play.outbox.cards import Card
+from codemojex.play.rooms import group_links
+
+
+@dataclass(frozen=True, slots=True)
+class AppLinks:
+    """Builds each card's link. ``url`` is the Mini App's address."""
+
+    bot: Bot
+    url: str
+
+    def for_card(self, card: Card) -> str | None:
+        """Return the link for a card, or None if the Mini App cannot be opened from its chat.
+
+        Telegram allows `web_app` buttons only in private chats. A group needs a link to the main Mini App,
+        which works only after the operator has set that up with BotFather.
+        """
+        if card.chat_id > 0:
+            return self.url
+        if not self.bot.bot.has_main_web_app:
+            return None
+        return group_app_link(self.bot.username, self.bot.token, card.chat_id, card.thread_id)
+
+
+def group_app_link(username: str, bot_token: str, chat_id: int, thread_id: int = 0) -> str:
+    """Return the link that opens the game of a group or topic in the bot's main Mini App."""
+    return f"https://t.me/{username}?startapp=g_{group_links.token(bot_token.encode(), chat_id, thread_id)}"
