@@ -7,13 +7,13 @@ from collections.abc import Sequence
 from telegram import Chat, Update
 from telegram.ext import CommandHandler
 
-from codemojex.bot.deep_links import has_code, pasted_code, pasted_payload
 from codemojex.bot.filters import Handler, is_reply_to_bot, without_bot_mention
 from codemojex.bot.handlers import command_table
 from codemojex.game.overheard import may_hold_guess
 from codemojex.game.parsing import looks_like_guess
 from codemojex.play.actions import friend_rooms, guesses
 from codemojex.play.context.rate_limits import Act
+from codemojex.texts.deep_links import has_code, pasted_code, pasted_payload
 from codemojex.texts.symbols import vocabulary
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 
 from codemojex.bot.commands import Menu, command, only_in_private
-from codemojex.bot.deep_links import challenge_payload
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import challenges, records
 from codemojex.play.actions.challenges import Accepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.texts.deep_links import challenge_payload
 
 _GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
 

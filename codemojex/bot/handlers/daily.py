@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from codemojex.bot.commands import Menu, command
-from codemojex.bot.deep_links import daily_link
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import daily
 from codemojex.play.actions.daily import Finished
 from codemojex.texts import times, zones
+from codemojex.texts.deep_links import daily_link
 
 
 def _lead_to_private(turn: Turn) -> None:

@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 
 from codemojex.bot.commands import command, only_in_private
-from codemojex.bot.deep_links import pasted_code, room_link
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import NoSuchRoom, UnknownArgument
 from codemojex.play.actions import friend_rooms
 from codemojex.play.actions.friend_rooms import Lobby
 from codemojex.play.actions.games import Resumed, Started
+from codemojex.texts.deep_links import pasted_code, room_link
 from codemojex.texts.language import blocks
 
 _SIZE = re.compile(r"0|[1-9][0-9]?")

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from datetime import timedelta
 
 from codemojex.bot.commands import Menu, command
-from codemojex.bot.deep_links import DAILY, challenge_in, code_in, group_link, has_code
 from codemojex.bot.filters import ANYONE
 from codemojex.bot.handlers import challenges, daily, friend_rooms
 from codemojex.bot.turn import Turn
@@ -15,6 +14,7 @@ from codemojex.game.spelling import closest
 from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
 from codemojex.play.actions.types import Act
+from codemojex.texts.deep_links import DAILY, challenge_in, code_in, group_link, has_code
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.options import closest_name, option
 

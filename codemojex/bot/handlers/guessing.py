@@ -7,7 +7,6 @@ from dataclasses import replace
 from telegram.ext import filters
 
 from codemojex.bot.commands import command
-from codemojex.bot.deep_links import pasted_code, pasted_payload
 from codemojex.bot.filters import (
     GROUP,
     PRIVATE,
@@ -23,6 +22,7 @@ from codemojex.game.parsing import looks_like_guess
 from codemojex.game.refusals import NoSuchRoom
 from codemojex.play.actions import guesses
 from codemojex.play.actions.guesses import NotAGuess, Typed
+from codemojex.texts.deep_links import pasted_code, pasted_payload
 from codemojex.texts.symbols import vocabulary
 
 

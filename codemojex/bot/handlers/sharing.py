@@ -6,13 +6,13 @@ import re
 from functools import partial
 
 from codemojex.bot.commands import command
-from codemojex.bot.deep_links import bot_link, challenge_link, daily_link
 from codemojex.bot.filters import Handler, InlineQueryHandler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import sharing
 from codemojex.play.actions.sharing import Shared
 from codemojex.play.actions.types import Offers
+from codemojex.texts.deep_links import bot_link, challenge_link, daily_link
 from codemojex.texts.language import rows
 from codemojex.texts.sharing import ShareFormat
 

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import re
-
-from telegram import Bot
+from typing import Protocol
 
 from codemojex.play.rooms.members import ALPHABET, CODE_LENGTH
 
@@ -14,6 +13,14 @@ _ROOM = "r_"
 _CHALLENGE = "c_"
 _SENT = re.compile(r"c_[A-Za-z0-9]{1,12}")
 _CODE = re.compile(r"r_([A-Za-z0-9]{1,12})")
+
+
+class Bot(Protocol):
+    """The part of ``telegram.Bot`` that links need."""
+
+    @property
+    def username(self) -> str:
+        """The bot's username, without the @."""
 
 
 def daily_link(bot: Bot) -> str:
