@@ -36,11 +36,13 @@ class Launch:
 
     Attributes:
         start_param: from the link that opened the app; empty if there was none. Anyone can write such a link.
+        reachable: the user allows the bot to message them.
         expires_at: when requests with this launch data stop being accepted.
     """
 
     person: Person
     start_param: str = field(repr=False)
+    reachable: bool
     expires_at: datetime
 
 
@@ -74,7 +76,11 @@ class Authenticator:
             raise ApiError("auth_invalid", "auth_date is in the future; check the server's clock")
         if data.issued_at + LIFETIME < now:
             raise ApiError("auth_expired")
-        return Launch(_person(data.user), data.start_param or "", data.issued_at + LIFETIME)
+        user = data.user
+        if user is None or user.is_bot or not 0 < user.id <= _MAX_ID:
+            raise ApiError("auth_invalid", "initData must name a user who is not a bot")
+        reachable = user.allows_write_to_pm is True
+        return Launch(_person(user), data.start_param or "", reachable, data.issued_at + LIFETIME)
 
     def _verified(self, raw: str) -> init_data_py.InitData | None:
         try:
@@ -86,9 +92,7 @@ class Authenticator:
         return None if any("\n" in key or "\n" in value for key, value in data.pairs) else data
 
 
-def _person(user: init_data_py.User | None) -> Person:
-    if user is None or user.is_bot or not 0 < user.id <= _MAX_ID:
-        raise ApiError("auth_invalid", "initData must name a user who is not a bot")
+def _person(user: init_data_py.User) -> Person:
     first_name = _text(user.first_name) or ""
     return Person(user.id, first_name, _text(user.last_name), _text(user.username), _text(user.language_code))
 

@@ -34,7 +34,7 @@ Rejection = ApiError | GuessRefused | GameRefused
 _REASONS = {
     400: ("bad_request",),
     401: ("auth_missing", "auth_invalid", "auth_expired"),
-    403: ("banned", "not_a_member", "not_your_game", "opened_by_admins", "room_not_yours", "private_only"),
+    403: ("banned", "not_a_member", "muted", "not_your_game", "opened_by_admins", "room_not_yours"),
     404: ("not_found", "no_such_game", "no_such_room", "no_such_challenge", "no_such_group"),
     405: ("method_not_allowed",),
     408: ("request_timeout",),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import gzip
 import hashlib
 import html
@@ -20,6 +21,9 @@ STATIC = Path(__file__).with_name("static")
 
 TELEGRAM_SCRIPT = "https://telegram.org/js/telegram-web-app.js"
 TELEGRAM_WEB = "https://web.telegram.org"
+
+# In a frame, Telegram's script adds an empty <style>. Telegram Web's own scrollbar styles for it stay blocked.
+_EMPTY_STYLE = f"'sha256-{base64.b64encode(hashlib.sha256(b'').digest()).decode()}'"
 
 # Only these are served. The system's own table varies between machines, and nosniff makes a wrong type fatal.
 _TYPES = {
@@ -86,7 +90,7 @@ def _page(base: str, host: str | None) -> File:
     policy = {
         "default-src": "'none'",
         "script-src": f"'self' {script}",
-        "style-src": "'self'",
+        "style-src": f"'self' {_EMPTY_STYLE}",
         "img-src": "'self' data:",
         "connect-src": "'self'",
         "base-uri": "'self'",

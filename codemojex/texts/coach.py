@@ -63,26 +63,28 @@ def _fact(language: Language, fact: Mapping[str, Any] | None) -> Html:
 def reviews(language: Language, data: Mapping[str, Any]) -> Html:
     """Render a review: the main lesson, skill and luck, and each guess in a collapsed quote."""
     guesses = data["guesses"]
-    skills = [guess["skill"] for guess in guesses if guess["skill"] is not None]
-    luck = _mean([guess["luck"] for guess in guesses])
-    marks = (
-        language.say("coach-marks", skill=_mean(skills), luck=luck)
-        if skills
-        else language.say("coach-marks-luck", luck=luck)
-    )
-    lesson = _lesson(language, guesses)
-    about = [language.say("coach-about-skill")] if skills else []
+    skill, luck = skill_and_luck(guesses)
+    marks = language.say("coach-marks-luck" if skill is None else "coach-marks", skill=skill, luck=luck)
+    about = [] if skill is None else [language.say("coach-about-skill")]
     about.append(language.say("coach-about-luck"))
     judged = [_judged(language, number, guess) for number, guess in enumerate(guesses, 1)]
     while True:
         details = blocks(rows(language.say("coach-after-each"), *judged), rows(*about))
-        said = rows(blocks(lesson, marks), f"<blockquote expandable>{details}</blockquote>")
+        said = rows(
+            blocks(lesson(language, guesses), marks), f"<blockquote expandable>{details}</blockquote>"
+        )
         if fits(said) or len(judged) == 1:
             return said
         judged = judged[1:]  # the last ones teach most
 
 
-def _lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
+def skill_and_luck(guesses: Sequence[Mapping[str, Any]]) -> tuple[int | None, int]:
+    """Return the means over a review's guesses. Skill is None if only the opening guess was made."""
+    skills = [guess["skill"] for guess in guesses if guess["skill"] is not None]
+    return _mean(skills) if skills else None, _mean([guess["luck"] for guess in guesses])
+
+
+def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
     """Return the most useful true statement about a game: a missed win, the weakest guess, or praise."""
     numbered, last = list(enumerate(guesses, 1)), guesses[-1]
     for number, guess in numbered:
@@ -115,10 +117,15 @@ def _judged(language: Language, number: int, guess: Mapping[str, Any]) -> Html:
     if guess["skill"] is not None:
         head.append(language.say("coach-skill", skill=guess["skill"]))
     head.append(language.say("coach-luck", luck=guess["luck"]))
+    return rows(_DOT.join(head), comment(language, guess))
+
+
+def comment(language: Language, guess: Mapping[str, Any]) -> Html:
+    """Explain the rating of one guess, and name a stronger guess if it was weak."""
     why = [_reason(language, guess)]
     if _is_weak(guess):
         why.append(language.say("coach-best", symbols=guess["best"]))
-    return rows(_DOT.join(head), " ".join(why))
+    return Html(" ".join(why))
 
 
 def _reason(language: Language, guess: Mapping[str, Any]) -> Html:

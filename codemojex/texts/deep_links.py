@@ -48,6 +48,13 @@ def bot_link(bot: Bot) -> str:
     return f"https://t.me/{bot.username}"
 
 
+def share_link(bot: Bot, challenge_code: str | None, day: str | None) -> str:
+    """Return the link under a shared result: to its challenge, to the daily if it has a ``day``, or to the bot."""
+    if challenge_code is not None:
+        return challenge_link(bot, challenge_code)
+    return daily_link(bot) if day else bot_link(bot)
+
+
 def challenge_in(payload: str) -> str | None:
     """Return the challenge code in a ``/start`` payload, if any."""
     return payload.removeprefix(_CHALLENGE) if _SENT.fullmatch(payload) else None

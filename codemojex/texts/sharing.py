@@ -72,12 +72,13 @@ class SharingTexts(DailyTexts):
             "streak": card.streak,
         }
 
-    def offer_result(self, card: Scorecard, link: str) -> dict[str, Any]:
-        """Return an inline result that shares a daily or challenges a friend; ``link`` starts the game."""
-        text, outcome = self.shared(card, challenge=True), self._outcome(card)
+    def offer_result(self, card: Scorecard, link: str, *, challenge: bool = True) -> dict[str, Any]:
+        """Return an inline result that shares ``card``, with a button for ``link``; see `shared` for ``challenge``."""
+        text, outcome = self.shared(card, challenge=challenge), self._outcome(card)
         if card.day:
             return self._offer("daily", "offer-daily", outcome, text, ("offer-play", link))
-        return self._offer("game", "offer-game", outcome, text, ("offer-accept", link))
+        title, label = ("offer-game", "offer-accept") if challenge else ("share-button", "offer-play")
+        return self._offer("game", title, outcome, text, (label, link))
 
     def offer_puzzle(self, link: str) -> dict[str, Any]:
         """Return an inline result that invites a friend to the daily."""

@@ -12,7 +12,7 @@ from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import sharing
 from codemojex.play.actions.sharing import Shared
 from codemojex.play.actions.types import Offers
-from codemojex.texts.deep_links import bot_link, challenge_link, daily_link
+from codemojex.texts.deep_links import daily_link, share_link
 from codemojex.texts.language import rows
 from codemojex.texts.sharing import ShareFormat
 
@@ -62,9 +62,7 @@ def _show(turn: Turn, shared: Shared, asked: ShareFormat | None) -> None:
 
 
 def _link(turn: Turn, shared: Shared) -> str:
-    if shared.challenge_code is not None:
-        return challenge_link(turn.bot, shared.challenge_code)
-    return daily_link(turn.bot) if shared.card.day else bot_link(turn.bot)
+    return share_link(turn.bot, shared.challenge_code, shared.card.day)
 
 
 def handlers() -> list[Handler]:

@@ -10,6 +10,7 @@ api-banned = You've been banned from this game. You can still export or delete y
 api-too-much = Not so fast! Wait a moment and try again.
 api-too-fast = Not so fast! Wait a moment before your next guess.
 api-not-a-member = This game is only for members of the group.
+api-muted = You can't play in this group while you're muted there.
 api-membership-unknown = I couldn't check that you're in this group. Try again, or play in the group's chat.
 api-no-such-group = That link no longer works. Use the button on the group's latest board.
 api-no-such-game = I can't find that game.
@@ -20,3 +21,9 @@ api-day-over = That daily puzzle has ended. Today's is waiting for you!
 api-game-running = Finish your current game first.
 api-nothing-to-give-up = There's no game to give up.
 api-daily-not-given-up = You can't give up on the daily puzzle, but you can come back to it later today.
+api-nothing-to-review = There's nothing to review in this game yet.
+api-nothing-to-share = You can share a game once you've finished it.
+
+## Shown instead of a name that looks blank.
+
+api-nameless = Player

@@ -1,0 +1,161 @@
+"""The JSON form of games, rooms and reviews.
+
+Every field is listed by name, so that a new attribute of a snapshot is never published by accident.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from codemojex.game.duels import DuelResult
+from codemojex.game.modes import Feedback
+from codemojex.game.secret import fingerprint
+from codemojex.play.views.snapshots import DailyResult, Duel, Ending, GameSnapshot, Rival, RoomSnapshot
+from codemojex.texts import coach
+from codemojex.texts.deep_links import Bot, room_link
+from codemojex.texts.language import Language
+from codemojex.texts.markup import looks_blank, plain
+
+Json = dict[str, Any]
+
+
+def game(snapshot: GameSnapshot, language: Language) -> Json:
+    """Return a game as its player sees it."""
+    view, vote, notes = snapshot.game, snapshot.vote, snapshot.notes
+    return {
+        "id": view.id,
+        "kind": snapshot.kind,
+        "level": view.level,
+        "mode": view.mode,
+        "reveals": sorted(view.mode.spec.reveals),
+        "places": view.places,
+        "keys": view.keyboard.chars,
+        "limit": view.guess_limit,
+        "fingerprint": fingerprint(view.commitment),
+        "day": snapshot.day,
+        "closes_at": view.closes_at,
+        "playing": snapshot.playing,
+        "guesses": [
+            {
+                "id": guess.id,
+                "number": guess.number,
+                "symbols": guess.symbols,
+                "pending": guess.pending,
+                "late": guess.late,
+                **_score(guess.score),
+            }
+            for guess in snapshot.guesses
+        ],
+        "feed": [
+            {"name": name(row.name, language), "you": row.you, "symbols": row.symbols, **_score(row.score)}
+            for row in snapshot.feed
+        ],
+        "players": [
+            {
+                "name": name(row.name, language),
+                "you": row.you,
+                "guesses": row.guesses,
+                "rank": row.rank,
+                **_score(row.score),
+            }
+            for row in snapshot.players
+        ],
+        "hints": snapshot.hints,
+        "hints_left": snapshot.hints_left,
+        "notes": {"crossed_out": notes.crossed_out, "locked": notes.locked},
+        "vote": vote and {"votes": vote.votes, "needed": vote.needed, "voted": vote.voted},
+        "rival": snapshot.rival and _rival(snapshot.rival, language),
+        "ending": snapshot.ending and _ending(snapshot.ending, language),
+    }
+
+
+def room(snapshot: RoomSnapshot, language: Language, bot: Bot) -> Json:
+    """Return a friends' room as its member sees it."""
+    return {
+        "code": snapshot.code,
+        "link": room_link(bot, snapshot.code),
+        "owner": snapshot.owner,
+        "members": [{"name": name(member.name, language), "you": member.you} for member in snapshot.members],
+        "game_id": snapshot.game_id,
+    }
+
+
+def review(data: Mapping[str, Any], keys: tuple[str, ...], language: Language) -> Json:
+    """Return the coach's review of a game that is played with ``keys``, in the same words as in the chat."""
+    guesses = data["guesses"]
+    skill, luck = coach.skill_and_luck(guesses)
+    return {
+        "lesson": plain(coach.lesson(language, guesses)),
+        "skill": skill,
+        "luck": luck,
+        "guesses": [
+            {
+                "symbols": sorted(
+                    (key for key in keys if key in guess["symbols"]), key=guess["symbols"].index
+                ),
+                "before": guess["before"],
+                "after": guess["after"],
+                "skill": guess["skill"],
+                "luck": guess["luck"],
+                "comment": plain(coach.comment(language, guess)),
+            }
+            for guess in guesses
+        ],
+    }
+
+
+def name(text: str, language: Language) -> str:
+    """Return a player's name unchanged, or a placeholder if it looks blank. Clients must display it as text."""
+    return plain(language.say("api-nameless")) if looks_blank(text) else text
+
+
+def _score(score: Feedback) -> Json:
+    return {"exact": score.exact, "misplaced": score.misplaced, "points": score.points}
+
+
+def _rival(rival: Rival, language: Language) -> Json:
+    result = rival.result
+    return {
+        "name": name(rival.name, language),
+        "cracked": result and result.cracked,
+        "guesses": result and result.guesses,
+    }
+
+
+def _ending(ending: Ending, language: Language) -> Json:
+    return {
+        "reason": ending.reason,
+        "won": ending.won,
+        "winner": None if ending.winner is None else name(ending.winner, language),
+        "secret": ending.secret,
+        "rating": ending.rating and {"value": ending.rating.value, "change": ending.rating.change},
+        "daily": ending.daily and _daily(ending.daily),
+        "duel": ending.duel and _duel(ending.duel),
+        "can_review": ending.can_review,
+        "can_share": ending.can_share,
+        "can_rematch": ending.can_rematch,
+    }
+
+
+def _daily(daily: DailyResult) -> Json:
+    return {
+        "streak": daily.streak,
+        "best_streak": daily.best_streak,
+        "players": daily.players,
+        "rank": daily.rank,
+        "next_at": daily.next_at,
+        "reminder": daily.reminder,
+    }
+
+
+def _duel(duel: Duel) -> Json:
+    return {
+        "mine": _duel_result(duel.mine),
+        "theirs": _duel_result(duel.theirs),
+        "score": {"wins": duel.score.won, "losses": duel.score.lost, "draws": duel.score.drawn},
+    }
+
+
+def _duel_result(result: DuelResult) -> Json:
+    return {"cracked": result.cracked, "guesses": result.guesses, "hints": result.hints}
