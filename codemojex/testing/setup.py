@@ -43,6 +43,7 @@ class Setup:
         privacy: enable Telegram's privacy mode, which hides group messages not addressed to the bot.
         strict: enforce Telegram's rate limits; the local Telegram responds with 429 beyond them.
         settings: variables from ``.env.example``, in lower case.
+        miniapp_host: the origin of a local web client that frames the Mini App, for browser tests.
     """
 
     secret: str | None = SECRET
@@ -52,6 +53,7 @@ class Setup:
     privacy: bool = False
     strict: bool = False
     settings: Mapping[str, Any] = field(default_factory=dict)
+    miniapp_host: str | None = None
 
     @classmethod
     def of(cls, chosen: Mapping[str, Any]) -> Setup:
@@ -103,7 +105,7 @@ def _overrides(setup: Setup, clock: MovableClock) -> Overrides:
     usual = read_wishes(setup.usual.split())
     if secret is not None:
         usual = usual.before(Wishes(level_of(secret, usual.theme or DEFAULT_THEME)))
-    return Overrides(usual, secret, budgets, dice, clock)
+    return Overrides(usual, secret, budgets, dice, clock, miniapp_host=setup.miniapp_host)
 
 
 def _settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settings:

@@ -13,7 +13,7 @@ from playwright.async_api import Browser, async_playwright
 
 from codemojex.game.keyboards import THEMES, keyboard
 from codemojex.local.telegram import LocalTelegram
-from codemojex.local.web import People, Site, Symbols
+from codemojex.local.web import Listener, People, Site, Symbols
 from codemojex.testing.game import Game
 from tests.local.web.chromium import QUIET, chromium
 from tests.local.web.tab import Desk
@@ -24,6 +24,7 @@ _START_S = 90.0
 @pytest.fixture
 def crowd(game: Game) -> People:
     """Ada, Bo and Cy, and their group Code breakers; the whole game is behind them."""
+    game.telegram.set_main_web_app(game.app.settings.miniapp_url)
     crowd = People(game.telegram)
     crowd.settle()
     return crowd
@@ -32,22 +33,28 @@ def crowd(game: Game) -> People:
 @pytest.fixture
 async def silent_site() -> AsyncIterator[Site]:
     """The page's server with the same people, at a Telegram where no bot listens."""
-    async with LocalTelegram() as telegram, _served(People(telegram)) as site:
+    async with LocalTelegram() as telegram, served(People(telegram)) as site:
         site.crowd.settle()
         yield site
 
 
 @pytest.fixture
-async def site(crowd: People) -> AsyncIterator[Site]:
+def listener() -> Listener | None:
+    """None picks any free port. `hosted` replaces this fixture."""
+    return None
+
+
+@pytest.fixture
+async def site(crowd: People, listener: Listener | None) -> AsyncIterator[Site]:
     """The page's server."""
-    async with _served(crowd) as site:
+    async with served(crowd, listener) as site:
         yield site
 
 
 @contextlib.asynccontextmanager
-async def _served(crowd: People) -> AsyncIterator[Site]:
+async def served(crowd: People, listener: Listener | None = None) -> AsyncIterator[Site]:
     names = {symbol.char: symbol.name for theme in THEMES.values() for symbol in theme.symbols}
-    site = Site(crowd, Symbols(names, keyboard().chars))
+    site = Site(crowd, Symbols(names, keyboard().chars), listener)
     await site.start()
     yield site
     await site.stop()
@@ -99,7 +106,7 @@ async def browser(
 @pytest.fixture
 async def desk(browser: Browser, site: Site) -> AsyncIterator[Desk]:
     """Opens windows on the page; at the end none of them may have met an error, or asked anybody else for anything."""
-    desk = Desk(browser, site.url)
+    desk = Desk(browser, site.url, app_url=site.crowd.telegram.world.options.main_web_app)
     yield desk
     await desk.close()
     assert desk.wrong == []

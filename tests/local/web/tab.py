@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 from typing import Literal
+from urllib.parse import urljoin
 
-from playwright.async_api import Browser, BrowserContext, Locator, Page, Request, expect
+from playwright.async_api import Browser, BrowserContext, Frame, Locator, Page, Request, expect
 
 DESKTOP = (1180, 820)
 PHONE = (390, 844)
@@ -22,10 +23,13 @@ class Desk:
 
     Args:
         sharp: pixels of a picture for each of the page's.
+        app_url: the Mini App, which may also be requested.
     """
 
-    def __init__(self, browser: Browser, url: str, sharp: float = 1) -> None:
+    def __init__(self, browser: Browser, url: str, sharp: float = 1, app_url: str | None = None) -> None:
         self._browser, self.url, self._sharp = browser, url, sharp
+        script = urljoin(url, "/js/telegram-web-app.js")
+        self._allowed = (url,) if app_url is None else (url, app_url, script)
         self._contexts: list[BrowserContext] = []
         self.wrong: list[str] = []
         self.asked: list[str] = []
@@ -63,7 +67,7 @@ class Desk:
 
     def _look(self, request: Request) -> None:
         self.asked.append(request.url)
-        if not request.url.startswith(self.url):
+        if not request.url.startswith(self._allowed):
             self.wrong.append(f"a request to {request.url}")
 
 
@@ -74,6 +78,7 @@ class Tab:
         self.page = page
         self.text = page.get_by_role("combobox", name="Message")
         self.log = page.get_by_role("log")
+        self.sheet = page.get_by_role("dialog", name="Mini App of")
 
     # -- where one is ----------------------------------------------------------------------------
 
@@ -84,6 +89,14 @@ class Tab:
     async def opens(self, chat: str) -> None:
         """Open a chat from the list."""
         await self.entry(chat).click()
+
+    async def opens_app(self, button: Locator | None = None) -> Frame:
+        """Open the Mini App, by default with the menu button, and return its frame."""
+        async with self.page.expect_event("frameattached") as attached:
+            await (button or self.page.locator("#open-app")).click()
+        frame = await attached.value
+        await frame.wait_for_url(lambda url: "tgWebAppData" in url)
+        return frame
 
     def entry(self, chat: str) -> Locator:
         """A chat in the list."""
