@@ -84,7 +84,13 @@ def _number(value: int | None) -> str:
     return "-" if value is None else f"{value:,}"
 
 
+def _given(context: typer.Context, option: str) -> bool:
+    source = context.get_parameter_source(option)
+    return source is not None and source.name != "DEFAULT"
+
+
 def swarm(
+    context: typer.Context,
     rate: Annotated[float, typer.Option(help="Total guesses per second.")] = 50.0,
     seconds: Annotated[float, typer.Option(help="Duration of the test, in seconds.")] = 30.0,
     players: Annotated[
@@ -112,6 +118,10 @@ def swarm(
     taps: Annotated[
         bool,
         typer.Option("--taps", help="Players use the buttons, one tap a second each, instead of --rate."),
+    ] = False,
+    miniapp: Annotated[
+        bool,
+        typer.Option("--miniapp", help="Players use the Mini App's API instead of chats. Implies --limits."),
     ] = False,
     broadcast: Annotated[
         int,
@@ -173,10 +183,15 @@ def swarm(
     """
     from rich.console import Console
 
+    from codemojex.settings import BadSettings
     from codemojex.swarm.options import Shares, SwarmOptions
     from codemojex.swarm.running import swarm as play_swarm
     from emq.cli.shell import say_json
 
+    if miniapp:
+        if _given(context, "members"):
+            raise BadSettings("--members cannot be used with --miniapp, whose players use no chat")
+        groups = groups if _given(context, "groups") else 0.0
     options = SwarmOptions(
         rate=rate,
         seconds=seconds,
@@ -205,6 +220,7 @@ def swarm(
         admin=admin,
         supergroups=supergroups,
         python=python,
+        miniapp=miniapp,
     )
     load = "one tap a second each" if taps else f"{rate:g} guesses per second"
     with LiveTable(Console(stderr=True), f"{options.count} players, {load}") as watch:

@@ -17,11 +17,14 @@ from codemojex.background import runtime
 from codemojex.logs import start_logs
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.process import run
-from codemojex.process.wiring import Overrides
+from codemojex.process.wiring import App, Overrides
 from codemojex.settings import read_settings
 
 STARTED = "it runs"
 """The line that a process prints once all its parts have started."""
+
+MINIAPP_PORT = "Mini App port"
+"""Begins the line with the port of the Mini App's listener, which a bot prints before `STARTED`."""
 
 
 def main() -> None:
@@ -40,7 +43,9 @@ def main() -> None:
     overrides = Overrides(budgets=budgets, simulated=True, monitored=True)
     roles = run.Roles(**dict.fromkeys(asked.roles, True))
 
-    def started(*_: object) -> None:
+    def started(app: App, _: object) -> None:
+        if (server := app.watched.miniapp) is not None and server.address is not None:
+            sys.stdout.write(f"{MINIAPP_PORT} {server.address[1]}\n")
         sys.stdout.write(f"{STARTED}\n")
         sys.stdout.flush()
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+import re
+from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -19,7 +20,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import Settings
 from codemojex.store.engine import Store
 from codemojex.store.schema import AnyRow, AnySelect, guesses, updates
-from codemojex.swarm.players import Guess, GuessKey
+from codemojex.swarm.crowd import Guess, GuessKey
 
 _PAGE = 5_000
 _TICKS = os.sysconf("SC_CLK_TCK") if hasattr(os, "sysconf") else 100
@@ -103,10 +104,27 @@ class Monitor:
         return not await self._store.read(unfinished)
 
     async def entries(self, sent: Sent) -> list[GuessTimes]:
-        """Those of ``sent`` that were admitted, in the order of their admission."""
+        """Return those of ``sent`` that were admitted from a chat, in the order of their admission."""
+        return [_entry(row, guess) async for row in self._admitted() if (guess := sent.get(_key(row)))]
+
+    async def app_entries(self, sent: Sent) -> list[GuessTimes]:
+        """Return those of ``sent`` that were admitted from the app. A result is delivered once its player has it."""
+        return [
+            replace(_entry(row, guess), told_at=guess.answered_at)
+            async for row in self._admitted()
+            if (guess := sent.get((row.player_id, row.game_id, row.symbols)))
+        ]
+
+    async def doubled(self) -> int:
+        """Count the rows that repeat a player's earlier guess in the same game."""
+        rows = guesses.c
+        query = select(func.count()).group_by(rows.game_id, rows.player_id, rows.symbols)
+        found = await self._store.read(partial(_rows, query=query.having(func.count() > 1)), long=True)
+        return sum(copies - 1 for [copies] in found)
+
+    async def _admitted(self) -> AsyncIterator[AnyRow]:
         rows, after = guesses.c, self._from
         stages = (rows.admitted_at, rows.enqueued_at, rows.scored_at, rows.told_at)
-        found: list[GuessTimes] = []
         while True:
             query = (
                 select(
@@ -124,8 +142,9 @@ class Monitor:
             )
             page = await self._store.read(partial(_rows, query=query))
             if not page:
-                return found
-            found += [_entry(row, guess) for row in page if (guess := sent.get(_key(row))) is not None]
+                return
+            for row in page:
+                yield row
             after = page[-1].id
 
     async def refused(self, sent: Sent) -> int:
@@ -177,3 +196,12 @@ def resident_mib(pid: int) -> float | None:
     except OSError:
         return None
     return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+
+def peak_mib(pid: int) -> float | None:
+    """Return the most resident memory a process has had, or None if the system does not report it."""
+    try:
+        found = re.search(rb"VmHWM:\s*(\d+) kB", Path(f"/proc/{pid}/status").read_bytes())
+    except OSError:
+        return None
+    return None if found is None else round(int(found[1]) / 1024, 1)

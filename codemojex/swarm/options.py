@@ -18,6 +18,7 @@ MAX_PLAYERS = 1_000_000
 MAX_PROCESSES = 1_000
 
 _ROOM = 1.5  # players per guess per second, because each waits for a reply before guessing again
+_APP_ROOM = 6.0  # in the Mini App, the seconds between a player's guesses
 _OWN_SYSTEM_ONLY = {
     "renew_s": "--renew",
     "latency_ms": "--latency-ms",
@@ -30,6 +31,14 @@ _OWN_SYSTEM_ONLY = {
     "admin": "--admin",
     "supergroups": "--supergroups",
     "python": "--python",
+    "miniapp": "--miniapp",
+}
+_CHAT_ONLY = {
+    "taps": "--taps",
+    "chatter": "--chatter",
+    "privacy": "--privacy",
+    "admin": "--admin",
+    "supergroups": "--supergroups",
 }
 
 
@@ -83,6 +92,7 @@ class SwarmOptions:
         admin: make the bot an admin of each group, so that it can pin and sees every message.
         supergroups: use supergroups instead of basic groups.
         python: the Python of another installation, whose processes run for the whole test.
+        miniapp: players use the Mini App's API instead of chats. Rate limits are then always on.
     """
 
     rate: float = 50.0
@@ -112,6 +122,7 @@ class SwarmOptions:
     admin: bool = False
     supergroups: bool = False
     python: str | None = None
+    miniapp: bool = False
 
     def __post_init__(self) -> None:
         for name, value in (
@@ -134,6 +145,8 @@ class SwarmOptions:
         _check_range("--settle", self.settle_s, 0)
         _check_range("--broadcast", self.broadcast, 0, MAX_PLAYERS)
         _check_range("--chatter", self.chatter, 0)
+        if self.miniapp:
+            self._check_miniapp()
         if self.chatter and not self.shares.group:
             raise BadSettings("--chatter requires --groups above 0")
         if self.python is not None and self.renew_s:
@@ -153,10 +166,31 @@ class SwarmOptions:
         if self.redis is not None:
             _check_hosts("--redis", [host for host, _ in _queue_server(self.redis).hosts])
 
+    def _check_miniapp(self) -> None:
+        for field_name, name in _CHAT_ONLY.items():
+            if getattr(self, field_name):
+                raise BadSettings(f"{name} cannot be used with --miniapp, whose players use no chat")
+        if self.shares.group:
+            raise BadSettings(
+                "--groups must be 0 with --miniapp, which plays solo games and the daily puzzle"
+            )
+        if self.renew_s:
+            raise BadSettings("--renew cannot be used with --miniapp, which runs without a load balancer")
+        if self.count < 2 * self.rate:
+            raise BadSettings(
+                f"--players must be at least twice --rate with --miniapp, got {self.count} for {self.rate:g}. "
+                "A player may guess only once a second, and pauses between games."
+            )
+
+    @property
+    def limited(self) -> bool:
+        """Whether the rate limits are on."""
+        return self.limits or self.miniapp
+
     @property
     def count(self) -> int:
         """The number of players."""
-        return self.players or max(30, round(_ROOM * self.rate))
+        return self.players or max(30, round((_APP_ROOM if self.miniapp else _ROOM) * self.rate))
 
 
 def _check_range(name: str, value: float, lowest: int, highest: int = MAX_NUMBER) -> None:

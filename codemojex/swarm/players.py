@@ -4,58 +4,24 @@ from __future__ import annotations
 
 import random
 import time
-from collections import Counter, deque
+from collections import deque
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from enum import StrEnum
 
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.local.telegram import Message
 from codemojex.play.daily.daily import level_of
+from codemojex.swarm.crowd import Crowd, GameKind, Guess
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.setup import BotMessage, GameButtons, Setup
-
-
-class GameKind(StrEnum):
-    """Where a game is played."""
-
-    PRIVATE = "private"
-    GROUP = "group"
-    DAILY = "daily"
-
 
 LEVEL = Level.HARD
 # Guesses each, unless a deployment says otherwise; past them the chat asks for another game.
 GUESSES = {GameKind.PRIVATE: LEVEL.guesses, GameKind.GROUP: 30, GameKind.DAILY: Level.EASY.guesses}
 _TYPING_S = 4.0  # from choosing the message to reply to until sending the reply
 _RECENT_CARDS = 8
-
-GuessKey = tuple[int, int] | tuple[int, int, str]
-"""The chat and message of a typed guess; the player, game and symbols of one composed with buttons."""
-
-
-@dataclass(slots=True)
-class Guess:
-    """A guess that was sent. Times are Unix seconds.
-
-    Attributes:
-        draft: the buttons it was composed with, if they were the player's own.
-        answered_at: when the bot showed it; None before.
-        given_up: it was not shown in time, and the player went on.
-    """
-
-    symbols: str
-    kind: GameKind
-    sent_at: float
-    draft: GameButtons | None = None
-    answered_at: float | None = None
-    given_up: bool = False
-
-    def is_shown_by(self, said: BotMessage) -> bool:
-        """Return whether this message shows the guess as played, not merely as a draft."""
-        return self.symbols in said.text and (self.draft is None or said.buttons != self.draft)
 
 
 @dataclass(slots=True, eq=False)
@@ -161,19 +127,12 @@ def _answered(player: ChatPlayer, said: BotMessage, now: float) -> Guess | None:
 _ASK_AGAIN_S = 15.0
 
 
-class Players:
-    """All players of a swarm.
-
-    Attributes:
-        guesses: every guess sent.
-        waiting: how many of them have no answer yet.
-        latencies: from sent to shown, in seconds, in the order of the answers.
-    """
+class Players(Crowd):
+    """The players who guess in chats."""
 
     def __init__(self, setup: Setup, options: SwarmOptions) -> None:
-        self.guesses: dict[GuessKey, Guess] = {}
-        self.latencies: list[float] = []
-        self.waiting = self.given_up = 0
+        super().__init__()
+        self.given_up = 0
         self._setup = setup
         self._options = options
         self._dice = random.Random(options.seed)
@@ -181,11 +140,6 @@ class Players:
         self._free: dict[GameKind, list[ChatPlayer]] = {kind: [] for kind in GameKind}
         self._members: dict[int, ChatPlayer] = {}
         self._names = 0
-
-    @property
-    def answered(self) -> int:
-        """How many guesses the bot has shown."""
-        return len(self.latencies)
 
     @property
     def closed(self) -> int:
@@ -281,17 +235,6 @@ class Players:
             self._note_free(chat)
             await self._go_on(chat)
         await self.open(len(self._chats))
-
-    def by_kind(self) -> Counter[GameKind]:
-        """How many guesses were sent where."""
-        return Counter(guess.kind for guess in self.guesses.values())
-
-    def waits(self, kind: GameKind) -> list[float]:
-        """From sent to shown, in seconds, of the guesses of one kind."""
-        answered = [
-            (guess.sent_at, guess.answered_at) for guess in self.guesses.values() if guess.kind is kind
-        ]
-        return [shown_at - sent_at for sent_at, shown_at in answered if shown_at is not None]
 
     def _await(self, player: ChatPlayer, guess: Guess) -> Guess:
         self._take(player)

@@ -148,6 +148,56 @@ class GroupActivity:
 
 
 @dataclass(frozen=True, slots=True)
+class MiniAppActivity:
+    """What a run with --miniapp adds to the report.
+
+    Attributes:
+        connected, fewest_connected: the players with an event stream when the window began, and the fewest during
+            it. A player briefly has none between two games.
+        delayed: guesses that were due while no player was free. The wait counts toward their latency.
+        resends: requests sent again and streams reopened, after the ramp-up.
+        doubled: guesses that the database holds more than once.
+        endings: the games that ended within the window, by reason.
+        failures: requests that were refused or timed out, by cause.
+        chat_messages: the bot's messages, edits and pins, including during the ramp-up.
+        bot_peak_mib: the bot's highest resident memory; None except on Linux.
+        cpu_share: the share of one core that each role used within the window.
+    """
+
+    connected: int
+    fewest_connected: int
+    delayed: int
+    resends: int
+    doubled: int
+    endings: Mapping[str, int]
+    failures: Mapping[str, int]
+    chat_messages: int
+    bot_peak_mib: float | None
+    cpu_share: Mapping[str, float]
+
+    @property
+    def broken(self) -> list[str]:
+        found = [f"{count} requests failed with {cause}" for cause, count in self.failures.items()]
+        return [*found, f"{self.doubled} guesses were counted twice"] if self.doubled else found
+
+    def lines(self) -> list[str]:
+        found = [
+            f"Mini App: {self.connected:,} players connected, never fewer than {self.fewest_connected:,}; "
+            f"{sum(self.endings.values()):,} games ended, {self.endings.get('cracked', 0):,} of them cracked.",
+            f"{self.resends:,} requests were re-sent, {self.doubled:,} guesses were counted twice, "
+            f"and {self.chat_messages:,} chat messages were sent.",
+        ]
+        if self.delayed:
+            found.append(f"{self.delayed:,} guesses waited for a free player; their latency includes that.")
+        if self.bot_peak_mib is not None:
+            shares = ", ".join(f"{role} {share:.0%}" for role, share in self.cpu_share.items())
+            found.append(
+                f"The bot's peak memory was {self.bot_peak_mib:,.0f} MiB. Shares of a core: {shares}."
+            )
+        return found
+
+
+@dataclass(frozen=True, slots=True)
 class MemorySample:
     """Resident memory in MiB by role, this many seconds after the first guess."""
 
@@ -173,6 +223,8 @@ class Report:
         taps: buttons pressed. With taps, ``answer`` is from the submitting tap to the result.
         broadcast_delivered: copies of the broadcast that arrived while guesses were being sent.
         telegram, groups, memory: absent with an external system. ``memory`` also needs Linux.
+        miniapp: only with --miniapp. A guess is then sent when it is due, and answered and delivered when the player's
+            stream shows its result.
     """
 
     rate: float
@@ -195,6 +247,7 @@ class Report:
     telegram: Traffic | None = None
     groups: GroupActivity | None = None
     memory: Sequence[MemorySample] = ()
+    miniapp: MiniAppActivity | None = None
 
     @property
     def rate_answered(self) -> float:
@@ -227,7 +280,10 @@ class Report:
             if self.database.told < self.database.admitted:
                 found.append(f"{self.database.admitted - self.database.told} results were not delivered")
         if self.answered + refused < self.sent:
-            found.append(f"{self.sent - self.answered - refused} guesses were not answered in their chat")
+            where = "in their chat" if self.miniapp is None else "on their stream"
+            found.append(f"{self.sent - self.answered - refused} guesses were not answered {where}")
+        if self.miniapp is not None:
+            found += self.miniapp.broken
         if self.audit is not None:
             found += [
                 f"Audit check {bad.name} failed for {bad.count} rows. {bad.promise}"
@@ -269,7 +325,7 @@ class Report:
             )
         if self.broadcast_delivered is not None:
             lines.append(f"The broadcast reached {self.broadcast_delivered:,} people in that time.")
-        for section in (self.telegram, self.groups):
+        for section in (self.miniapp or self.telegram, self.groups):
             lines += [] if section is None else section.lines()
         lines += ["", f"{'ms':<24}{'p50':>10}{'p99':>10}{'max':>10}"]
         for stage, found in self.latencies.items():

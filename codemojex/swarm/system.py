@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -23,7 +24,7 @@ from codemojex.process import connections
 from codemojex.process.connections import usage_of
 from codemojex.settings import BadSettings, Settings, read_settings
 from codemojex.store import revision
-from codemojex.swarm.member import STARTED
+from codemojex.swarm.member import MINIAPP_PORT, STARTED
 from codemojex.swarm.monitor import Monitor, resident_mib, used_s
 from codemojex.swarm.options import SwarmOptions
 
@@ -32,6 +33,7 @@ _STOP_S = 10.0
 _KEPT_IN_GROUPS, _KEPT_IN_PRIVATE = 5_000, 20  # messages per chat; enough to reach back to a game's card
 _PASSED_ON = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
 _MODULES = ("PYTHONPATH", "VIRTUAL_ENV")
+_MINIAPP_URL = "https://miniapp.invalid/"  # appears only in buttons; players connect to the listener
 PROGRAM = "codemojex.swarm.member"
 """The module that each process runs; a profiler has its own, which calls that one."""
 
@@ -156,6 +158,21 @@ class System:
                 found[role] = round(found.get(role, 0.0) + resident, 1)
         return found
 
+    def miniapp_url(self) -> str:
+        """Return the address of the bot's Mini App listener.
+
+        Raises:
+            BadSettings: the bot has none.
+        """
+        if (found := re.search(rf"{MINIAPP_PORT} (\d+)", self.bot.said())) is None:
+            raise BadSettings("--miniapp requires a version with the Mini App, but --python has an older one")
+        return f"http://127.0.0.1:{found[1]}/"
+
+    @property
+    def bot(self) -> Member:
+        """The oldest process with the bot role."""
+        return next(member for member in self.members if member.role == "bot")
+
     def _running(self) -> list[tuple[str, int]]:
         return [*self.pids.items(), *((member.role, member.process.pid) for member in self.members)]
 
@@ -199,13 +216,17 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
             telegram, Monitor(store, queue, settings), pids, migrate, partial(_command, python, settings)
         )
         stack.push_async_callback(system.stop)
-        lifted = () if options.limits else ("--lifted",)
+        lifted = () if options.limited else ("--lifted",)
         for roles in _processes(options):
             system.members.append(_start_member(python, roles, settings, *lifted))
         if options.older:
             system.outdated, system.upgraded_from = len(system.members), await revision.current(store)
         # The first poll of a bot signals nothing here.
         await system.until(lambda: telegram.polling, "the bot did not start polling in time")
+        if options.miniapp:  # its first players must not wait for a worker that is still starting
+            await system.until(
+                lambda: all(member.runs() for member in system.members), "the bot did not start in time"
+            )
         # Telegram and the players are in this process: its pauses would count as the bot's.
         stack.enter_context(reduced_gc())
         yield system
@@ -220,7 +241,7 @@ def _python(options: SwarmOptions) -> str:
 def _telegram_options(options: SwarmOptions) -> Options:
     return Options(
         privacy=options.privacy,
-        budgets=options.limits,
+        budgets=options.limited,
         global_limit=options.global_limit,
         hold_floods=options.hold_floods,
         latency_s=options.latency_ms / 1_000,
@@ -250,8 +271,9 @@ def _settings(options: SwarmOptions, home: Path, telegram: LocalTelegram) -> Set
         database_url=options.database or f"sqlite:///{home / 'codemojex.sqlite3'}",
         redis_url=options.redis,
         webhook_url=None,
-        guesses_per_second=1.0 if options.limits else 0.0,
-        acts_per_second=1.0 if options.limits else 0.0,
+        miniapp_url=_MINIAPP_URL if options.miniapp else None,
+        guesses_per_second=1.0 if options.limited else 0.0,
+        acts_per_second=1.0 if options.limited else 0.0,
         guess_queue="cm",
         guess_shards=options.shards,
         notify_queue="cm.notify",
@@ -323,4 +345,9 @@ def _environment(settings: Settings) -> dict[str, str]:
         "GUESSES_PER_SECOND": str(settings.guesses_per_second),
         "ACTS_PER_SECOND": str(settings.acts_per_second),
         "LOG_LEVEL": "WARNING",
+        **(
+            {"MINIAPP_URL": settings.miniapp_url, "MINIAPP_LISTEN": "127.0.0.1:0"}
+            if settings.miniapp_url
+            else {}
+        ),
     }

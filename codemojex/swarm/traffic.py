@@ -44,9 +44,14 @@ class TrafficMeter:
         )
 
 
+def limited_calls(responses: Responses) -> int:
+    """Count the messages, edits and pins among these requests."""
+    return sum(count for (method, _), count in responses.items() if method in _LIMITED)
+
+
 def _calls(responses: Responses, seconds: float) -> Calls:
     limited = [(status, count) for (method, status), count in responses.items() if method in _LIMITED]
-    calls = sum(count for _, count in limited)
+    calls = limited_calls(responses)
     refused = sum(count for status, count in limited if status == 429)
     accepted = sum(count for status, count in limited if status == 200)
     return Calls(calls, refused, round(refused / max(1, calls), 4), round(accepted / seconds, 1))

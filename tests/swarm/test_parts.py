@@ -16,9 +16,10 @@ from codemojex.local.telegram.message_methods import edit_text, send_message
 from codemojex.play.upkeep.audit import AuditReport, Violation
 from codemojex.settings import BadSettings
 from codemojex.swarm.command import table
+from codemojex.swarm.crowd import GameKind, Guess
 from codemojex.swarm.groups import GroupWatch
 from codemojex.swarm.options import Shares, SwarmOptions
-from codemojex.swarm.players import GUESSES, ChatPlayer, GameChat, GameKind, Guess, Players
+from codemojex.swarm.players import GUESSES, ChatPlayer, GameChat, Players
 from codemojex.swarm.report import Calls, DatabaseCounts, Latency, Report, Snapshot
 from codemojex.swarm.setup import BotMessage, GameButtons, OwnSetup, heard
 from codemojex.swarm.tapping import Tappers

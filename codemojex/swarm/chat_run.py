@@ -1,0 +1,84 @@
+"""One load test of the game in chats."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import time
+
+from codemojex.swarm.groups import GroupWatch
+from codemojex.swarm.monitor import GuessTimes, Monitor
+from codemojex.swarm.options import SwarmOptions
+from codemojex.swarm.players import Players
+from codemojex.swarm.report import Latency, Report
+from codemojex.swarm.run import TICK_S, Display, Run
+from codemojex.swarm.setup import OwnSetup, Setup
+from codemojex.swarm.system import System
+from codemojex.swarm.tapping import Tappers
+
+_OPENING_S = 60.0
+_AT_ONCE = 100  # games requested at a time during the setup
+_LOOK_AFTER_S = 1.0
+
+
+class ChatRun(Run[Players]):
+    """Has players type or tap their guesses. A guess that is due while no player is free is skipped."""
+
+    def __init__(self, options: SwarmOptions, setup: Setup, system: System | None, watch: Display) -> None:
+        super().__init__(options, crowd := Players(setup, options), system, watch)
+        self._groups = self._tappers = None
+        if isinstance(setup, OwnSetup):
+            self._groups = GroupWatch(setup, crowd) if options.shares.group else None
+            self._tappers = Tappers(setup, crowd) if options.taps else None
+        self._rate = options.rate
+        self._offered = 0
+
+    async def _prepare(self) -> None:
+        crowd = self._crowd
+        await crowd.gather()
+        await self._until(
+            lambda: crowd.closed == 0, _OPENING_S, lambda: crowd.closed, lambda: crowd.open(_AT_ONCE)
+        )
+        self._without_game = crowd.closed
+        if self._tappers is not None:
+            self._rate = len(crowd.everybody())
+
+    def _start_tasks(self) -> None:
+        super()._start_tasks()
+        options, system = self._options, self._system
+        self._start(self._look_after(), "look after")
+        if self._groups is not None and options.chatter:
+            self._start(self._groups.chatter(options.chatter, options.seed), "chatter")
+        if system is not None and options.renew_s:
+            renewing = self._start(system.renew(options.renew_s), "renew")
+            if options.older is not None:  # otherwise it never ends
+                self._awaited.append(renewing)
+
+    async def _look_after(self) -> None:
+        while True:
+            await asyncio.sleep(_LOOK_AFTER_S)
+            await self._crowd.look_after()
+
+    async def _offer(self, now: float) -> float:
+        act = self._crowd.guess if self._tappers is None else self._tappers.tap
+        for _ in range(int(now * self._rate) - self._offered):
+            if not await act():
+                missed = int((time.monotonic() - self._began) * self._rate) - self._offered
+                self._held_back += missed
+                self._offered += missed
+                break
+            self._offered += 1
+        return TICK_S
+
+    async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
+        return await monitor.entries(self._crowd.guesses)
+
+    async def _refused(self, monitor: Monitor) -> int:
+        return await monitor.refused(self._crowd.guesses)
+
+    async def _report(self, seconds: float, used: dict[str, float]) -> Report:
+        report = await super()._report(seconds, used)
+        if self._tappers is not None:
+            latencies = {**report.latencies, "tap answered": Latency.of(self._tappers.latencies)}
+            report = dataclasses.replace(report, latencies=latencies, taps=self._tappers.taps)
+        return dataclasses.replace(report, groups=None if self._groups is None else self._groups.activity())

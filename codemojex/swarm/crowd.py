@@ -1,0 +1,79 @@
+"""The guesses that a load test has sent, and their latencies as the players saw them."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections import Counter
+from dataclasses import dataclass
+from enum import StrEnum
+
+from codemojex.swarm.setup import BotMessage, GameButtons
+
+
+class GameKind(StrEnum):
+    """Where a game is played."""
+
+    PRIVATE = "private"
+    GROUP = "group"
+    DAILY = "daily"
+
+
+GuessKey = tuple[int, int] | tuple[int, int, str]
+"""The chat and message of a typed guess; the player, game and symbols of one composed with buttons or in the app."""
+
+
+@dataclass(slots=True)
+class Guess:
+    """A guess that was sent. Times are Unix seconds.
+
+    Attributes:
+        draft: the buttons it was composed with, if they were the player's own.
+        answered_at: when the bot showed it; None before.
+        given_up: it was not shown in time, and the player went on.
+    """
+
+    symbols: str
+    kind: GameKind
+    sent_at: float
+    draft: GameButtons | None = None
+    answered_at: float | None = None
+    given_up: bool = False
+
+    def is_shown_by(self, said: BotMessage) -> bool:
+        """Return whether this message shows the guess as played, not merely as a draft."""
+        return self.symbols in said.text and (self.draft is None or said.buttons != self.draft)
+
+
+class Crowd(ABC):
+    """All players of a load test.
+
+    Attributes:
+        guesses: every guess sent.
+        waiting: how many of them have no answer yet.
+        latencies: from sent to shown, in seconds, in the order of the answers.
+    """
+
+    def __init__(self) -> None:
+        self.guesses: dict[GuessKey, Guess] = {}
+        self.latencies: list[float] = []
+        self.waiting = 0
+
+    @abstractmethod
+    async def follow(self) -> None:
+        """Receive the bot's answers until this is cancelled."""
+
+    @property
+    def answered(self) -> int:
+        """How many guesses the bot has shown."""
+        return len(self.latencies)
+
+    def by_kind(self) -> Counter[GameKind]:
+        """Count the guesses sent in each kind of game."""
+        return Counter(guess.kind for guess in self.guesses.values())
+
+    def waits(self, kind: GameKind) -> list[float]:
+        """Return the latencies in one kind of game, in seconds."""
+        answered = [
+            (guess.sent_at, guess.answered_at) for guess in self.guesses.values() if guess.kind is kind
+        ]
+        return [shown_at - sent_at for sent_at, shown_at in answered if shown_at is not None]

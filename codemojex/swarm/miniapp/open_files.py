@@ -1,0 +1,29 @@
+"""Raises the open-file limit for a Mini App load test. The bot inherits it."""
+
+from __future__ import annotations
+
+import resource
+
+from codemojex.settings import BadSettings
+
+_PER_PLAYER = 2  # an event stream, and a request in flight
+_OTHER_FILES = 256
+
+
+def allow_connections(players: int) -> None:
+    """Raise the soft limit on open files, if this many players need it.
+
+    Raises:
+        BadSettings: the system does not allow that many.
+    """
+    needed = _PER_PLAYER * players + _OTHER_FILES
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft == resource.RLIM_INFINITY or soft >= needed:
+        return
+    try:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (needed, hard))
+    except (ValueError, OSError):
+        raise BadSettings(
+            f"--miniapp with {players:,} players needs {needed:,} open files, but the limit cannot be raised that "
+            f"far from {soft:,}. Raise the hard limit (`ulimit -Hn`), or lower --players."
+        ) from None

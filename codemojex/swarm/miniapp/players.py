@@ -1,0 +1,260 @@
+"""The Mini App's simulated players. Each does what the page does, and guesses when the schedule says so."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import random
+import time
+from collections import Counter, defaultdict, deque
+from collections.abc import Callable, Coroutine
+from dataclasses import dataclass
+from typing import Any
+
+import aiohttp
+
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.local.miniapp_client import ApiError, MiniAppClient
+from codemojex.swarm.crowd import Crowd, GameKind, Guess
+from codemojex.swarm.miniapp.solver import Solver
+from codemojex.swarm.options import SwarmOptions
+
+LEVEL = Level.NORMAL
+
+_GAME_GUESSES = 8  # in a typical game; see `solver.CARELESS_SHARE`
+_UNPACED, _PACE_S = 2, 1.0  # within the default GUESSES_BURST and GUESSES_PER_SECOND
+_END_SCREEN_S = 2.0
+_MIN_ARRIVING = 20
+_FAILURES = (ApiError, aiohttp.ClientError, TimeoutError)
+
+Json = dict[str, Any]
+
+
+@dataclass(slots=True, eq=False)
+class _Board:
+    """One player's open game.
+
+    Attributes:
+        symbols, guess: the guess that awaits its result. ``guess`` is None during the ramp-up, which is not measured.
+        idle: the player is in the line of those who can guess.
+    """
+
+    game_id: int
+    kind: GameKind
+    solver: Solver
+    symbols: tuple[str, ...] = ()
+    guess: Guess | None = None
+    idle: bool = False
+
+
+@dataclass(slots=True, eq=False)
+class _Player:
+    """A player with the app open.
+
+    Attributes:
+        head_start: the guesses left to play during the ramp-up.
+        ready: set when those are played, or the player has failed.
+    """
+
+    id: int
+    client: MiniAppClient
+    head_start: int
+    ready: asyncio.Event
+    played_daily: bool = False
+
+
+class AppPlayers(Crowd):
+    """All players of a Mini App load test. `follow` must be running.
+
+    Args:
+        open_app: returns a new person's id and client.
+
+    Attributes:
+        connected: the players who hold an event stream now.
+        delayed: the guesses that were due while no player was free. The wait counts toward their latency.
+        endings: the games that ended since the ramp-up, by reason.
+        failures: the requests that were refused or timed out, by cause.
+        timings: the durations in seconds of other steps since the ramp-up, by step.
+    """
+
+    def __init__(self, open_app: Callable[[], tuple[int, MiniAppClient]], options: SwarmOptions) -> None:
+        super().__init__()
+        self.connected = self.delayed = 0
+        self.endings: Counter[str] = Counter()
+        self.failures: Counter[str] = Counter()
+        self.timings: defaultdict[str, list[float]] = defaultdict(list)
+        self._open_app = open_app
+        self._options = options
+        self._dice = random.Random(options.seed)
+        self._players: list[_Player] = []
+        self._idle: deque[tuple[_Player, _Board]] = deque()
+        self._due: deque[float] = deque()
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._crash: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._ramp_retries = 0
+
+    @property
+    def resends(self) -> int:
+        """The requests sent again and streams reopened since the ramp-up."""
+        return sum(player.client.retries for player in self._players) - self._ramp_retries
+
+    @property
+    def unsent(self) -> int:
+        """The guesses that are due and still have no player."""
+        return len(self._due)
+
+    @property
+    def ready(self) -> int:
+        """The players who have finished the ramp-up."""
+        return sum(player.ready.is_set() for player in self._players)
+
+    async def follow(self) -> None:
+        """Keep the players going until this is cancelled, and raise any unexpected error of theirs."""
+        try:
+            await self._crash
+        finally:
+            for task in self._tasks:
+                task.cancel()
+            await asyncio.gather(*self._tasks, return_exceptions=True)
+
+    async def ramp_up(self) -> None:
+        """Connect everybody, and have each play a different part of a game, so that games then end at a steady rate."""
+        numbers = iter(range(self._options.count))
+
+        async def admit() -> None:
+            for number in numbers:
+                player = _Player(*self._open_app(), number % _GAME_GUESSES, asyncio.Event())
+                self._players.append(player)
+                self._spawn(self._visit(player))
+                await player.ready.wait()
+
+        # An arriving player guesses about twice a second.
+        await asyncio.gather(*(admit() for _ in range(max(_MIN_ARRIVING, round(self._options.rate / 2)))))
+        self._idle = deque(self._dice.sample(self._idle, len(self._idle)))
+        self._ramp_retries = self.resends
+        self.endings.clear()
+        self.timings.clear()
+
+    def guess(self, due_at: float) -> None:
+        """Have the player who has been idle longest guess now, or else the next one who becomes free."""
+        self._due.append(due_at)
+        self._dispatch()
+        self.delayed += bool(self._due)
+
+    def _dispatch(self) -> None:
+        while self._due and self._idle:
+            player, board = self._idle.popleft()
+            if not board.idle:
+                continue  # the game ended meanwhile, or the player failed
+            board.idle, board.symbols = False, board.solver.choose()
+            guess = board.guess = Guess("".join(board.symbols), board.kind, self._due.popleft())
+            self.guesses[player.id, board.game_id, guess.symbols] = guess
+            self.waiting += 1
+            self._spawn(self._submit(player, board, guess))
+
+    async def _submit(self, player: _Player, board: _Board, guess: Guess) -> None:
+        self._time("due to sent", guess.sent_at)
+        try:
+            await player.client.guess(board.game_id, board.symbols)
+        except _FAILURES as error:
+            self.failures[_cause(error)] += 1
+        else:
+            self._time("sent to receipt", guess.sent_at)
+
+    async def _visit(self, player: _Player) -> None:
+        try:
+            await player.client.call("GET", "api/session")
+            while True:
+                await self._play(player)
+        except _FAILURES as error:
+            self.failures[_cause(error)] += 1
+        finally:
+            player.ready.set()
+
+    async def _play(self, player: _Player) -> None:
+        """Play one game on a stream of its own, from the start to the end screen."""
+        began = time.time()
+        board = await self._start(player)
+        async with contextlib.aclosing(player.client.follow(board.game_id)) as events:
+            games = (event.data async for event in events if event.name == "game")
+            game = await anext(games)
+            self._time("start a game", began)
+            self.connected += 1
+            try:
+                while not await self._show(player, board, game):
+                    game = await anext(games)
+                board.idle = False
+                await self._end_screen(player, game["ending"])
+            finally:
+                board.idle = False
+                self.connected -= 1
+                await games.aclose()
+
+    async def _start(self, player: _Player) -> _Board:
+        shares = self._options.shares
+        if not player.played_daily and self._dice.random() * (shares.private + shares.daily) < shares.daily:
+            player.played_daily, kind = True, GameKind.DAILY
+            response = await player.client.call("POST", "api/daily")
+        else:
+            kind = GameKind.PRIVATE
+            response = await player.client.call("POST", "api/games", {"level": LEVEL, "mode": Mode.PEGS})
+        game = response["game"]
+        return _Board(game["id"], kind, Solver(game["keys"], game["places"], self._dice))
+
+    async def _show(self, player: _Player, board: _Board, game: Json) -> bool:
+        """Process a snapshot, and return whether the game has ended."""
+        last = game["guesses"][-1] if game["guesses"] else None
+        if last is not None and not last["pending"] and tuple(last["symbols"]) == board.symbols:
+            self._answer(board, last)
+        if game["ending"] is not None:
+            return True
+        cracked = last is not None and last["exact"] == game["places"]
+        if game["playing"] and not (cracked or board.symbols or board.idle):
+            await self._take_turn(player, board, len(game["guesses"]))
+        return False
+
+    def _answer(self, board: _Board, result: Json) -> None:
+        if (guess := board.guess) is not None:
+            guess.answered_at = time.time()
+            self.latencies.append(guess.answered_at - guess.sent_at)
+            self.waiting -= 1
+        board.solver.learn(board.symbols, (result["exact"], result["misplaced"]))
+        board.symbols, board.guess = (), None
+
+    async def _take_turn(self, player: _Player, board: _Board, played: int) -> None:
+        if not player.ready.is_set() and played >= _UNPACED:
+            await asyncio.sleep(_PACE_S)
+        if player.head_start:
+            player.head_start -= 1
+            board.symbols = board.solver.choose()
+            await player.client.guess(board.game_id, board.symbols)
+        else:
+            player.ready.set()
+            board.idle = True
+            self._idle.append((player, board))
+            self._dispatch()
+
+    async def _end_screen(self, player: _Player, ending: Json) -> None:
+        self.endings[ending["reason"]] += 1
+        began = time.time()
+        await player.client.call("GET", "api/stats")
+        self._time("load the stats", began)
+        await asyncio.sleep(min(_END_SCREEN_S, self._options.count / self._options.rate / 2))
+
+    def _time(self, step: str, began: float) -> None:
+        self.timings[step].append(time.time() - began)
+
+    def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
+        task = asyncio.create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._finished)
+
+    def _finished(self, task: asyncio.Task[None]) -> None:
+        self._tasks.discard(task)
+        if not task.cancelled() and (error := task.exception()) is not None and not self._crash.done():
+            self._crash.set_exception(error)
+
+
+def _cause(error: Exception) -> str:
+    return f"{error.status} {error.reason}".strip() if isinstance(error, ApiError) else type(error).__name__

@@ -1,0 +1,118 @@
+"""One load test of the Mini App."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import random
+import time
+from collections.abc import Callable
+
+import aiohttp
+
+from codemojex.local.miniapp_client import MiniAppClient
+from codemojex.local.telegram.init_data import sign
+from codemojex.settings import BadSettings
+from codemojex.swarm.miniapp.arrivals import arrivals
+from codemojex.swarm.miniapp.players import AppPlayers
+from codemojex.swarm.monitor import GuessTimes, Monitor, peak_mib
+from codemojex.swarm.options import SwarmOptions
+from codemojex.swarm.report import Latency, MiniAppActivity, Report
+from codemojex.swarm.run import Display, Run
+from codemojex.swarm.system import System
+from codemojex.swarm.traffic import limited_calls
+
+
+class AppRun(Run[AppPlayers]):
+    """Offers guesses on a fixed schedule. A guess's latency counts from when it was due, so no wait is hidden."""
+
+    _system: System
+
+    def __init__(
+        self, options: SwarmOptions, system: System, http: aiohttp.ClientSession, watch: Display
+    ) -> None:
+        super().__init__(options, AppPlayers(_opener(system, http, options), options), system, watch)
+        self._arrivals = arrivals(options.rate, random.Random(options.seed))
+        self._next_s = next(self._arrivals)
+        self._first_at = 0.0
+        self._connected = self._fewest_connected = 0
+        self._endings: dict[str, int] = {}
+        self._cpu_s: dict[str, float] = {}
+
+    async def _prepare(self) -> None:
+        crowd = self._crowd
+        ramp_up = asyncio.create_task(crowd.ramp_up(), name="swarm: ramp up")
+        try:
+            await self._until(
+                ramp_up.done, self._options.patience_s, progress=lambda: crowd.ready, each=self._show_ramp_up
+            )
+            if not ramp_up.done() or not crowd.connected:
+                causes = ", ".join(crowd.failures) or "no result arrived in time"
+                raise BadSettings(f"the Mini App's players could not start playing: {causes}")
+            ramp_up.result()
+        finally:
+            ramp_up.cancel()
+            await asyncio.gather(ramp_up, return_exceptions=True)
+        self._connected = self._fewest_connected = crowd.connected
+        self._without_game = self._options.count - crowd.connected
+
+    async def _show_ramp_up(self) -> None:
+        self._watch.say(f"Connecting players: {self._crowd.ready:,} of {self._options.count:,} …")
+
+    async def _send(self) -> float:
+        before = await self._system.processor_s()
+        self._first_at = time.time()
+        seconds = await super()._send()
+        self._endings = dict(self._crowd.endings)
+        after = await self._system.processor_s()
+        self._cpu_s = {role: after[role] - used for role, used in before.items() if role in after}
+        return seconds
+
+    async def _offer(self, now: float) -> float:
+        while self._next_s <= now:
+            self._crowd.guess(self._first_at + self._next_s)
+            self._next_s = next(self._arrivals)
+        self._fewest_connected = min(self._fewest_connected, self._crowd.connected)
+        return self._next_s - now
+
+    async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
+        return await monitor.app_entries(self._crowd.guesses)
+
+    async def _refused(self, monitor: Monitor) -> int:
+        return 0  # these players send only valid guesses, so a refusal is a failure
+
+    async def _report(self, seconds: float, used: dict[str, float]) -> Report:
+        crowd, system = self._crowd, self._system
+        peak = peak_mib(system.bot.process.pid)
+        report = await super()._report(seconds, used)
+        activity = MiniAppActivity(
+            connected=self._connected,
+            fewest_connected=self._fewest_connected,
+            delayed=crowd.delayed,
+            resends=crowd.resends,
+            doubled=await system.monitor.doubled(),
+            endings=self._endings,
+            failures=dict(crowd.failures),
+            chat_messages=limited_calls(system.telegram.responses),
+            bot_peak_mib=peak,
+            cpu_share={role: round(spent / seconds, 2) for role, spent in self._cpu_s.items()},
+        )
+        steps = {step: Latency.of(durations) for step, durations in sorted(crowd.timings.items())}
+        return dataclasses.replace(
+            report, held_back=crowd.unsent, latencies={**report.latencies, **steps}, miniapp=activity
+        )
+
+
+def _opener(
+    system: System, http: aiohttp.ClientSession, options: SwarmOptions
+) -> Callable[[], tuple[int, MiniAppClient]]:
+    """Return a function that creates a person and launches the app as Telegram would."""
+    telegram, url = system.telegram, system.miniapp_url()
+
+    def open_app() -> tuple[int, MiniAppClient]:
+        person = telegram.person("Player", language_code="en")
+        user = {"id": person.id, "first_name": "Player", "language_code": "en"}
+        init_data = sign(telegram.token, user, auth_date=time.time())
+        return person.id, MiniAppClient(http, url, init_data, retry_s=options.patience_s)
+
+    return open_app

@@ -1,0 +1,73 @@
+"""How the Mini App's simulated players choose guesses, so that their games end as often as real ones do."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Sequence
+from functools import cache
+from itertools import permutations
+from string import ascii_lowercase
+
+from codemojex.game.scoring import score
+
+CARELESS_SHARE = 0.25
+"""The share of guesses that ignore the results so far. With it, a `normal` game takes about eight guesses."""
+
+Marks = tuple[int, int]
+"""The exact and misplaced symbols of a guess."""
+
+
+class _Position:
+    """The codes that fit some results. All players share one tree of positions, so a guess costs a lookup.
+
+    A code is a string with one letter for each index into a game's keys.
+    """
+
+    def __init__(self, codes: list[str]) -> None:
+        self.guess = codes[0]
+        self._codes = codes
+        self._next: dict[Marks, _Position] = {}
+
+    def after(self, marks: Marks) -> _Position:
+        """Return the position after this one's guess has received these marks."""
+        if not self._next:
+            groups: dict[Marks, list[str]] = {}
+            for code in self._codes:
+                found = score(code, self.guess)
+                groups.setdefault((found.exact, found.misplaced), []).append(code)
+            self._next = {key: _Position(codes) for key, codes in groups.items()}
+            self._codes = []
+        return self._next[marks]
+
+
+@cache
+def _opening(keys: int, places: int) -> _Position:
+    codes = ["".join(code) for code in permutations(ascii_lowercase[:keys], places)]
+    random.Random(0).shuffle(codes)
+    return _Position(codes)
+
+
+class Solver:
+    """Plays one game in `pegs` mode. It lists every code, so it suits the levels up to `normal`."""
+
+    def __init__(self, keys: Sequence[str], places: int, dice: random.Random) -> None:
+        self._keys, self._places, self._dice = keys, places, dice
+        self._position = _opening(len(keys), places)
+        self._results: dict[tuple[str, ...], Marks] = {}
+
+    def choose(self) -> tuple[str, ...]:
+        """Return a guess that has no result yet."""
+        if self._dice.random() < CARELESS_SHARE:
+            careless = tuple(self._dice.sample(self._keys, self._places))
+            if careless not in self._results:
+                return careless
+        while (careful := self._careful()) in self._results:
+            self._position = self._position.after(self._results[careful])
+        return careful
+
+    def learn(self, guess: tuple[str, ...], marks: Marks) -> None:
+        """Record the result of a guess."""
+        self._results[guess] = marks
+
+    def _careful(self) -> tuple[str, ...]:
+        return tuple(self._keys[ascii_lowercase.index(letter)] for letter in self._position.guess)

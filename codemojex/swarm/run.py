@@ -1,0 +1,268 @@
+"""The course of a load test: prepare, send guesses, wait for the answers, and report."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable, Coroutine
+from typing import Any, Generic, Protocol, TypeVar
+
+from codemojex.swarm.broadcast import Broadcast
+from codemojex.swarm.crowd import Crowd, GameKind
+from codemojex.swarm.monitor import GuessTimes, Monitor
+from codemojex.swarm.options import SwarmOptions
+from codemojex.swarm.report import DatabaseCounts, Latency, MemorySample, Report, Snapshot, Traffic
+from codemojex.swarm.setup import OwnSetup
+from codemojex.swarm.system import System
+from codemojex.swarm.traffic import TrafficMeter
+
+TICK_S = 0.01
+"""The longest pause while guesses are being sent."""
+
+_LOOK_S = 1.0
+_LOOK_SHARE = 50  # sampling takes at most a fiftieth of the time
+_MEMORY_S = 5.0
+_TIMER_S = 0.001  # uvloop does not wait at all for a shorter time
+
+C = TypeVar("C", bound=Crowd)
+
+
+class Display(Protocol):
+    """Shows a run's progress; `LiveTable` does so on a terminal."""
+
+    def say(self, words: str) -> None:
+        """Show a status message before the first sample."""
+
+    def show(self, now: Snapshot) -> None:
+        """Show one more sample."""
+
+
+class Run(ABC, Generic[C]):
+    """One run. A subclass says how its players get ready and guess."""
+
+    def __init__(self, options: SwarmOptions, crowd: C, system: System | None, watch: Display) -> None:
+        self._options = options
+        self._crowd = crowd
+        self._system = system
+        self._watch = watch
+        self._beside: list[asyncio.Task[None]] = []
+        self._awaited: list[asyncio.Task[None]] = []
+        self._began = 0.0
+        self._held_back = self._without_game = self._in_window = 0
+        self._memory: list[MemorySample] = []
+        self._traffic: Traffic | None = None
+        self._broadcast_delivered: int | None = None
+        self._broadcast = None
+        if system is not None and options.broadcast:
+            self._broadcast = Broadcast(OwnSetup(system.telegram), system)
+
+    @abstractmethod
+    async def _prepare(self) -> None:
+        """Create the players and open their games."""
+
+    @abstractmethod
+    async def _offer(self, now: float) -> float:
+        """Send the guesses that are due ``now`` seconds into the window, and return the seconds until the next."""
+
+    @abstractmethod
+    async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
+        """Return the database's rows for the guesses that were sent."""
+
+    @abstractmethod
+    async def _refused(self, monitor: Monitor) -> int:
+        """Count the guesses that were answered with a refusal."""
+
+    @property
+    def _monitor(self) -> Monitor | None:
+        return None if self._system is None else self._system.monitor
+
+    async def play(self, meanwhile: Callable[[System, C], Coroutine[Any, Any, None]] | None = None) -> Report:
+        """Set up the players, send guesses, wait for the answers and report."""
+        try:
+            self._start(self._crowd.follow(), "follow")
+            self._watch.say("Creating players …")
+            if self._broadcast is not None:
+                await self._broadcast.gather(self._options.broadcast)
+            await self._prepare()
+            if self._broadcast is not None:
+                await self._broadcast.start()
+            if self._monitor is not None:
+                await self._monitor.begin()
+            used = {} if self._system is None else await self._system.processor_s()
+            self._start_tasks()
+            if self._system is not None and meanwhile is not None:
+                self._awaited.append(self._start(meanwhile(self._system, self._crowd), "meanwhile"))
+            seconds = await self._send()
+            if self._broadcast is not None:
+                self._broadcast_delivered = self._broadcast.delivered
+                await self._broadcast.stop()
+            await self._until(
+                lambda: self._crowd.waiting == 0, self._options.patience_s, lambda: self._crowd.answered
+            )
+            if self._monitor is not None:
+                await self._rest(self._monitor)
+        finally:
+            for each in self._beside:
+                each.cancel()
+            await asyncio.gather(*self._beside, return_exceptions=True)
+        return await self._report(seconds, used)
+
+    def _start(self, work: Coroutine[Any, Any, None], name: str) -> asyncio.Task[None]:
+        """Run ``work`` until the last answer has arrived. An error in it ends the run."""
+        self._beside.append(task := asyncio.create_task(work, name=f"swarm: {name}"))
+        return task
+
+    def _start_tasks(self) -> None:
+        """Start whatever runs alongside the players."""
+        self._start(self._look(), "look")
+
+    async def _send(self) -> float:
+        """Send until the time is up and the awaited tasks have ended, and return how long that took."""
+        meter = None if self._system is None else TrafficMeter(self._system.telegram, 0.0)
+        self._began = time.monotonic()
+        while (now := time.monotonic() - self._began) < self._options.seconds or self._awaits():
+            pause_s = await self._offer(now)
+            if meter is not None and now >= self._options.settle_s:
+                meter.settle(now)
+            if not self._memory or now >= self._memory[-1].second + _MEMORY_S:
+                self._sample_memory(now)
+            self._check()
+            await asyncio.sleep(min(max(pause_s, _TIMER_S), TICK_S))
+        self._sample_memory(now)
+        self._in_window = self._crowd.answered
+        self._traffic = None if meter is None else meter.stop(now)
+        return now
+
+    def _sample_memory(self, second: float) -> None:
+        if self._system is not None and (mib := self._system.memory_mib()):
+            self._memory.append(MemorySample(round(second, 1), mib))
+
+    def _awaits(self) -> bool:
+        """Whether a task, such as a rolling upgrade, extends the window."""
+        return not all(task.done() for task in self._awaited)
+
+    async def _until(
+        self,
+        done: Callable[[], bool],
+        seconds: float,
+        progress: Callable[[], int],
+        each: Callable[[], Awaitable[None]] | None = None,
+    ) -> None:
+        """Wait until ``done``, or until ``progress`` has not changed for ``seconds``. ``each`` runs between checks."""
+        last, since = progress(), time.monotonic()
+        while not done():
+            self._check()
+            if (latest := progress()) != last:
+                last, since = latest, time.monotonic()
+            if time.monotonic() - since > seconds:
+                return
+            if each is not None:
+                await each()
+            await asyncio.sleep(0.05)
+
+    async def _rest(self, monitor: Monitor) -> None:
+        """Wait until every result is recorded as delivered, for at most the time an answer may take."""
+
+        async def done() -> bool:
+            if self._options.python is None:
+                return await monitor.at_rest()
+            counts = await monitor.counts()  # the full check needs this version's schema
+            return counts.told >= counts.admitted
+
+        until = time.monotonic() + self._options.patience_s
+        while not await done() and time.monotonic() < until:  # noqa: ASYNC110 (another process writes it)
+            await asyncio.sleep(0.1)
+
+    def _check(self) -> None:
+        if self._system is not None:
+            self._system.check()
+        for task in self._beside:
+            if task.done():
+                task.result()
+
+    async def _look(self) -> None:
+        """Take a sample each second, or less often if that takes long."""
+        seen, took = 0, 0.0
+        while True:
+            await asyncio.sleep(max(_LOOK_S, _LOOK_SHARE * took))
+            began = time.monotonic()
+            found = None if self._monitor is None else await self._monitor.counts()
+            took = time.monotonic() - began
+            latest, seen = self._crowd.latencies[seen:], self._crowd.answered
+            self._watch.show(
+                Snapshot(
+                    second=time.monotonic() - self._began,
+                    sent=len(self._crowd.guesses),
+                    answered=self._crowd.answered,
+                    waiting=self._crowd.waiting,
+                    admitted=None if found is None else found.admitted,
+                    scored=None if found is None else found.scored,
+                    told=None if found is None else found.told,
+                    depth=None if found is None else found.depth,
+                    oldest_s=None if found is None else found.oldest_s,
+                    latency=Latency.of(latest),
+                )
+            )
+
+    async def _report(self, seconds: float, used: dict[str, float]) -> Report:
+        crowd, database, audit, stages = self._crowd, None, None, {}
+        spent = {} if self._system is None else await self._system.processor_s()
+        if self._system is not None and self._options.python is not None:
+            await self._system.stop()
+            await asyncio.to_thread(self._system.migrate)  # the audit needs this version's schema
+        if self._monitor is not None:
+            entries = await self._entries(self._monitor)
+            stages, database = _stages(entries), await self._told(self._monitor, entries)
+            audit = await self._monitor.audit()
+        sent = len(crowd.guesses)
+        return Report(
+            rate=self._options.rate,
+            seconds=round(seconds, 3),
+            players=self._options.count,
+            sent=sent,
+            answered=crowd.answered,
+            held_back=self._held_back,
+            without_game=self._without_game,
+            latencies={"answer": Latency.of(crowd.latencies), **_by_kind(crowd), **stages},
+            by_kind={str(kind): count for kind, count in crowd.by_kind().items()},
+            database=database,
+            audit=audit,
+            processor_us={
+                name: round(1e6 * (spent[name] - before) / max(1, sent), 1)
+                for name, before in used.items()
+                if name in spent
+            },
+            renewed=0 if self._system is None else self._system.renewed,
+            upgraded_from=None if self._system is None else self._system.upgraded_from,
+            answered_in_window=self._in_window,
+            broadcast_delivered=self._broadcast_delivered,
+            telegram=self._traffic,
+            memory=self._memory,
+        )
+
+    async def _told(self, monitor: Monitor, entries: list[GuessTimes]) -> DatabaseCounts:
+        return DatabaseCounts(
+            admitted=len(entries),
+            refused=await self._refused(monitor),
+            scored=sum(entry.scored_at is not None for entry in entries),
+            told=sum(entry.told_at is not None for entry in entries),
+        )
+
+
+def _by_kind(crowd: Crowd) -> dict[str, Latency | None]:
+    """Return the latency in each kind of game."""
+    return {f"answer, {kind}": Latency.of(crowd.waits(kind)) for kind in GameKind}
+
+
+def _stages(entries: list[GuessTimes]) -> dict[str, Latency | None]:
+    """Return the duration of each stage, from the database's timestamps."""
+    steps: dict[str, list[tuple[float | None, float | None]]] = {
+        "sent to admitted": [(e.sent_at, e.admitted_at) for e in entries],
+        "admitted to scored": [(e.admitted_at, e.scored_at) for e in entries],
+        "scored to told": [(e.scored_at, e.told_at) for e in entries],
+    }
+    return {
+        name: Latency.of([end - begin for begin, end in pairs if begin is not None and end is not None])
+        for name, pairs in steps.items()
+    }
