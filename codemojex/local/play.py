@@ -144,11 +144,13 @@ async def play_here(options: PlayOptions) -> int:
     chosen = read_options(options)
     isolation = await isolating_overrides(read_settings(_env_file=None, webhook_url=None))
     with _home(options.ephemeral) as home, saved_games.locked(home), contextlib.ExitStack() as stack:
-        listener, app_url, app_listen = None, None, "127.0.0.1:0"
-        if options.web:
-            listener = stack.enter_context(contextlib.closing(Listener(home / "page.key")))
-            app_listen = free_address()
-            app_url = f"http://{app_listen}/"
+        listener = (
+            stack.enter_context(contextlib.closing(Listener(home / "page.key"))) if options.web else None
+        )
+        app_listen = free_address()
+        app_url = (
+            f"http://{app_listen}/" if options.web else None
+        )  # only the web client can show the Mini App
         # On a page people talk in groups as well, where the bot is to see plain guesses.
         async with _telegram(home, Options(privacy=not options.web, main_web_app=app_url)) as telegram:
             # Only what the environment says counts: a .env file is a deployment's.

@@ -17,6 +17,7 @@ from telegram import (
     InputTextMessageContent,
     LinkPreviewOptions,
     ReplyParameters,
+    WebAppInfo,
 )
 
 from codemojex.local.telegram import LocalTelegram, Person
@@ -101,6 +102,11 @@ async def _alone(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
     )
     mine = await ada.choose((await asking).query_id, "a")
     await ada.press(mine, "x")
+    result = InlineQueryResultArticle("a", "Mine", content)
+    await ada.send_prepared((await bot.save_prepared_inline_message(ada.id, result, allow_bot_chats=True)).id)
+    await tg.person("Dee").allow_messages()
+    app = InlineKeyboardMarkup([[Button("z", web_app=WebAppInfo("https://x.org"))]])
+    await bot.send_message(ada.id, "app", reply_markup=app)
     await bot.edit_message_text("plain", ada.id, sent.message_id)
     await bot.edit_message_reply_markup(ada.id, sent.message_id, reply_markup=_KEYBOARD)
     await bot.pin_chat_message(ada.id, sent.message_id)

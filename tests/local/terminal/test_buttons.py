@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from codemojex.local.telegram import Person
-from codemojex.local.terminal.buttons import press
+from codemojex.local.telegram import Message, Person
+from codemojex.local.terminal.buttons import Buttons, press
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.texts.console import console
@@ -142,3 +142,10 @@ async def test_of_many_edits_at_once_the_last_is_told(echo: EchoBot, you: Person
     assert [first.event.detail, second.event.detail] == ["pressed go", "pressed no"]
     assert edit.event.text.endswith("now go\nnow no")
     assert edit.lines == {1, 2}
+
+
+def test_a_mini_app_button_is_omitted_and_takes_no_number() -> None:
+    app, help_ = {"text": "App", "web_app": {"url": "https://x.org"}}, {"text": "Help", "callback_data": "h"}
+    message = Message({"reply_markup": {"inline_keyboard": [[app], [app, help_]]}})
+
+    assert Buttons(Letters(KEYS)).rows(message) == [["[1 Help]"]]

@@ -7,8 +7,9 @@ import asyncio
 import pytest
 from telegram import Bot
 
-from codemojex.local.telegram import LocalTelegram
+from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.local.web import People, Storage
+from codemojex.outbound.app_links import group_app_link
 
 
 async def test_people_groups_messages_and_reactions_come_back(tmp_path):
@@ -113,3 +114,24 @@ async def test_it_is_saved_as_things_happen_and_at_the_end(tmp_path, monkeypatch
 
     # then
     assert "last words" in path.read_text("utf-8")
+
+
+async def test_saved_buttons_open_the_mini_app_of_the_next_run(tmp_path):
+    path, old_url, new_url = tmp_path / "page.json", "http://127.0.0.1:1001/", "http://127.0.0.1:1002/"
+    before = People(LocalTelegram())
+    before.settle()
+    (ada, *_), (group,) = before.people.values(), before.groups.values()
+    old_link = group_app_link("codemojex_bot", before.telegram.token, group.id)
+    for view, action in ((ada, {"web_app": {"url": old_url}}), (group, {"url": old_link})):
+        markup = {"inline_keyboard": [[{"text": "Open", **action}]]}
+        world = before.telegram.world
+        world.post(view.chat, world.bot_raw, {"text": "Hi", "reply_markup": markup})
+    Storage(before, path).save()
+
+    after = People(LocalTelegram(options=Options(main_web_app=new_url)))
+    Storage(after, path).restore()
+
+    [[private]] = after.people[ada.id].messages[-1].keyboard
+    [[shared]] = after.groups[group.id].messages[-1].keyboard
+    assert private["web_app"] == {"url": new_url}
+    assert shared["url"] == group_app_link("codemojex_bot", after.telegram.token, group.id) != old_link

@@ -19,13 +19,15 @@ from tests.ports import held
 pytestmark = pytest.mark.usefixtures("starts_processes")
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
+# A deployment's settings, which local play must ignore.
+DEPLOYED = {"MINIAPP_URL": "https://game.example/", "MINIAPP_LISTEN": "127.0.0.1:1"}
 
 
 def _run(home, *words):
     keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG") if name in os.environ}
     return subprocess.Popen(
         [sys.executable, "-m", "codemojex.cli.main", "play", "--web", *words],
-        env={**keep, "CODEMOJEX_HOME": str(home), "PYTHONIOENCODING": "utf-8"},
+        env={**keep, **DEPLOYED, "CODEMOJEX_HOME": str(home), "PYTHONIOENCODING": "utf-8"},
         cwd=home,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
@@ -34,8 +36,9 @@ def _run(home, *words):
     )
 
 
-def _get(url):
-    with urllib.request.urlopen(url, timeout=60) as response:  # noqa: S310 # the address is our own
+def _get(url, **headers):
+    request = urllib.request.Request(url, headers=headers)  # noqa: S310 # the address is our own
+    with urllib.request.urlopen(request, timeout=60) as response:  # noqa: S310
         return json.load(response)
 
 
@@ -73,6 +76,10 @@ def test_a_page_is_announced_in_one_line_and_everything_is_there_the_next_time(s
         _do(url, "start", person=ada, payload="")
         _do(url, "say", person=ada, chat=ada, text="/new")
         _wait_for(url, "guess")
+        launch = _do(url, "launch", person=ada, chat=ada)
+        assert launch["url"].startswith("http://127.0.0.1:")
+        session = _get(f"{launch['url']}api/session", Authorization=f"tma {launch['init_data']}")
+        assert (session["player"]["name"], session["game"]["kind"]) == ("Ada", "solo")
 
         # when
         _ended(first)

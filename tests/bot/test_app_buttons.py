@@ -1,0 +1,106 @@
+"""The buttons in chat that open the Mini App."""
+
+from __future__ import annotations
+
+import pytest
+from structlog.testing import capture_logs
+from telegram import MenuButtonCommands, MenuButtonWebApp, WebAppInfo
+
+from codemojex.bot.menu_button import publish_menu_button
+from codemojex.local.telegram import LocalTelegram
+from codemojex.play.rooms import group_links
+from tests.local.telegram.conftest import client
+
+URL = "https://game.example/"
+
+
+def served_at(url):
+    return pytest.mark.game(miniapp_url=url, miniapp_listen="127.0.0.1:0")
+
+
+def app_links(message):
+    buttons = [button for row in message.keyboard for button in row]
+    links = [button["web_app"]["url"] for button in buttons if "web_app" in button]
+    return links + [button["url"] for button in buttons if "startapp" in button.get("url", "")]
+
+
+async def test_the_menu_button_follows_the_setting_unless_the_operator_has_set_one(store):
+    async with LocalTelegram() as telegram, client(telegram) as bot:
+
+        async def button_after_start(app_url):
+            await publish_menu_button(bot, store, app_url)
+            return await bot.get_chat_menu_button()
+
+        for url in (URL, f"{URL}moved", f"{URL}moved"):
+            assert await button_after_start(url) == MenuButtonWebApp("Open app", WebAppInfo(url))
+        assert await button_after_start(None) == MenuButtonCommands()
+        assert telegram.responses["setChatMenuButton", 200] == 3
+
+        telegram.set_menu_button("Club", URL)
+        for url in (URL, f"{URL}moved", None):
+            assert await button_after_start(url) == MenuButtonWebApp("Club", WebAppInfo(URL))
+
+
+@served_at(URL)
+async def test_the_greeting_the_more_menu_and_a_groups_board_link_to_the_app(game):
+    ada = await game.person("Ada")
+    await ada.person.allow_messages()
+    await game.rest()
+    assert ada.chat.messages == []  # the service message gets no reply
+
+    await ada.starts()
+    assert app_links(ada.chat.messages[-1]) == [URL]
+    await ada.says("/new")
+    assert app_links(ada.chat.messages[-1]) == []
+    await ada.presses("⋯ More")
+    assert app_links(ada.chat.messages[-1]) == [URL]
+
+    group = await game.group("Fruit", "Ada", forum=True)
+    topic = game.telegram.groups[group.id].topic("Games")
+    await set_main_app(game, None)
+    await ada.person.say(game.telegram.groups[group.id], "/new")
+    await game.rest()
+    assert app_links(last_board(game, group)) == []
+
+    await set_main_app(game, URL)
+    await ada.person.say(game.telegram.groups[group.id], "/new", topic=topic)
+    await game.rest()
+    [link] = app_links(last_board(game, group))
+    start_param = game.telegram.mini_apps.from_link(ada.person, link).start_param
+    assert group_links.parse(game.telegram.token.encode(), start_param.removeprefix("g_")) == (
+        group.id,
+        topic.id,
+    )
+
+
+async def set_main_app(game, url):
+    game.telegram.set_main_web_app(url)
+    await game.app.watched.bot.record.once()
+
+
+def last_board(game, group):
+    return [each for each in game.telegram.groups[group.id].messages if each.callback_data("✅")][-1]
+
+
+@served_at("http://game.example/")
+async def test_a_plain_http_address_gets_no_buttons(game):
+    ada = await game.person("Ada")
+    await ada.starts()
+
+    assert app_links(ada.chat.messages[-1]) == []
+    assert game.telegram.world.menu_button(ada.id) == {"type": "commands"}
+    assert {request.status for request in game.telegram.requests} == {200}
+
+
+@served_at(URL)
+async def test_a_message_is_sent_without_the_button_if_telegram_rejects_its_address(game):
+    ada = await game.person("Ada")
+    refusal = f"Bad Request: inline keyboard button Web App URL '{URL}' is invalid: Wrong HTTP URL"
+    game.telegram.fail_next("sendMessage", status=400, description=refusal)
+
+    with capture_logs() as logs:
+        await ada.starts()
+
+    greeting = ada.chat.messages[-1]
+    assert (app_links(greeting), greeting.callback_data("/new")) == ([], "/new")
+    assert "miniapp.button_rejected" in [line.get("event_key") for line in logs]
