@@ -10,6 +10,7 @@ import sys
 import tempfile
 from collections.abc import AsyncIterator, Iterator, Mapping
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -28,6 +29,7 @@ from codemojex.local.terminal import ChatContext, Key, chat, lettered
 from codemojex.local.web import Listener, People, Site, Storage, Symbols
 from codemojex.local.web.listener import free_address
 from codemojex.logs import start_logs
+from codemojex.outbound.app_links import group_app_link
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.admission import drafts, routing
 from codemojex.play.outbox import addressees
@@ -264,7 +266,8 @@ async def _page(
 ) -> int:
     """Several people chat on a page, until this is cancelled."""
     crowd = People(telegram)
-    album = Storage(crowd, settings.home / "page.json")
+    group_link = partial(group_app_link, telegram.world.options.username, telegram.token)
+    album = Storage(crowd, settings.home / "page.json", group_link)
     album.restore()
     crowd.settle()
     names = {symbol.char: symbol.name for theme in THEMES.values() for symbol in theme.symbols}

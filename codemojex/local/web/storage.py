@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from itertools import chain
 from pathlib import Path
 from typing import Any
@@ -16,7 +16,6 @@ from codemojex.local.telegram import CannotDo, Event, Group, LocalTelegram, Mess
 from codemojex.local.telegram.chats import Chat
 from codemojex.local.telegram.model import Raw
 from codemojex.local.web.rendering import SHOWN_MESSAGES, clipped
-from codemojex.outbound.app_links import group_app_link
 
 log = structlog.get_logger(__name__)
 
@@ -90,10 +89,13 @@ class Storage:
 
     Args:
         path: None keeps nothing.
+        group_link: returns the link to a group's game in the Mini App, given the group's id.
     """
 
-    def __init__(self, crowd: People, path: Path | None) -> None:
-        self._crowd, self._path = crowd, path
+    def __init__(
+        self, crowd: People, path: Path | None, group_link: Callable[[int], str] | None = None
+    ) -> None:
+        self._crowd, self._path, self._group_link = crowd, path, group_link
         self._changed = False
         crowd.telegram.world.listen(None, self._hear)
 
@@ -177,12 +179,11 @@ class Storage:
 
     def _renew_app_button(self, button: Raw, chat: Chat) -> None:
         """Point a saved button at this run's Mini App. Its port and the bot's token change in each run."""
-        telegram = self._crowd.telegram
-        options = telegram.world.options
-        if "web_app" in button and options.main_web_app is not None:
-            button["web_app"]["url"] = options.main_web_app
-        elif "?startapp=g_" in button.get("url", ""):
-            button["url"] = group_app_link(options.username, telegram.token, chat.id)
+        app_url = self._crowd.telegram.world.options.main_web_app
+        if "web_app" in button and app_url is not None:
+            button["web_app"]["url"] = app_url
+        elif "?startapp=g_" in button.get("url", "") and self._group_link is not None:
+            button["url"] = self._group_link(chat.id)
 
     def _of_person(self, person: Person) -> Raw:
         chat = self._crowd.telegram.world.chats.get(person.id)

@@ -9,7 +9,6 @@ from telegram import Bot
 
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.local.web import People, Storage
-from codemojex.outbound.app_links import group_app_link
 
 
 async def test_people_groups_messages_and_reactions_come_back(tmp_path):
@@ -121,7 +120,7 @@ async def test_saved_buttons_open_the_mini_app_of_the_next_run(tmp_path):
     before = People(LocalTelegram())
     before.settle()
     (ada, *_), (group,) = before.people.values(), before.groups.values()
-    old_link = group_app_link("codemojex_bot", before.telegram.token, group.id)
+    old_link = "https://t.me/codemojex_bot?startapp=g_old"
     for view, action in ((ada, {"web_app": {"url": old_url}}), (group, {"url": old_link})):
         markup = {"inline_keyboard": [[{"text": "Open", **action}]]}
         world = before.telegram.world
@@ -129,9 +128,9 @@ async def test_saved_buttons_open_the_mini_app_of_the_next_run(tmp_path):
     Storage(before, path).save()
 
     after = People(LocalTelegram(options=Options(main_web_app=new_url)))
-    Storage(after, path).restore()
+    Storage(after, path, lambda chat_id: f"link to {chat_id}").restore()
 
     [[private]] = after.people[ada.id].messages[-1].keyboard
     [[shared]] = after.groups[group.id].messages[-1].keyboard
     assert private["web_app"] == {"url": new_url}
-    assert shared["url"] == group_app_link("codemojex_bot", after.telegram.token, group.id) != old_link
+    assert shared["url"] == f"link to {group.id}"
