@@ -52,6 +52,7 @@ class ApiError(Exception):
     """The API refused a request.
 
     Attributes:
+        response: the whole response.
         status: the HTTP status.
         reason: the API's stable name for the cause, like ``already_tried``. Empty if the body is not an API error.
         message: the text for the player.
@@ -65,6 +66,7 @@ class ApiError(Exception):
         except (ValueError, KeyError, TypeError):
             reason, message = "", response.body[:200].decode(errors="replace")
         wait = response.headers.get("Retry-After", "")
+        self.response = response
         self.status: int = response.status
         self.reason: str = reason
         self.message: str = message

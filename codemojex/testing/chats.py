@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from codemojex.local.telegram import Event, EventKind, Group, Message, Topic
+from codemojex.local.telegram import CannotDo, Event, EventKind, Group, Message, Topic
 from codemojex.local.telegram.world import is_service
 from codemojex.testing.facts import StoredGame, StoredGuess
 from codemojex.testing.host import Host
@@ -68,6 +68,21 @@ class Chat:
         """The labels of the last message that has buttons."""
         keyboard = next((each.keyboard for each in reversed(self.messages) if each.keyboard), [])
         return [str(button["text"]) for row in keyboard for button in row]
+
+    @property
+    def app_link(self) -> str:
+        """The link on the newest button that opens the Mini App.
+
+        Raises:
+            CannotDo: there is none.
+        """
+        links = [
+            str(each.get("url")) for message in self.messages for row in message.keyboard for each in row
+        ]
+        found = [link for link in links if "?startapp" in link]
+        if not found:
+            raise CannotDo(f"no message in {self.title} links to the Mini App; there are {self.buttons}")
+        return found[-1]
 
     def saw(self, words: str) -> bool:
         """Return whether any message has contained ``words``, even if it was edited later."""

@@ -144,6 +144,25 @@ def finishers_of(tx: Connection) -> set[tuple[int, int]]:
     return {(row.player_id, row.game_id) for row in tx.execute(query)}
 
 
+def all_guessed(tx: Connection) -> set[tuple[int, int, str]]:
+    """Return (game id, player id, symbols) for every guess."""
+    query = select(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols)
+    return {(row.game_id, row.player_id, row.symbols) for row in tx.execute(query)}
+
+
+def daily_finish_times(tx: Connection) -> dict[tuple[int, int], datetime]:
+    """Map (player id, game id) to the time of the guess that cracked a daily puzzle or was the last allowed."""
+    final = or_(guesses.c.symbols == games.c.secret, guesses.c.number >= games.c.guess_limit)
+    query = (
+        select(guesses.c.player_id, guesses.c.game_id, guesses.c.admitted_at)
+        .join(games, games.c.id == guesses.c.game_id)
+        .join(rooms, rooms.c.id == games.c.room_id)
+        .where(rooms.c.day.is_not(None), final)
+        .order_by(guesses.c.number.desc())  # so that the earliest one is kept
+    )
+    return {(row.player_id, row.game_id): row.admitted_at for row in tx.execute(query)}
+
+
 @awaitable_in_async
 def board_of(tx: Connection, game_id: int) -> int | None:
     """Return the id of the message that shows a group game's board, if any."""

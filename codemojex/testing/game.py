@@ -19,6 +19,7 @@ from codemojex.testing.chats import Chat
 from codemojex.testing.clock import MovableClock
 from codemojex.testing.groups import Group
 from codemojex.testing.logs import Log
+from codemojex.testing.miniapps import MiniApps
 from codemojex.testing.participants import Participant
 from codemojex.testing.transcript import Transcript
 from codemojex.testing.waiting import until_none
@@ -37,12 +38,14 @@ class Game:
         log: the bot's and the worker's log.
         games: all games, as of the last `rest`.
         transcript: all messages and actions so far.
+        miniapps: the Mini App's address, and everything that its API has sent.
     """
 
     def __init__(self, telegram: LocalTelegram, app: App, clock: MovableClock, log: Log) -> None:
         self.telegram, self.app, self.clock, self.log = telegram, app, clock, log
         self.games: list[facts.StoredGame] = []
         self.transcript = Transcript()
+        self.miniapps = MiniApps(self)
         self._participants: dict[str, Participant] = {}
         self._chats: dict[tuple[int, int], Chat] = {}
         self._presses: dict[str, Participant] = {}
@@ -116,11 +119,14 @@ class Game:
     async def rest(self) -> None:
         """Wait until the system is idle: updates handled, results sent, due games closed and presses answered.
 
+        Every open Mini App then shows the stored state.
+
         Raises:
             AssertionError: it is still busy after a minute.
         """
         if not self._hurried:
             await until_none(self._busy)
+            await self.miniapps.catch_up()
 
     @contextlib.asynccontextmanager
     async def hurry(self) -> AsyncIterator[None]:
@@ -184,6 +190,8 @@ class Game:
     async def ends_well(self) -> None:
         """Check that the system is idle, the audit is clean, and there are no failed updates or logged errors.
 
+        If the test used the Mini App, also check its responses and the log for leaks.
+
         Raises:
             AssertionError: a check failed.
         """
@@ -193,6 +201,7 @@ class Game:
         assert report.counts["poison"] == 0, "an update could not be handled"
         errors = self.log.at_least("error", "critical")
         assert not errors, f"the log has errors: {errors}"
+        await self.miniapps.ends_well(self.log.stream.getvalue())
 
     @argument_aliases(seat="who")
     def waits_for(self, press: str, who: Participant) -> None:

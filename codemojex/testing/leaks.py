@@ -1,4 +1,4 @@
-"""Search every Telegram request, log line and job for the secret of an open game."""
+"""Search every Telegram request, log line, job and Mini App response for the secret of an open game."""
 
 from __future__ import annotations
 
@@ -14,27 +14,13 @@ from codemojex.testing import queues
 from codemojex.testing.facts import StoredGame, finishers_of
 from codemojex.testing.game import Game
 from codemojex.testing.logs import Log, kept_log
-from codemojex.texts import language, symbols
+from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 
-# `Log` and `kept_log` are public here too.
+# `Leak`, `Log` and `kept_log` are public here too.
 __all__ = ["Leak", "LeakScan", "Log", "kept_log"]
 
 
-_BACKSLASHES = re.compile(r"\\+")
-_UNITS = re.compile(r"(?:\\u[0-9a-fA-F]{4})+")
-_BYTES = re.compile(r"(?:\\x[0-9a-fA-F]{2})+")
 _STAMP = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)Z")
-# Separators that may appear between the symbols or names of a leaked sequence.
-_GAP, _NAME_GAP = r"[^\w\n]{0,4}", r"\W{1,8}"
-
-
-@dataclass(frozen=True, slots=True)
-class Leak:
-    """A leaked secret: its game, where it appeared, and the surrounding text."""
-
-    game_id: int
-    where: str
-    what: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,11 +38,13 @@ class LeakScan:
 
     It matches the symbols in order (literal or JSON-escaped), their names in any language, and the nonce. A code is not
     leaked to a player who has already finished it, whether in the daily puzzle or before challenging a friend.
+
+    It also reports initData in any of that output, and what `ApiLeakScan` finds in the Mini App's responses.
     """
 
     def __init__(self, game: Game) -> None:
         self._game = game
-        self._requests = self._lines = 0
+        self._requests = self._lines = self._api_leaks = 0
         self.searched = 0
         """The number of texts searched so far."""
 
@@ -69,7 +57,10 @@ class LeakScan:
         played = await self._game.played()
         finishers = await self._game.app.store.read(finishers_of)
         known = _known(played)
-        found = []
+        apps = self._game.miniapps
+        await apps.scan()
+        found, self._api_leaks = apps.leaks[self._api_leaks :], len(apps.leaks)
+        found += [leak for each in said for leak in apps.init_data_in(each.where, each.text)]
         for game in played:
             forms = _forms(game)
             for each in said:
@@ -115,32 +106,13 @@ def _place(request: Request) -> str:
 
 def _forms(game: StoredGame) -> list[re.Pattern[str]]:
     """Return patterns for a secret. If it is in keyboard order, which is public, only the nonce is matched."""
-    if game.secret in game.keyboard:
-        return [re.compile(game.nonce)]
-    spoken = [language.language(code) for code in language.languages()]
-    named = [[str(symbols.name(each, char)) for char in game.secret] for each in spoken]
-    sequences = [_GAP.join(map(re.escape, game.secret))]
-    sequences += [_NAME_GAP.join(rf"\b{re.escape(name)}\b" for name in names) for names in named]
-    return [re.compile(form, re.IGNORECASE) for form in (*sequences, game.nonce)]
+    nonce = re.compile(game.nonce, re.IGNORECASE)
+    return [nonce] if game.secret in game.keyboard else [pattern_of(game.secret), nonce]
 
 
-def _found(forms: list[re.Pattern[str]], text: str) -> Iterator[str]:
-    unescaped = _unescaped(text)
-    for form in forms:
-        hit = form.search(unescaped)
-        if hit is not None:
-            yield hit[0]
-
-
-def _unescaped(text: str) -> str:
-    """Decode JSON and Python escapes, however deeply nested."""
-    once = _BACKSLASHES.sub(r"\\", text)
-    read = _UNITS.sub(lambda found: _hex(found[0], "\\u").decode("utf-16-be", "replace"), once)
-    return _BYTES.sub(lambda found: _hex(found[0], "\\x").decode("utf-8", "replace"), read)
-
-
-def _hex(escapes: str, mark: str) -> bytes:
-    return bytes.fromhex(escapes.replace(mark, ""))
+def _found(forms: list[re.Pattern[str]], text: str) -> list[str]:
+    plain = unescaped(text)
+    return [hit[0] for form in forms if (hit := form.search(plain))]
 
 
 def _texts(value: Any) -> Iterator[str]:

@@ -18,10 +18,14 @@ from codemojex.local.telegram import (
 )
 from codemojex.testing.chats import Chat
 from codemojex.testing.host import Host
+from codemojex.testing.miniapp import MiniApp
+from codemojex.testing.miniapps import MiniApps
 
 
 class ParticipantHost(Host, Protocol):
-    """A `Host` that can wait for the answer to a button press."""
+    """A `Host` that can wait for the answer to a button press, and open the Mini App."""
+
+    miniapps: MiniApps
 
     def waits_for(self, press: str, who: Participant) -> None: ...
 
@@ -166,6 +170,19 @@ class Participant:
         self._game.transcript.did(self.chat.title, self.name, "unblocks the bot")
         await self.person.unblock()
         await self._game.rest()
+
+    async def open_app(self, link: str | None = None) -> MiniApp:
+        """Open the Mini App, which needs ``@pytest.mark.game(miniapp=True)``.
+
+        Args:
+            link: a ``t.me/BOT?startapp=`` link. In a group, the default is the link on the bot's newest button.
+
+        Raises:
+            CannotDo: the link does not open the app, or the group has no such button.
+            ApiError: the API refused the launch.
+            RuntimeError: the Mini App is off.
+        """
+        return await self._game.miniapps.open(self.person, self.chat, link)
 
     # -- what they see ---------------------------------------------------------------------------
 

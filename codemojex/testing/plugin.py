@@ -49,7 +49,7 @@ def pytest_configure(config: pytest.Config) -> None:
     """Register the ``game`` marker."""
     config.addinivalue_line(
         "markers",
-        "game(secret, usual, dice, at, privacy, strict, **settings): configure the game fixture; "
+        "game(secret, usual, dice, at, privacy, strict, miniapp, **settings): configure the game fixture; "
         "see codemojex.testing.setup.Setup",
     )
 

@@ -28,6 +28,8 @@ from codemojex.testing.game import Game
 from codemojex.testing.logs import kept_log
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
+# Appears on buttons only. Tests connect to the listener on loopback.
+_MINIAPP_URL = "https://miniapp.invalid/"
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +46,7 @@ class Setup:
         strict: enforce Telegram's rate limits; the local Telegram responds with 429 beyond them.
         settings: variables from ``.env.example``, in lower case.
         miniapp_host: the origin of a local web client that frames the Mini App, for browser tests.
+        miniapp: serve the Mini App on a free port, for `Participant.open_app`.
     """
 
     secret: str | None = SECRET
@@ -54,6 +57,7 @@ class Setup:
     strict: bool = False
     settings: Mapping[str, Any] = field(default_factory=dict)
     miniapp_host: str | None = None
+    miniapp: bool = False
 
     @classmethod
     def of(cls, chosen: Mapping[str, Any]) -> Setup:
@@ -87,12 +91,15 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
     options = Options(clock=clock.unix, privacy=setup.privacy, budgets=setup.strict)
     async with LocalTelegram(options=options) as telegram, contextlib.AsyncExitStack() as stack:
         settings = _settings(setup, servers, telegram)
+        telegram.set_main_web_app(settings.miniapp_url)
         log = stack.enter_context(kept_log(settings))
         app, parts = await open_parts(stack, settings, EVERYTHING, _overrides(setup, clock))
         supervisor = Supervisor(parts, fatal=FATAL)
         system = asyncio.create_task(supervisor.run(), name="the system under test")
         try:
-            yield Game(telegram, app, clock, log)
+            game = Game(telegram, app, clock, log)
+            async with contextlib.aclosing(game.miniapps):
+                yield game
         finally:
             supervisor.stop()
             await system
@@ -121,6 +128,8 @@ def _settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settin
         "codemojex_home": servers.home,
         "guesses_per_second": 0.0,  # tests type faster than people
         "acts_per_second": 0.0,
+        "miniapp_url": _MINIAPP_URL if setup.miniapp else None,
+        "miniapp_listen": "127.0.0.1:0",
         "log_level": "DEBUG",
     }
     return read_settings(_env_file=None, **(defaults | here | dict(setup.settings)))

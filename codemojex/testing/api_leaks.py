@@ -1,0 +1,118 @@
+"""Check the Mini App's responses and events against what their recipient may know."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+from datetime import datetime
+from typing import Any
+
+from sqlalchemy import Connection
+
+from codemojex.game.modes import Mode
+from codemojex.testing import facts
+from codemojex.testing.api_traffic import Received
+from codemojex.testing.facts import StoredGame
+from codemojex.testing.secret_search import Leak, pattern_of, unescaped
+
+_SCORE_FIELDS = ("exact", "misplaced", "points")
+_CODE_LENGTHS = range(4, 19)
+_GROUPS = ("group", "topic")
+
+
+class ApiLeakScan:
+    """Finds an open game's secret or nonce, scores and ranks that its mode hides, and other players' symbols.
+
+    A sequence of symbols is not a leak if the recipient knows it from elsewhere: a keyboard, their own input, a guess
+    made in a group, or the code of a game that they have finished.
+    """
+
+    def __init__(self) -> None:
+        # These only grow, because retention and forgetting delete rows that earlier responses refer to.
+        self._games: dict[int, StoredGame] = {}
+        self._guesses: set[tuple[int, int, str]] = set()
+        self._finished: dict[tuple[int, int], datetime] = {}
+        self._entered: dict[int, set[str]] = defaultdict(set)
+
+    def refresh(self, tx: Connection) -> None:
+        """Read the games and guesses. Call it after receiving the responses to check."""
+        self._games |= {game.id: game for game in facts.all_games(tx)}
+        self._guesses |= facts.all_guessed(tx)
+        self._finished |= facts.daily_finish_times(tx)
+
+    def check(self, received: Received) -> Iterator[Leak]:
+        """Yield the leaks in one response or event."""
+        player, where = received.player_id, f"{received.request} to {received.player_id}"
+        self._entered[player].update(_sequences(received.sent))
+        hidden = [game for game in self._games.values() if self._is_hidden(game, received)]
+        if not hidden:
+            return
+        body = received.response.body.decode(errors="replace")
+        text = unescaped("\n".join([body, *received.response.headers.values()]))
+        for known in sorted(self._known(received), key=len, reverse=True):
+            text = pattern_of(known).sub("(known)", text)
+        try:
+            objects = list(_objects(json.loads(body)))
+        except ValueError:
+            objects = []
+        for game in hidden:
+            found = pattern_of(game.secret).findall(text) + re.findall(game.nonce, text, re.IGNORECASE)
+            found += self._others_symbols(game, player, text)
+            for each in objects:
+                if each.get("id") == game.id and "fingerprint" in each:
+                    found += _hidden_fields(game, each)
+            yield from (Leak(game.id, where, what) for what in found)
+
+    def _is_hidden(self, game: StoredGame, received: Received) -> bool:
+        """Return whether the game was open, and the recipient had not finished it, when the response arrived."""
+        ends = (game.closed_at, self._finished.get((received.player_id, game.id)))
+        return game.opened_at <= received.at and all(end is None or received.at < end for end in ends)
+
+    def _known(self, received: Received) -> set[str]:
+        player = received.player_id
+        known = set(self._entered[player])
+        for game in self._games.values():
+            known.add(game.keyboard)
+            # A challenge repeats the code of a finished solo game, which only its own player has seen.
+            theirs = game.kind != "private" or game.chat_id == player
+            if theirs and game.opened_at <= received.at and not self._is_hidden(game, received):
+                known.add(game.secret)
+        for game_id, author, symbols in self._guesses:
+            if author == player or self._games[game_id].kind in _GROUPS:
+                known.add(symbols)
+        return known
+
+    def _others_symbols(self, game: StoredGame, player: int, text: str) -> list[str]:
+        others = {symbols for id, author, symbols in self._guesses if id == game.id and author != player}
+        return [f"another player's guess {each}" for each in sorted(others) if pattern_of(each).search(text)]
+
+
+def _hidden_fields(game: StoredGame, snapshot: dict[str, Any]) -> Iterator[str]:
+    """Describe what the snapshot of an open game must not have."""
+    spec = Mode(game.mode).spec
+    hidden = [name for name in _SCORE_FIELDS if name not in spec.reveals]
+    hidden += ["ending"] if spec.live_ranking else ["ending", "rank"]
+    for each in _objects(snapshot):
+        for name in hidden:
+            if each.get(name) is not None:
+                yield f"{name} = {each[name]} in an open {game.mode} game"
+
+
+def _objects(value: Any) -> Iterator[dict[str, Any]]:
+    """Yield every object in a JSON value."""
+    if isinstance(value, dict):
+        yield value
+        value = list(value.values())
+    if isinstance(value, list):
+        for each in value:
+            yield from _objects(each)
+
+
+def _sequences(sent: Any) -> Iterator[str]:
+    """Yield each list in a request's body that could be a code or a keyboard, as a string."""
+    lists = (value for each in _objects(sent) for value in each.values() if isinstance(value, list))
+    for items in lists:
+        if len(items) in _CODE_LENGTHS and all(isinstance(item, str) and len(item) == 1 for item in items):
+            yield "".join(items)

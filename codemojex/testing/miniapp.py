@@ -1,0 +1,275 @@
+"""`MiniApp`: one player's open Mini App. Each action returns once every open app shows its effects."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
+
+import aiohttp
+
+from codemojex.local.miniapp_client import ApiError, MiniAppClient
+from codemojex.testing.facts import StoredGame
+from codemojex.testing.host import Host
+from codemojex.testing.snapshots import Board, Guess, Room
+
+__all__ = ["ApiError", "MiniApp"]
+
+
+class MiniApp:
+    """The page without a browser: it sends the page's requests and shows what the event stream delivers.
+
+    Create one with `Participant.open_app`. An action that the API refuses raises `ApiError`.
+
+    Attributes:
+        client: sends any request as this player.
+        session: the JSON of ``GET api/session`` when the app was last loaded.
+        room: the player's room, or None.
+        disconnected: why the server ended the event stream, like ``banned``. None while the stream is open.
+    """
+
+    def __init__(self, game: Host, name: str, client: MiniAppClient) -> None:
+        self.client = client
+        self.session: dict[str, Any] = {}
+        self.room: Room | None = None
+        self.disconnected: str | None = None
+        self._game, self._name = game, name
+        self._game_id: int | None = None
+        self._board: Board | None = None
+        self._awaited: set[str] = set()  # the first events of a new stream
+        self._listener: asyncio.Task[None] | None = None
+        self._changed = asyncio.Event()
+
+    def __repr__(self) -> str:
+        return f"{self._name}'s app"
+
+    # -- what the player sees --------------------------------------------------------------------
+
+    @property
+    def board(self) -> Board:
+        """The game on screen.
+
+        Raises:
+            AssertionError: there is none.
+        """
+        assert self._board is not None, f"{self} shows no game; start one with new_game() or daily()"
+        return self._board
+
+    @property
+    def last(self) -> Guess:
+        """The player's last guess on the board.
+
+        Raises:
+            AssertionError: there is none.
+        """
+        assert self.board.guesses, f"{self} shows no guess"
+        return self.board.guesses[-1]
+
+    @property
+    def played(self) -> StoredGame:
+        """The game on screen as it is stored, with its secret."""
+        return next(each for each in self._game.games if each.id == self.board.id)
+
+    @property
+    def secret(self) -> str:
+        """The secret code of the game on screen, read from the database."""
+        return self.played.secret
+
+    async def until(self, condition: Callable[[], object], within_s: float = 30.0) -> None:
+        """Wait until ``condition()`` is true, checking after each event.
+
+        Raises:
+            AssertionError: it is still false after ``within_s`` seconds.
+        """
+        try:
+            async with asyncio.timeout(within_s):
+                while not condition():
+                    self._changed.clear()
+                    await self._changed.wait()
+        except TimeoutError:
+            state = f"board={self._board!r}, room={self.room!r}, disconnected={self.disconnected!r}"
+            raise AssertionError(
+                f"{self} did not meet the condition within {within_s:g} s: {state}"
+            ) from None
+
+    # -- what the player does --------------------------------------------------------------------
+
+    async def new_game(self, level: str | None = None, mode: str | None = None) -> None:
+        """Start a game, or resume the open one. If the app was opened from a group, it is the group's game."""
+        body = {"level": level, "mode": mode, "group": True if self.session["group"] else None}
+        await self._act("POST", "api/games", {name: value for name, value in body.items() if value})
+
+    async def daily(self) -> None:
+        """Start or resume the daily puzzle."""
+        await self._act("POST", "api/daily")
+
+    async def guess(self, *guesses: str | Iterable[str]) -> None:
+        """Submit guesses in order, waiting for the result of each."""
+        for guess in map("".join, guesses):
+            with self._recorded(f"guesses {guess}"):
+                await self.client.guess(self.board.id, guess)
+            await self._game.rest()
+
+    async def hint(self) -> None:
+        """Take the next hint."""
+        await self._act("PUT", self._path(f"hints/{len(self.board.hints) + 1}"))
+
+    async def note(self, crossed_out: Iterable[str] = (), locked: Sequence[str | None] = ()) -> None:
+        """Replace the private notes. ``locked`` has a symbol or None for each spot, from the left."""
+        spots = [*locked, *[None] * (self.board.places - len(locked))]
+        await self._act("PUT", self._path("notes"), {"crossed_out": list(crossed_out), "locked": spots})
+        await self._show(self.board.id)
+
+    async def give_up(self) -> None:
+        """Give up, or vote to in a shared game."""
+        await self._act("POST", self._path("give-up"))
+
+    async def rematch(self) -> str:
+        """Ask for or accept a rematch, and return its status."""
+        return str((await self._act("POST", self._path("rematch")))["status"])
+
+    async def review(self) -> dict[str, Any]:
+        """Return the coach's review of the game."""
+        while (review := (await self._act("POST", self._path("review")))["review"]) is None:
+            pass  # each request waits for the coach on the server
+        return dict(review)
+
+    async def share(self) -> dict[str, Any]:
+        """Return the result to share. Its ``link`` can be passed to `Participant.open_app`."""
+        return dict(await self._act("POST", self._path("share")))
+
+    async def stats(self) -> dict[str, Any]:
+        """Return the player's statistics."""
+        return dict(await self._act("GET", "api/stats"))
+
+    async def invite(self) -> str:
+        """Create the player's room if necessary, and return its link."""
+        return str((await self._act("PUT", "api/room"))["room"]["link"])
+
+    async def start_room_game(self, level: str | None = None) -> None:
+        """Start a game for the whole room. Members whose app shows no game in progress switch to it."""
+        await self._act("POST", "api/room/games", {"level": level} if level else {})
+
+    async def leave_room(self) -> None:
+        """Leave the room."""
+        await self._act("DELETE", "api/room")
+
+    async def reload(self) -> None:
+        """Load the page: read the session, follow the link that opened the app, and open the event stream."""
+        with self._recorded("loads"):
+            self.session = await self.client.call("GET", "api/session")
+        await self._show(self.session["game"] and self.session["game"]["id"])
+        match self.session["launch"]:
+            case {"kind": "challenge", "code": code}:
+                await self._act("POST", f"api/challenges/{code}")
+            case {"kind": "room", "code": code}:
+                await self._act("POST", f"api/rooms/{code}/members")
+            case {"kind": "daily"}:
+                await self.daily()
+            case _:
+                await self._game.rest()
+
+    async def close(self) -> None:
+        """Close the event stream. `reload` opens it again."""
+        listener, self._listener = self._listener, None
+        if listener is not None:
+            listener.cancel()
+            await asyncio.wait([listener])
+            if not listener.cancelled():
+                listener.result()
+
+    # -- inside ----------------------------------------------------------------------------------
+
+    async def catch_up(self) -> None:
+        """Wait until the stream has delivered the stored state. `Game.rest` calls this."""
+        while self._listener is not None and not self._listener.done():
+            self._changed.clear()
+            try:
+                room = (await self.client.call("GET", "api/session"))["room"]
+                game = self._game_id and (await self.client.call("GET", f"api/games/{self._game_id}"))["game"]
+            except ApiError:
+                return  # the player has lost access, and the server will end the stream
+            shown = (self.room, self._board and _progress(self._board))
+            stored = (room and Room(**room), game and _progress(Board(**game)))
+            if shown != stored:
+                try:
+                    await asyncio.wait_for(self._changed.wait(), 30)
+                except TimeoutError:
+                    raise AssertionError(f"{self} was not updated: it shows {shown}, not {stored}") from None
+            elif room and room["game_id"] not in (None, self._game_id) and (not game or game["ending"]):
+                await self._show(room["game_id"])
+            else:
+                return
+
+    def _path(self, rest: str) -> str:
+        return f"api/games/{self.board.id}/{rest}"
+
+    async def _act(self, method: str, path: str, body: Any = None) -> Any:
+        with self._recorded(f"{method} {path}" + (f" {body}" if body else "")):
+            answer = await self.client.call(method, path, body)
+        if answer and answer.get("game") and answer["game"]["id"] != self._game_id:
+            await self._show(answer["game"]["id"])
+        await self._game.rest()
+        return answer
+
+    async def _show(self, game_id: int | None) -> None:
+        """Open a stream for this game, and wait for its first snapshots."""
+        await self.close()
+        self._game_id, self._board, self.disconnected = game_id, None, None
+        self._awaited = {"room"} if game_id is None else {"room", "game"}
+        listener = self._listener = asyncio.create_task(self._listen(), name=f"the event stream of {self}")
+        listener.add_done_callback(lambda _: self._changed.set())
+        await self.until(lambda: not self._awaited or listener.done())
+        if listener.done():
+            await self.close()  # raises the listener's error
+
+    async def _listen(self) -> None:
+        with contextlib.suppress(aiohttp.ClientPayloadError):
+            async with self.client.stream(self._game_id) as events:
+                async for event in events:
+                    self._receive(event.name, event.data)
+        self.disconnected = self.disconnected or "closed"
+
+    def _receive(self, name: str, data: Any) -> None:
+        if name == "game":
+            self._board = Board(**data)
+            self._log(f"shows {_summary(self._board)}")
+        elif name == "room":
+            self.room = data and Room(**data)
+            if self.room:
+                self._log(f"shows a room with {', '.join(each.name for each in self.room.members)}")
+        elif name == "error":
+            self.disconnected = data.get("error", data)["reason"]
+            self._log(f"is disconnected: {self.disconnected}")
+        self._awaited.discard(name)
+        self._changed.set()
+
+    @contextlib.contextmanager
+    def _recorded(self, action: str) -> Iterator[None]:
+        self._log(action)
+        try:
+            yield
+        except ApiError as error:
+            self._log(f"is refused: {error}")
+            raise
+
+    def _log(self, what: str) -> None:
+        self._game.transcript.did("Mini App", self._name, what)
+
+
+def _progress(board: Board) -> dict[str, Any]:
+    """Return a board without the parts whose changes the server does not push."""
+    return board.model_dump(exclude={"notes": True, "ending": {"daily"}})
+
+
+def _summary(board: Board) -> str:
+    parts = [f"{board.kind} game {board.id} ({board.level}, {board.mode})"]
+    if board.guesses:
+        last = board.guesses[-1]
+        score = last.model_dump(include={"exact", "misplaced", "points"}, exclude_none=True)
+        parts.append(f"guess {last.number} {last.symbols} {'pending' if last.pending else score}")
+    parts += [f"{each.name} has {each.guesses}" for each in board.players if not each.you]
+    if board.ending:
+        parts.append(f"ended: {board.ending.reason}")
+    return ", ".join(parts)

@@ -1,0 +1,110 @@
+"""`MiniApps`: opens the Mini App for a test's players, and checks everything that its API sends them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import parse_qs
+
+import aiohttp
+
+from codemojex.local.miniapp_client import MiniAppClient, Response, open_http
+from codemojex.local.telegram import Person
+from codemojex.testing.api_leaks import ApiLeakScan
+from codemojex.testing.api_traffic import Received, RecordingClient
+from codemojex.testing.chats import Chat
+from codemojex.testing.host import Host
+from codemojex.testing.miniapp import MiniApp
+from codemojex.testing.secret_search import Leak
+
+
+class MiniApps:
+    """The Mini App's side of a test.
+
+    Attributes:
+        received: every response and stream event so far.
+        leaks: the leaks in them, as of the last `scan`.
+    """
+
+    def __init__(self, game: Host) -> None:
+        self.received: list[Received] = []
+        self.leaks: list[Leak] = []
+        self._game = game
+        self._apps: list[MiniApp] = []
+        self._hashes: set[str] = set()
+        self._scan, self._scanned = ApiLeakScan(), 0
+        self._http: aiohttp.ClientSession | None = None
+
+    @property
+    def url(self) -> str:
+        """The page's address on loopback.
+
+        Raises:
+            RuntimeError: the Mini App is off.
+        """
+        server = self._game.app.watched.miniapp
+        if server is None or server.address is None:
+            raise RuntimeError("the Mini App is off; mark the test with @pytest.mark.game(miniapp=True)")
+        return f"http://127.0.0.1:{server.address[1]}/"
+
+    def client(self, player_id: int, init_data: str | None) -> MiniAppClient:
+        """Return a client that sends any ``init_data``, or none. The leak scan treats it as ``player_id``."""
+        url = self.url
+        self._http = self._http or open_http()
+        self._hashes.update(each for each in parse_qs(init_data).get("hash", ()) if len(each) == 64)
+
+        def record(request: str, sent: Any, response: Response) -> None:
+            self.received.append(Received(self._game.app.clock(), player_id, request, sent, response))
+
+        return RecordingClient(self._http, url, init_data, record)
+
+    async def open(self, person: Person, chat: Chat, link: str | None) -> MiniApp:
+        """Launch the app from a chat and load it; see `Participant.open_app`."""
+        _ = self.url  # fail with the reason before the local Telegram does
+        telegram = self._game.telegram
+        if link is None:
+            link = chat.app_link if chat.group else f"https://t.me/{telegram.world.bot.username}?startapp"
+        launch = telegram.mini_apps.from_link(person, link, chat.group)
+        app = MiniApp(self._game, person.name, self.client(person.id, launch.init_data))
+        self._apps.append(app)
+        await app.reload()
+        return app
+
+    async def catch_up(self) -> None:
+        """Wait until every open app shows the stored state, and scan what they received."""
+        for app in self._apps:
+            await app.catch_up()
+        await self.scan()
+
+    async def scan(self) -> None:
+        """Add the leaks in new responses and events to `leaks`."""
+        new, self._scanned = self.received[self._scanned :], len(self.received)
+        if new:
+            await self._game.app.store.read(self._scan.refresh)
+            self.leaks += [leak for each in new for leak in self._scan.check(each)]
+
+    def init_data_in(self, where: str, text: str) -> Iterator[Leak]:
+        """Yield a leak for each initData whose hash, the part that authenticates it, is in ``text``."""
+        return (Leak(0, where, "initData") for each in self._hashes if each in text)
+
+    async def ends_well(self, log: str) -> None:
+        """Check that the API leaked nothing and never failed, and that ``log`` has no initData.
+
+        Raises:
+            AssertionError: a check failed.
+        """
+        await self.scan()
+        leaks = [*self.leaks, *self.init_data_in("log", log)]
+        assert not leaks, f"the Mini App leaked: {leaks}"
+        failed = [each for each in self.received if each.response.status == HTTPStatus.INTERNAL_SERVER_ERROR]
+        assert not failed, f"the Mini App's API failed on {[each.request for each in failed]}"
+
+    async def aclose(self) -> None:
+        """Close every app and connection."""
+        try:
+            for app in self._apps:
+                await app.close()
+        finally:
+            if self._http is not None:
+                await self._http.close()
