@@ -118,12 +118,13 @@ class Site:
         return await handler(request)
 
     async def _add_headers(self, request: web.Request, response: web.StreamResponse) -> None:
-        """Add the security headers. The page may frame the bot's Mini App, and nothing else."""
+        """Add the security headers. The page may frame only the host of the bot's Mini App."""
         response.headers.update(_HEADERS)
         policy = _POLICY
         if (app_url := self.crowd.telegram.world.options.main_web_app) is not None:
             parts = urlsplit(app_url)
-            policy += f"; frame-src {parts.scheme}://{parts.netloc}"
+            # Any port, because an open tab outlives a restart and the app's port does not.
+            policy += f"; frame-src {parts.scheme}://{parts.hostname}:*"
         response.headers["Content-Security-Policy"] = policy
         if request.path == _APP_SCRIPT:
             response.headers["Cross-Origin-Resource-Policy"] = "cross-origin"

@@ -24,7 +24,6 @@ _START_S = 90.0
 @pytest.fixture
 def crowd(game: Game) -> People:
     """Ada, Bo and Cy, and their group Code breakers; the whole game is behind them."""
-    game.telegram.set_main_web_app(game.app.settings.miniapp_url)
     crowd = People(game.telegram)
     crowd.settle()
     return crowd

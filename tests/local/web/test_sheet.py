@@ -156,7 +156,7 @@ async def test_an_app_shares_messages_asks_for_write_access_and_follows_links(de
     await expect(tab.sheet.get_by_role("button", name="Back")).to_be_visible()
 
 
-async def test_only_the_script_is_public_and_only_the_app_may_be_framed(site):
+async def test_only_the_script_is_public_and_only_loopback_may_be_framed(site):
     origin = site.url.rsplit("/", 2)[0]
     foreign = {"Sec-Fetch-Site": "same-site"}
     async with httpx.AsyncClient(verify=False) as http:
@@ -166,5 +166,4 @@ async def test_only_the_script_is_public_and_only_the_app_may_be_framed(site):
         page = await http.get(site.url)
 
     assert [each.status_code for each in (script, other_file, from_the_app)] == [200, 404, 403]
-    app_origin = site.crowd.telegram.world.options.main_web_app.rstrip("/")
-    assert page.headers["Content-Security-Policy"].endswith(f"; frame-src {app_origin}")
+    assert page.headers["Content-Security-Policy"].endswith("; frame-src http://127.0.0.1:*")

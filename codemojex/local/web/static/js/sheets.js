@@ -30,7 +30,8 @@ export class Sheets {
     const sheet = new Sheet(launch, this.store.bot.name, this.store.people.get(person).name, {
       close: () => {
         this.#remove(person);
-        opener?.focus();
+        // The bot may have replaced the button that opened the app.
+        (opener?.isConnected ? opener : document.getElementById("log")).focus();
       },
       openLink: (address) => this.#openLink(person, address),
       sharePrepared: (id) => this.#sharePrepared(person, id),
