@@ -6,13 +6,14 @@ that writes the answer, so it is answered once. Nothing here reads a secret.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, func, or_, select, update
+from sqlalchemy import Connection, Text, bindparam, func, or_, select, update
 
 from codemojex.game.calendar import day_before
 from codemojex.game.modes import Mode
@@ -34,6 +35,7 @@ class Question:
         helps: the player is still playing the game.
         thread_id: the topic of their private chat to answer in, or 0.
         edits: the message there for the answer to replace.
+        in_app: it was asked in the Mini App, which reads the answer with `review_of`. No message is sent.
     """
 
     game_id: int
@@ -41,6 +43,7 @@ class Question:
     helps: bool
     thread_id: int = 0
     edits: int | None = None
+    in_app: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,8 +71,26 @@ class OpenQuestion:
     told: Sequence[Told]
 
 
+@dataclass(frozen=True, slots=True)
+class ReviewState:
+    """What has become of a review.
+
+    Attributes:
+        data: that of a ``coach_reviews`` notice, once the review exists.
+        pending: the coach has a question to answer.
+        failed: it was requested in the app, and the coach could not compute it.
+    """
+
+    data: dict[str, Any] | None = None
+    pending: bool = False
+    failed: bool = False
+
+
 def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
-    """Store a question, unless the player already has an unanswered one about that game."""
+    """Store a question, unless the player already has an unanswered one about that game.
+
+    A question from the chat replaces an unanswered one from the app, because its answer serves both.
+    """
     values = {
         "game_id": question.game_id,
         "player_id": question.player_id,
@@ -77,6 +98,7 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
         "helped": question.helps,
         "thread_id": question.thread_id,
         "edits": question.edits,
+        "in_app": question.in_app,
         "asked_at": now,
     }
     tx.execute(_ask(tx.dialect.name), values)
@@ -101,9 +123,25 @@ def asked(tx: Connection, job_id: str) -> OpenQuestion | None:
 
 
 def answer(tx: Connection, job_id: str, draft: Draft, mint: Mint, now: datetime) -> list[NoticeRef]:
-    """Write an answer to the outbox, unless another worker already has."""
-    taken = tx.execute(_ANSWERED, {"job": job_id, "now": now})
-    return outbox.write_many(tx, mint, now, [draft]) if taken.rowcount else []
+    """Write an answer to the outbox, unless another worker already has. A review is also stored for the app."""
+    review = outbox.dumped(draft.data) if draft.kind == "coach_reviews" else None
+    taken = tx.execute(_ANSWERED, {"job": job_id, "now": now, "verdicts": review}).one_or_none()
+    return [] if taken is None or taken.in_app else outbox.write_many(tx, mint, now, [draft])
+
+
+def review_of(tx: Connection, game_id: int, player_id: int) -> ReviewState:
+    """Return the state of a player's review of a game."""
+    row = tx.execute(_REVIEW, {"game": game_id, "player": player_id}).one_or_none()
+    if row is None:
+        return ReviewState()
+    if row.review is not None:
+        return ReviewState(json.loads(row.review))
+    return ReviewState(pending=row.pending, failed=row.in_app and not row.pending)
+
+
+def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
+    """Forget that a review requested in the app failed, so that it can be requested again."""
+    tx.execute(update(coachings).where(*_OWN).values(in_app=False), {"game": game_id, "player": player_id})
 
 
 def helped(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
@@ -148,11 +186,10 @@ def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
 @cache
 def _ask(dialect: str) -> Any:
     new = upsert(dialect, coachings)
-    again = {name: new.excluded[name] for name in ("job_id", "thread_id", "edits", "asked_at")}
+    again = {name: new.excluded[name] for name in ("job_id", "thread_id", "edits", "in_app", "asked_at")}
     again |= {"helped": or_(coachings.c.helped, new.excluded.helped), "answered_at": None}
-    return new.on_conflict_do_update(
-        index_elements=["game_id", "player_id"], set_=again, where=coachings.c.answered_at.is_not(None)
-    )
+    replaceable = ~_WAITS | (coachings.c.in_app & ~new.excluded.in_app)
+    return new.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=again, where=replaceable)
 
 
 _WAITS = coachings.c.answered_at.is_(None)
@@ -179,8 +216,14 @@ _GUESSED = select(func.max(guesses.c.admitted_at)).where(*_THEIRS)
 _ANSWERED = (
     update(coachings)
     .where(coachings.c.job_id == bindparam("job"), _WAITS)
-    .values(answered_at=bindparam("now"))
+    .values(
+        answered_at=bindparam("now"),
+        review=func.coalesce(bindparam("verdicts", type_=Text), coachings.c.review),
+    )
+    .returning(coachings.c.in_app)
 )
+_OWN = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
+_REVIEW = select(coachings.c.review, coachings.c.in_app, _WAITS.label("pending")).where(*_OWN)
 _HELPED = select(coachings.c.game_id, coachings.c.player_id).where(
     listed(coachings.c.game_id, "games"), coachings.c.helped
 )

@@ -68,7 +68,7 @@ __all__ = [
 ]
 
 # The newest migration. It is repeated here so that startup need not load the migrations.
-_HEAD = "0029"
+_HEAD = "0030"
 # The revision of the previous release, which `downgrade` returns to.
 _PREVIOUS = "0024"
 

@@ -239,7 +239,8 @@ guesses = Table(
     Column("game_id", RowId, ForeignKey("games.id"), nullable=False),
     Column("player_id", TelegramId, ForeignKey("players.id"), nullable=False),
     Column("chat_id", TelegramId, nullable=False),
-    Column("message_id", TelegramId, nullable=False),  # below 0: put together with buttons, see `drafts`
+    # Negative for a guess composed with buttons (see `drafts`) or made in the Mini App.
+    Column("message_id", TelegramId, nullable=False),
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
     Column("update_id", TelegramId),
     Column("ordinal", Integer, nullable=False),  # nth of the game, in the order of admission
@@ -254,6 +255,8 @@ guesses = Table(
     Column("scored_at", UtcDateTime),
     Column("told_at", UtcDateTime),
     Column("dropped_at", UtcDateTime),  # its notice was dropped: it waits to be told no more
+    # Made in the Mini App. Its result is not sent, and its chat is the player's own even in a group's game.
+    Column("in_app", Boolean, nullable=False, default=False, server_default=text("false")),
     UniqueConstraint("chat_id", "message_id"),
     UniqueConstraint("game_id", "ordinal"),
     UniqueConstraint("game_id", "player_id", "number"),
@@ -297,6 +300,19 @@ coachings = Table(
     Column("edits", TelegramId),  # the message there that the answer takes the place of
     Column("asked_at", UtcDateTime, nullable=False),
     Column("answered_at", UtcDateTime),  # null: they wait
+    Column("in_app", Boolean, nullable=False, default=False, server_default=text("false")),  # send no message
+    Column("review", Text),  # JSON: the latest review of the finished game, for the Mini App to read
+    Index(None, "player_id"),
+)
+
+# A player's private notes in the Mini App; see play/admission/notes.py.
+notes = Table(
+    "notes",
+    metadata,
+    Column("game_id", RowId, ForeignKey("games.id", ondelete="CASCADE"), primary_key=True),
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("crossed_out", Text, nullable=False),
+    Column("locked", Text, nullable=False),  # a symbol for each position; "_" where none is locked
     Index(None, "player_id"),
 )
 

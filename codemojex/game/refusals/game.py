@@ -359,3 +359,21 @@ class UnderMaintenance(GameRefused):
     """Maintenance mode is on."""
 
     reason = "under_maintenance"
+
+
+class HintOutOfOrder(GameRefused):
+    """A hint was requested by a number that skips an earlier hint."""
+
+    reason = "hint_out_of_order"
+
+
+class NotInRoom(GameRefused):
+    """The player is not in a friends' room."""
+
+    reason = "not_in_room"
+
+
+class ReviewFailed(GameRefused):
+    """The coach could not compute the review."""
+
+    reason = "review_failed"

@@ -226,3 +226,9 @@ class DayOver(GuessRefused):
     def __init__(self, day: str) -> None:
         super().__init__(f"{day} is over")
         self.day = day
+
+
+class KeyReused(GuessRefused):
+    """The idempotency key already belongs to a guess with other symbols, or in another game."""
+
+    reason = "key_reused"

@@ -24,6 +24,7 @@ class Action(Generic[P, R]):
     private_only: bool
     open_to_banned: bool
     keeps_cache: bool
+    read_only: bool
 
     def __post_init__(self) -> None:
         update_wrapper(self, self.apply)
@@ -37,7 +38,9 @@ class Action(Generic[P, R]):
             PrivateOnly: the action is not available in groups.
         """
         actor = ctx.actor
-        ctx.session.check_access(actor.id, private=actor.private, open_to_banned=self.open_to_banned)
+        ctx.session.check_access(
+            actor.id, private=actor.private, open_to_banned=self.open_to_banned, in_app=actor.in_app
+        )
         if actor.private and actor.chat.id != actor.id:
             raise NotYourGame
         if self.private_only and not actor.private:
@@ -59,6 +62,7 @@ def action(
     private_only: bool = False,
     open_to_banned: bool = False,
     keeps_cache: bool = False,
+    read_only: bool = False,
 ) -> _Decorator:
     """Declare a use case.
 
@@ -67,9 +71,10 @@ def action(
         private_only: it is refused in groups.
         open_to_banned: banned players may call it in private.
         keeps_cache: it changes nothing that the session's `ReadCache` holds.
+        read_only: it writes nothing for an actor in the Mini App, so it needs no write transaction.
     """
 
     def decorate(apply: Callable[Concatenate[Context, P], R], /) -> Action[P, R]:
-        return Action(apply, cost, private_only, open_to_banned, keeps_cache)
+        return Action(apply, cost, private_only, open_to_banned, keeps_cache, read_only)
 
     return decorate

@@ -27,6 +27,7 @@ class Finished:
     """
 
     summary: dict[str, Any] | None
+    game: GameView
 
 
 @action(private_only=True)
@@ -40,7 +41,7 @@ def start(ctx: Context) -> GameView | Finished:
     ctx.room()  # results are sent to this chat, so it must be known
     game = daily.today(ctx.tx, ctx.at, rules.tz, ctx.now, rules.dice, secrets.token_hex(16), player)
     if daily.finished(ctx.tx, player.id, ctx.today):
-        return Finished(daily.told(ctx.tx, player.id, ctx.now, rules.tz, ctx.today))
+        return Finished(daily.told(ctx.tx, player.id, ctx.now, rules.tz, ctx.today), game)
     daily.begin(ctx.tx, player, ctx.today)
     ctx.deal(game, player.id)
     return game

@@ -65,7 +65,14 @@ def give_up(
     if room.alone and not confirmed and game is not None and game.takes_guesses(ctx.now):
         return GiveUp.NEEDS_CONFIRMATION
     result = votes.give_up(
-        ctx.tx, room, player, ctx.now, ctx.rules.mint, admin=ctx.actor.admin, tz=ctx.rules.tz
+        ctx.tx,
+        room,
+        player,
+        ctx.now,
+        ctx.rules.mint,
+        admin=ctx.actor.admin,
+        in_app=ctx.actor.in_app,
+        tz=ctx.rules.tz,
     )
     if isinstance(result, SettledGame):
         ctx.announce(*result.notices)

@@ -68,7 +68,7 @@ def invite(ctx: Context) -> Lobby | Started:
 
 
 @action(private_only=True)
-def start(ctx: Context) -> Started | Resumed | None:
+def start(ctx: Context, wishes: Wishes | None = None) -> Started | Resumed | None:
     """Start a game for everyone in the player's room, even if it is dormant, or return to its open game.
 
     Returns:
@@ -82,7 +82,9 @@ def start(ctx: Context) -> Started | Resumed | None:
         daily.end(ctx.tx, player.id)
         ctx.deal(game, player.id)
         return Resumed(game)
-    return open_game(ctx, room, player, complete_wishes(ctx.tx, Wishes(), room, player, ctx.rules.usual))
+    return open_game(
+        ctx, room, player, complete_wishes(ctx.tx, wishes or Wishes(), room, player, ctx.rules.usual)
+    )
 
 
 @action(private_only=True)

@@ -40,6 +40,8 @@ class IfRunning(Flag):
     """In a solo game: give it up."""
     REPLACE_UNPLAYED = auto()
     """In a solo game that has no guess yet: discard it."""
+    CORRECT_UNPLAYED = auto()
+    """Before any other flag: discard a solo game that has no guess yet and is not at the requested level or mode."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,6 +88,9 @@ def start(
     wishes.check()
     player = ctx.player()
     room, dormant = _room_to_open(ctx)
+    if IfRunning.CORRECT_UNPLAYED in if_running and room.alone and _differs(ctx.running(room), wishes):
+        _discard_unplayed(ctx, room)
+        ctx.session.cache.games.clear()
     if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
         left_daily = False
         if ctx.actor.private and player.daily is not None:
@@ -142,7 +147,7 @@ def show_board(ctx: Context) -> BoardView | None:
 def _send_card_again(ctx: Context, room: Room, game: GameView) -> None:
     if room.group_id is None:
         ctx.deal(game, ctx.actor.id)
-    else:
+    elif not ctx.actor.in_app:
         card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
         ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card, ctx.actor.reply_thread))
 
@@ -211,6 +216,12 @@ def _give_up(ctx: Context, room: Room, player: Player) -> None:
         ended = votes.give_up(ctx.tx, room, player, ctx.now, ctx.rules.mint, tz=ctx.rules.tz)
         if isinstance(ended, SettledGame):
             ctx.announce(*ended.notices)
+
+
+def _differs(game: GameView | None, wishes: Wishes) -> bool:
+    return game is not None and (
+        wishes.level not in (None, game.level) or wishes.mode not in (None, game.mode)
+    )
 
 
 def _discard_unplayed(ctx: Context, room: Room) -> None:

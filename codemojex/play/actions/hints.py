@@ -19,11 +19,11 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
         game_id: the game; by default the one that the player's guesses go to.
 
     Returns:
-        None, without spending a hint, if the player has no private chat with the bot.
+        None, without spending a hint, if the player asks in a group and has no private chat with the bot.
     """
     game = ctx.playing() if game_id is None else ctx.game(game_id)[0]
     player, private = ctx.player(), ctx.actor.private
-    if not private and not rooms.met_in_private(ctx.tx, player.id):
+    if not (private or ctx.actor.in_app) and not rooms.met_in_private(ctx.tx, player.id):
         return None
     hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.dice)
     data = {"symbol": hint.symbol, "number": hint.number, "left": hint.left}

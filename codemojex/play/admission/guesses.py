@@ -59,10 +59,11 @@ class Source:
     """The message that carried a guess. Its chat and message id are the idempotency key.
 
     Attributes:
-        message_id: negative for a guess composed with buttons; see `drafts`.
+        message_id: negative for a guess composed with buttons (see `drafts`) or made in the app (see `app_keys`).
         at: the message's date, in aware UTC. It decides the rate limit and the day of a daily.
         thread_id: the forum topic, or 0.
         update_id: the update that carried the message, if any.
+        in_app: the guess was made in the Mini App, so its result is not sent to any chat.
     """
 
     chat_id: int
@@ -70,6 +71,7 @@ class Source:
     at: datetime
     thread_id: int = 0
     update_id: int | None = None
+    in_app: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -260,13 +262,14 @@ def _row(place: int, each: Submission) -> dict[str, Any]:
         "message_id": each.source.message_id,
         "thread_id": each.source.thread_id,
         "update_id": each.source.update_id,
+        "in_app": each.source.in_app,
         "symbols": each.symbols,
     }
 
 
 # These statements are built once, because on SQLite building one takes longer than running it.
 _ASKED = ("game_id", "player_id", "chat_id", "message_id", "symbols")
-_WRITTEN = (*_ASKED, "id", "thread_id", "update_id", "ordinal", "number")
+_WRITTEN = (*_ASKED, "id", "thread_id", "update_id", "ordinal", "number", "in_app")
 
 
 @cache

@@ -18,6 +18,8 @@ class Actor:
         person: None for an anonymous sender, who can watch but cannot play.
         admin: the actor is an administrator of the group.
         post_id: the channel post that the actor is commenting on, as a message in the group; 0 for none.
+        in_app: the actor is in the Mini App, so what they do sends them no chat message.
+        reachable: Telegram lets the bot write to them in private. A user of the app may never have allowed it.
     """
 
     id: int
@@ -25,12 +27,26 @@ class Actor:
     person: Person | None = None
     admin: bool = False
     post_id: int = 0
+    in_app: bool = False
+    reachable: bool = True
 
     @classmethod
     def in_private(cls, person: Person) -> Actor:
         """Return ``person`` acting in their private chat, which has their id."""
         title = full_name(person.first_name, person.last_name)
         return cls(person.id, ChatRef(person.id, "private", title), person)
+
+    @classmethod
+    def of_app(
+        cls, person: Person, group: ChatRef | None = None, *, admin: bool = False, reachable: bool = False
+    ) -> Actor:
+        """Return ``person`` acting in the Mini App.
+
+        Args:
+            group: the group whose link opened the app, once their membership has been verified.
+        """
+        chat = group or cls.in_private(person).chat
+        return cls(person.id, chat, person, admin, in_app=True, reachable=reachable)
 
     @property
     def private(self) -> bool:

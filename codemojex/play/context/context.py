@@ -70,7 +70,7 @@ class Context:
         Raises:
             NotAPlayer: the actor is anonymous.
         """
-        person, private = self.actor.person, self.actor.private
+        person, private = self.actor.person, self.actor.private and self.actor.reachable
         if person is None:
             raise NotAPlayer
         player = self._cache.players.get((person.id, private))
@@ -86,6 +86,8 @@ class Context:
         """Return the room of the actor's chat and topic, creating it if necessary."""
         key = self.actor.chat.id, self.actor.thread_id
         if key not in self._cache.rooms:
+            if self.actor.private and not self.actor.reachable:
+                self._mark_unreachable_if_new()
             self._cache.rooms[key] = rooms.enter(self.tx, self.actor.chat, self.now)
         return self._cache.rooms[key]
 
@@ -150,9 +152,14 @@ class Context:
         return drafts.pinned(self.tx, game, self.actor.id)
 
     def write(self, *messages: Draft) -> None:
-        """Put messages into the outbox. Those for the actor's private chat go to the topic they wrote in."""
+        """Put messages into the outbox. Those for the actor's private chat go to the topic they wrote in.
+
+        An actor in the Mini App gets none.
+        """
         placed = [
-            replace(each, thread_id=self.actor.topic_in(each.chat_id) or each.thread_id) for each in messages
+            replace(each, thread_id=self.actor.topic_in(each.chat_id) or each.thread_id)
+            for each in messages
+            if not self._uses_app(each.chat_id)
         ]
         self.announce(*outbox.write_many(self.tx, self.rules.mint, self.now, placed))
 
@@ -167,9 +174,14 @@ class Context:
     def deal(self, game: GameView, player_id: int, *, fresh: bool = False) -> None:
         """Send the game's card to a player's private chat, below the reply.
 
+        For an actor in the Mini App the card is only reserved, and appears with their first guess in the chat.
+
         Args:
             fresh: this request opened the game, so the card does not exist yet.
         """
+        if self._uses_app(player_id):
+            cards.reserve(self.tx, game.id, player_id)
+            return
         mint, topic = self.rules.mint, self.actor.topic_in(player_id)
         self.after_reply(
             lambda: self.announce(
@@ -178,12 +190,20 @@ class Context:
         )
 
     def redraw(self, game: GameView, priority: Priority = Priority.REPLY) -> None:
-        """Update the actor's card in place. In a group, where the card is shared, do nothing."""
+        """Update the actor's card in place. In a group, where the card is shared, and in the app, do nothing."""
         actor = self.actor
-        if actor.private:
+        if actor.private and not actor.in_app:
             self.announce(
                 cards.redraw(self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority)
             )
+
+    def _uses_app(self, chat_id: int) -> bool:
+        return self.actor.in_app and chat_id == self.actor.id
+
+    def _mark_unreachable_if_new(self) -> None:
+        """Keep a room that only the app has created from counting as a private chat that the bot can write to."""
+        if not rooms.met_in_private(self.tx, self.actor.id):
+            players.unreachable(self.tx, self.player().id, self.now)
 
     def _may_play_in(self, room: Room) -> bool:
         if room.chat_id is not None:

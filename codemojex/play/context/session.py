@@ -41,12 +41,15 @@ class Session:
         """The admission of guesses in this transaction."""
         return Guesses(self.tx, self.now, self.rules.mint, self.rules.limits, self.rules.tz)
 
-    def check_access(self, actor_id: int, *, private: bool, open_to_banned: bool = False) -> None:
+    def check_access(
+        self, actor_id: int, *, private: bool, open_to_banned: bool = False, in_app: bool = False
+    ) -> None:
         """Refuse an actor who may not use the game now.
 
         Args:
             private: the request was made in private. A ban is announced only there, and only once.
             open_to_banned: banned players may make this request in private.
+            in_app: the request came from the Mini App, which shows a ban every time. Nothing is written.
 
         Raises:
             UnderMaintenance: maintenance mode is on.
@@ -55,4 +58,4 @@ class Session:
         if self.gate.closed_at is not None:
             raise UnderMaintenance
         if self.gate.refuses(actor_id, self.rules.mark) and not (private and open_to_banned):
-            raise Banned(tell=private and first_time(self.tx, actor_id, Banned.reason, self.now))
+            raise Banned(tell=in_app or (private and first_time(self.tx, actor_id, Banned.reason, self.now)))

@@ -101,6 +101,11 @@ def end(tx: Connection, player_id: int) -> None:
     tx.execute(_TURN, {"player": player_id, "day": None})
 
 
+def route(tx: Connection, player_id: int, day: str | None) -> None:
+    """Call `begin` for ``day``, or `end` if it is None."""
+    tx.execute(_TURN, {"player": player_id, "day": day})
+
+
 def begun(tx: Connection, player_id: int) -> str | None:
     """Return the day of the daily that a player has started and not left, if any."""
     return tx.execute(_BEGUN, {"player": player_id}).scalar_one_or_none()
@@ -136,8 +141,13 @@ def over(tx: Connection, player_id: int, at: datetime, tz: str) -> str | None:
 
 def finished(tx: Connection, player_id: int, day: str) -> bool:
     """Return whether a player has cracked the daily of ``day`` or used all their guesses."""
-    progress = _progress(tx, player_id, day)
-    return progress is not None and _done(progress)
+    return progress(tx, player_id, day)[1]
+
+
+def progress(tx: Connection, player_id: int, day: str) -> tuple[int, bool]:
+    """Return how many guesses a player has made in the daily of ``day``, and whether they have `finished` it."""
+    row = _progress(tx, player_id, day)
+    return (0, False) if row is None else (row.used, _done(row))
 
 
 def last_finished(tx: Connection, player_id: int, after: datetime | None = None) -> str | None:

@@ -149,6 +149,7 @@ def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
         thread_id=last.thread_id,
         player_id=last.player_id,
         game_id=last.game_id,
+        in_app=last.in_app,
     )
 
 

@@ -6,7 +6,7 @@ concurrently.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cache
@@ -21,6 +21,7 @@ from codemojex.play.daily import posts, puzzles
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
 from codemojex.play.people.players import full_name
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
@@ -52,6 +53,7 @@ def as_result(row: AnyRow, score: Score) -> Result:
         score=score,
         late=row.late,
         day=row.day,
+        in_app=row.in_app,
     )
 
 
@@ -71,6 +73,7 @@ def result_draft(result: Result, standings: Standings) -> Draft:
         game_id=result.game_id,
         guess_id=result.id,
         reply_to=result.message_id,
+        in_app=result.in_app,
     )
 
 
@@ -183,7 +186,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     refs = _tell(tx, told, tables, now, mint, tz)
     # Friends in a room see on their own cards how the others stand.
     friends = {row.game_id for row in rows if row.kind == RoomKind.LINK}
-    refs += cards.refresh_games(tx, mint, now, friends)
+    refs += cards.refresh_games(tx, mint, now, friends | app_boards(told), _alone_in_app(results))
     return ScoredBatch(
         scored=[result.id for result in results],
         already=[row.id for row in others],
@@ -191,6 +194,19 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
         notices=refs,
         to_settle=set(cracks) | _exhausted(rows, reached),
     )
+
+
+def app_boards(results: Iterable[Result]) -> set[int]:
+    """Return the group games among these that have a guess from the Mini App. No notice carries it to the board."""
+    return {result.game_id for result in results if result.in_app and LOWEST_CHAT <= result.chat_id < 0}
+
+
+def _alone_in_app(results: Sequence[Result]) -> set[tuple[int, int]]:
+    """Return the game and player wherever one player made all of a game's ``results``, and made them in the app."""
+    guessers: dict[int, set[int | None]] = {}
+    for result in results:
+        guessers.setdefault(result.game_id, set()).add(result.player_id if result.in_app else None)
+    return {(each.game_id, each.player_id) for each in results if guessers[each.game_id] == {each.player_id}}
 
 
 def score_rest(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:

@@ -124,7 +124,7 @@ _OPEN = (
     .with_for_update(of=games, key_share=True)
 )
 _CRACKS = (
-    select(guesses.c.game_id, guesses.c.id, guesses.c.player_id, guesses.c.ordinal)
+    select(guesses.c.game_id, guesses.c.id, guesses.c.player_id, guesses.c.ordinal, guesses.c.in_app)
     .where(_THESE, is_crack())
     .order_by(guesses.c.game_id, guesses.c.ordinal)
 )
@@ -291,16 +291,19 @@ def settle(
     mint: Mint,
     cause: EndReason | None = None,
     tz: str = "UTC",
+    *,
+    app_user: int | None = None,
 ) -> SettledGame | None:
     """End a game that has a reason to end: a crack, its clock or day, its last guess, or ``cause``.
 
     Args:
         tz: DAILY_TZ, by which days end and seasons count.
+        app_user: the id of the player who ends it from the Mini App, and so is sent no message about it.
 
     Returns:
         None when it has none, or has ended before; then nothing was changed.
     """
-    done = settle_all(tx, [game_id], now, mint, cause, tz)
+    done = settle_all(tx, [game_id], now, mint, cause, tz, app_user=app_user)
     if game_id not in done.causes:
         return None
     return SettledGame(game_id, done.causes[game_id], done.winners.get(game_id), list(done.notices))
@@ -313,6 +316,8 @@ def settle_all(
     mint: Mint,
     cause: EndReason | None = None,
     tz: str = "UTC",
+    *,
+    app_user: int | None = None,
 ) -> SettledGames:
     """End each of these games that has a reason to end, as `settle` ends one."""
     games = lock(tx, game_ids)
@@ -349,9 +354,33 @@ def settle_all(
     recorded = seasons.record(tx, ended, tz)
     drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
     drafts += [draft for game in games for draft in duels.endings(tx, game, tables[game.id])]
+    in_app = _ended_in_app(tx, games, causes, cracks) | {(id, app_user) for id in causes}
+    drafts = [replace(each, in_app=True) if _is_shown_in_app(each, in_app) else each for each in drafts]
     refs = cards.retire(tx, mint, now, causes)  # before the endings, which stand below the cards
     refs += outbox.write_many(tx, mint, now, drafts)
     return SettledGames(causes, {id: crack.player_id for id, crack in cracks.items()}, refs)
+
+
+def _ended_in_app(
+    tx: Connection, games: Sequence[AnyRow], causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow]
+) -> set[tuple[int | None, int | None]]:
+    """Return the game and player of each guess from the Mini App that ended a game: a crack, or the last one."""
+    last = [cracks[game.id] for game in games if _ends_at_once(game, cracks)]
+    if exhausted := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
+        last += tx.execute(_LAST_ALLOWED, {"games": exhausted})
+    return {(guess.game_id, guess.player_id) for guess in last if guess.in_app}
+
+
+_LAST_ALLOWED = (
+    select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app)
+    .join(games, games.c.id == guesses.c.game_id)
+    .where(_THESE, guesses.c.number == games.c.guess_limit)
+)
+
+
+def _is_shown_in_app(draft: Draft, ended: Collection[tuple[int | None, int | None]]) -> bool:
+    """Return whether a notice goes to the player who ended its game in the app. A chat guess still gets its result."""
+    return draft.guess_id is None and (draft.game_id, draft.chat_id) in ended
 
 
 def _with_rating(draft: Draft, recorded: seasons.Recorded) -> Draft:

@@ -55,6 +55,7 @@ def give_up(
     mint: Mint,
     *,
     admin: bool = False,
+    in_app: bool = False,
     tz: str = "UTC",
 ) -> SettledGame | Vote:
     """End a room's open game, or vote to. A correct guess admitted earlier still wins.
@@ -64,6 +65,7 @@ def give_up(
     Args:
         player: None for an anonymous admin.
         admin: the player is an admin of this group.
+        in_app: the player is in the Mini App, so the ending is not sent to them.
         tz: DAILY_TZ.
 
     Raises:
@@ -83,7 +85,8 @@ def give_up(
         vote = _vote(tx, game, room, player, now, admin=admin and room.chat_id is not None)
         if vote.votes < vote.needed:
             return vote
-    settled = settle(tx, game.id, now, mint, EndReason.GAVE_UP if timely else None, tz)
+    app_user = player.id if in_app and player is not None else None
+    settled = settle(tx, game.id, now, mint, EndReason.GAVE_UP if timely else None, tz, app_user=app_user)
     if settled is None:
         raise NothingToGiveUp
     return settled
@@ -103,20 +106,25 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str = "UTC"
 
 def so_far(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
     """Return the vote count of each of these group games that has any votes."""
-    voted: dict[int, set[int]] = {}
-    for game_id, player_id in tx.execute(_VOTED, {"games": game_ids}):
-        voted.setdefault(game_id, set()).add(player_id)
     found = {}
-    for game_id, who in voted.items():
+    for game_id, who in voters_of(tx, game_ids).items():
         playing = _played(tx, game_id)
         if votes := len(who & playing):
-            found[game_id] = Vote(votes, _needed(playing))
+            found[game_id] = Vote(votes, majority(playing))
     return found
 
 
 def voters(tx: Connection, game_id: int) -> set[int]:
     """Return the ids of the players who have voted to give up a game."""
-    return {row.player_id for row in tx.execute(_VOTED, {"games": [game_id]})}
+    return voters_of(tx, [game_id]).get(game_id, set())
+
+
+def voters_of(tx: Connection, game_ids: Collection[int]) -> dict[int, set[int]]:
+    """Return `voters` for each of these games that has any, in at most one statement."""
+    voted: dict[int, set[int]] = {}
+    for game_id, player_id in tx.execute(_VOTED, {"games": game_ids}) if game_ids else ():
+        voted.setdefault(game_id, set()).add(player_id)
+    return voted
 
 
 def has_voted(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> ColumnElement[bool]:
@@ -166,10 +174,11 @@ def _vote(
 
 def _count(tx: Connection, game_id: int, playing: Collection[int]) -> Vote:
     counted = select(func.count()).where(votes.c.game_id == game_id, votes.c.player_id.in_(playing))
-    return Vote(tx.execute(counted).scalar_one(), _needed(playing))
+    return Vote(tx.execute(counted).scalar_one(), majority(playing))
 
 
-def _needed(playing: Collection[int]) -> int:
+def majority(playing: Collection[int]) -> int:
+    """Return how many of these players must vote to end their game."""
     return len(playing) // 2 + 1
 
 

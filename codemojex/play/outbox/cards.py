@@ -19,6 +19,7 @@ from sqlalchemy import (
     Result,
     bindparam,
     delete,
+    exists,
     false,
     func,
     or_,
@@ -102,6 +103,14 @@ def deal(
     return refs[0] if refs else None
 
 
+def reserve(tx: Connection, game_id: int, player_id: int) -> None:
+    """Create the composer of a player in the Mini App without sending it.
+
+    It is sent with the first result of a guess in the chat, or by `deal`. Until then nothing refreshes it.
+    """
+    _composer(tx, game_id, player_id, 0)
+
+
 def redraw(
     tx: Connection,
     mint: Mint,
@@ -141,11 +150,18 @@ def repost(
     return refs[0] if refs else None
 
 
-def refresh_games(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int]) -> list[NoticeRef]:
-    """Have every card of these games brought up to date."""
+def refresh_games(
+    tx: Connection,
+    mint: Mint,
+    now: datetime,
+    game_ids: Collection[int],
+    skip: Collection[tuple[int, int]] = (),
+) -> list[NoticeRef]:
+    """Request an update of the cards of these games, except the composers of the (game, player) pairs in ``skip``."""
     if not game_ids:
         return []
-    return _notify(tx, mint, now, _of_games(tx, game_ids))
+    these = [card for card in _of_games(tx, game_ids) if (card.game_id, card.player_id) not in skip]
+    return _notify(tx, mint, now, these)
 
 
 def refresh_all(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[int]) -> list[NoticeRef]:
@@ -262,7 +278,14 @@ def _notice(card: Card, id: str, now: datetime, data: dict[str, Any]) -> dict[st
 
 
 _BY_ID = select(cards).where(cards.c.id == bindparam("card"))
-_OF_GAMES = select(cards).where(listed(cards.c.game_id, "games")).order_by(cards.c.chat_id, cards.c.id)
+_RESERVED = (
+    (cards.c.kind == CardKind.COMPOSER)
+    & cards.c.shown_at.is_(None)
+    & ~exists().where(notices.c.card_id == cards.c.id)
+)
+_OF_GAMES = (
+    select(cards).where(listed(cards.c.game_id, "games"), ~_RESERVED).order_by(cards.c.chat_id, cards.c.id)
+)
 _OF_IDS = select(cards).where(listed(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
 _WITHDRAW = delete(notices).where(listed(notices.c.card_id, "cards"), text(_WAITING))
 

@@ -22,6 +22,7 @@ def notify_outage(
     """Write a ``safe`` notice for each chat with guesses that the queue has not accepted in time.
 
     A chat gets one notice for its oldest pending guess, however often this runs, and so one per outage.
+    Guesses from the Mini App are left out, because it shows them as pending.
 
     Args:
         older_than: guesses admitted after this time are ignored, because they may still be in flight.
@@ -31,7 +32,7 @@ def notify_outage(
         select(guesses.c.chat_id, guesses.c.thread_id)
         .add_columns(func.min(guesses.c.id).label("oldest"), func.count().label("guesses"))
         .where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.scored_at.is_(None))
-        .where(guesses.c.admitted_at < older_than)
+        .where(guesses.c.admitted_at < older_than, ~guesses.c.in_app)
         .group_by(guesses.c.chat_id, guesses.c.thread_id)
         .subquery()
     )

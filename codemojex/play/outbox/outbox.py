@@ -57,6 +57,7 @@ class Draft:
         thread_id: a forum topic; the negated id of a post, for its comment thread; or 0 for neither.
         guess_id: the guess this notice tells; a guess has one notice at most.
         reply_to: message id in the same chat.
+        in_app: the Mini App shows this instead, so it is stored as already delivered.
     """
 
     chat_id: int
@@ -69,6 +70,7 @@ class Draft:
     reply_to: int | None = None
     priority: Priority = Priority.REPLY
     broadcast_id: int | None = None
+    in_app: bool = False
 
 
 class Notice(NamedTuple):
@@ -127,16 +129,18 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
     """Put notices into the outbox; within a chat they are told in the order given.
 
     Returns:
-        The notices written. A guess that has its notice already gets no second one.
+        The notices that were written and must be sent. A guess that has its notice already gets no second one.
     """
-    rows = [_row(draft, mint("JOB")) for draft in drafts]
+    rows = [_row(draft, mint("JOB"), now) for draft in drafts]
     if not rows:
         return []
     written = set(tx.execute(_write(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
+    if shown := [row["id"] for row in rows if row["sent_at"] and row["guess_id"]]:
+        tx.execute(_told(tx.dialect.name), {"ids": shown, "now": now})
     return [
         NoticeRef(row["id"], row["chat_id"], Priority(row["priority"]))
         for row in rows
-        if row["id"] in written
+        if row["id"] in written and row["sent_at"] is None
     ]
 
 
@@ -205,10 +209,11 @@ _WRITTEN = (
     "data",
     "priority",
     "broadcast_id",
+    "sent_at",
 )
 
 
-def _row(draft: Draft, id: str) -> dict[str, Any]:
+def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
     return {
         "id": id,
         "chat_id": draft.chat_id,
@@ -218,9 +223,10 @@ def _row(draft: Draft, id: str) -> dict[str, Any]:
         "game_id": draft.game_id,
         "guess_id": draft.guess_id,
         "reply_to": draft.reply_to,
-        "data": dumped(draft.data),
+        "data": dumped({} if draft.in_app else draft.data),
         "priority": draft.priority.value,
         "broadcast_id": draft.broadcast_id,
+        "sent_at": now if draft.in_app else None,
     }
 
 

@@ -104,6 +104,11 @@ def unreachable(tx: Connection, player_id: int, now: datetime) -> None:
     )
 
 
+def reachable(tx: Connection, player_id: int) -> None:
+    """Record that the bot may write to a player. An unknown id is ignored."""
+    tx.execute(update(players).where(players.c.id == player_id).values(unreachable_at=None))
+
+
 @cache
 def _meet(dialect: str, private: bool) -> Any:
     """Build the upsert of a player, which returns the columns that it does not set."""

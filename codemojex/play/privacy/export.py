@@ -43,6 +43,7 @@ from codemojex.store.schema import (
     guesses,
     hints,
     members,
+    notes,
     notices,
     pins,
     players,
@@ -148,7 +149,7 @@ _ENDED = games.c.state == IS_CLOSED
 _SCORES = (case((_ENDED, guesses.c[name])).label(name) for name in ("points", "exact", "misplaced", "late"))
 _GUESSES = (
     select(guesses.c.game_id, guesses.c.number, guesses.c.symbols, guesses.c.chat_id)
-    .add_columns(guesses.c.message_id, guesses.c.admitted_at, guesses.c.told_at, *_SCORES)
+    .add_columns(guesses.c.message_id, guesses.c.in_app, guesses.c.admitted_at, guesses.c.told_at, *_SCORES)
     .join(games, games.c.id == guesses.c.game_id)
 )
 _GAMES = select(games.c.id, games.c.mode, games.c.level, games.c.theme, games.c.opened_at).add_columns(
@@ -272,4 +273,5 @@ _SUBJECTS = (
     _mine(totals, totals.c.player_id),
     _Subject("games", [games.c.id], _joined_too_late),
     _Subject("guesses", _BY_GAME, _simply(_GUESSES, guesses.c.player_id, *_ONLY_LATE)),
+    _mine(notes),
 )

@@ -56,6 +56,7 @@ from codemojex.store.schema import (
     guesses,
     hints,
     members,
+    notes,
     notices,
     pins,
     players,
@@ -188,7 +189,7 @@ _KEPT: tuple[Column[int | None] | Column[int], ...] = (
     drafts.c.player_id,  # emptied: a composed guess is known by its draft's number, never to be given again
 )
 # Deleted explicitly. Rows of `sums`, `points`, `totals` and `rating_changes` cascade from `players`.
-_GONE: tuple[Table, ...] = (pins, members, entrants, seasons, requests, days, reminders)
+_GONE: tuple[Table, ...] = (pins, notes, members, entrants, seasons, requests, days, reminders)
 
 
 def forget(
@@ -323,7 +324,11 @@ _TOLD_OF_GAMES = notices.c.game_id.in_(
 )
 
 # The coach answers nobody who is forgotten; that they were helped stays.
-_UNASKED = {"answered_at": func.coalesce(coachings.c.answered_at, coachings.c.asked_at), "edits": None}
+_UNASKED = {
+    "answered_at": func.coalesce(coachings.c.answered_at, coachings.c.asked_at),
+    "edits": None,
+    "review": None,
+}
 _LOCK = select(guesses.c.id).where(_theirs(guesses)).order_by(guesses.c.id).with_for_update(key_share=True)
 _MOVE = (
     update(guesses)
@@ -341,7 +346,7 @@ _IN_GAMES = (
     ),
     update(coachings).where(_theirs(coachings)).values(player_id=bindparam("nobody"), **_UNASKED),
     update(drafts).where(_theirs(drafts)).values(player_id=bindparam("nobody"), symbols=""),
-    delete(pins).where(_theirs(pins)),
+    *(delete(table).where(_theirs(table)) for table in (pins, notes)),
 )
 _SILENCE = (
     update(notices)

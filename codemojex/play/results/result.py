@@ -20,6 +20,7 @@ class Result:
         limit: guesses each.
         late: admitted after the winning guess; does not count.
         day: of the puzzle it belongs to, YYYY-MM-DD; None in any other game.
+        in_app: the guess was made in the Mini App.
     """
 
     id: str
@@ -37,3 +38,4 @@ class Result:
     score: Score
     late: bool
     day: str | None
+    in_app: bool = False

@@ -28,7 +28,7 @@ from sqlalchemy import (
 from codemojex.game.modes import MODES, ModeSpec
 from codemojex.game.scoring import IN_PLACE, net
 from codemojex.play.people.players import full_name
-from codemojex.store.predicates import is_crack
+from codemojex.store.predicates import is_crack, is_published
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, games, guesses, hints, players
 from codemojex.store.statements import listed
@@ -99,6 +99,12 @@ def standings(
     return found | _read(tx, {"games": found.keys()}, untold)
 
 
+def published(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]:
+    """Return `standings` as players may see them at any moment: a crack counts only once its game is settled."""
+    rows = fetch(tx, _query(some_players=False, only_published=True), {"games": game_ids})
+    return {id: Standings(tuple(_places(group))) for id, group in groupby(rows, key=lambda row: row.game_id)}
+
+
 def among(
     tx: Connection, game_ids: Collection[int], player_ids: Collection[int], untold: Collection[str]
 ) -> dict[int, Standings]:
@@ -137,7 +143,7 @@ WORTH: ColumnElement[int] = case(*((games.c.mode == mode, _worth(spec)) for mode
 
 
 @cache
-def _query(some_players: bool) -> AnySelect:
+def _query(some_players: bool, only_published: bool = False) -> AnySelect:
     """Each player's best guess, game by game.
 
     The highest worth, and of those that reached it the first, is the highest of one number made of both: each guess is
@@ -146,7 +152,8 @@ def _query(some_players: bool) -> AnySelect:
     which = listed(games.c.id, "games")
     if some_players:
         which &= listed(guesses.c.player_id, "players")
-    height = cast(func.coalesce(WORTH, -1) + 1, BigInteger)
+    worth = case((is_published(), WORTH)) if only_published else WORTH
+    height = cast(func.coalesce(worth, -1) + 1, BigInteger)
     place = cast(guesses.c.ordinal, BigInteger)
     each = (
         select(
@@ -216,9 +223,9 @@ def _places(bests: Iterable[AnyRow]) -> Iterator[Place]:
             name=full_name(row.first_name, row.last_name),
             rank=rank if net(row.best, row.hints) else None,
             best=row.best,
-            exact=row.exact,
-            misplaced=row.misplaced,
-            cracked=row.cracked,
+            exact=None if row.best is None else row.exact,
+            misplaced=None if row.best is None else row.misplaced,
+            cracked=row.best is not None and row.cracked,
             guesses=row.guesses,
             scored=row.scored,
             hints=row.hints,

@@ -56,13 +56,25 @@ def complete_wishes(tx: Connection, wishes: Wishes, room: Room, player: Player, 
     Open options come from the settings of the group, or else of the player, and then from ``usual``. The last resort
     is the default mode and theme, at the level of the group's or the player's last game.
     """
+    return options_for(tx, room, player.id, player.mode, usual, wishes)
+
+
+def options_for(
+    tx: Connection,
+    room: Room,
+    player_id: int,
+    chosen_mode: str | None,
+    usual: Wishes,
+    wishes: Wishes | None = None,
+) -> GameOptions:
+    """Return what `complete_wishes` does, for a player or a room that may not be stored yet."""
     together = room.chat_id is not None and not room.alone
     if together and room.chat_id is not None:
         said = chosen(tx, room.chat_id, room.thread_id)
     else:
-        said = {} if player.mode is None else {"mode": player.mode}
-    wished = wishes.before(_read(said)).before(usual)
-    level = wished.level or (played_in(tx, room.id) if together else standing_level(tx, player.id))
+        said = {} if chosen_mode is None else {"mode": chosen_mode}
+    wished = (wishes or Wishes()).before(_read(said)).before(usual)
+    level = wished.level or (played_in(tx, room.id) if together else standing_level(tx, player_id))
     return GameOptions(level, wished.mode or DEFAULT_MODE, wished.theme or DEFAULT_THEME, wished.minutes)
 
 

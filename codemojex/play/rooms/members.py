@@ -6,6 +6,7 @@ started there or they open the room again.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import cache
@@ -20,8 +21,9 @@ from codemojex.play.rooms.rooms import COLUMNS, Room, RoomKind, as_room
 from codemojex.store import changes
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import IS_OPEN
+from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, finishes, games, members, players, rooms
-from codemojex.store.statements import upsert
+from codemojex.store.statements import listed, upsert
 
 # Without the easily confused 0, O, 1, I and L.
 ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
@@ -183,13 +185,15 @@ def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
 
 def present(tx: Connection, room_id: int) -> list[Member]:
     """Return the members of a link room, in the order in which they joined."""
-    query = (
-        select(players.c.id, players.c.first_name, players.c.last_name)
-        .join(members, members.c.player_id == players.c.id)
-        .where(members.c.room_id == room_id, _PRESENT)
-        .order_by(members.c.joined_at, players.c.id)
-    )
-    return [Member(row.id, full_name(row.first_name, row.last_name)) for row in tx.execute(query)]
+    return present_in(tx, [room_id]).get(room_id, [])
+
+
+def present_in(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Member]]:
+    """Return `present` for each of these rooms that has members, in at most one statement."""
+    found: dict[int, list[Member]] = {}
+    for row in fetch(tx, _PRESENT_IN, {"rooms": room_ids}) if room_ids else ():
+        found.setdefault(row.room_id, []).append(Member(row.id, full_name(row.first_name, row.last_name)))
+    return found
 
 
 def chats_of(tx: Connection, room_id: int) -> list[int]:
@@ -198,6 +202,12 @@ def chats_of(tx: Connection, room_id: int) -> list[int]:
 
 
 _PRESENT = members.c.left_at.is_(None)
+_PRESENT_IN = (
+    select(members.c.room_id, players.c.id, players.c.first_name, players.c.last_name)
+    .join(players, players.c.id == members.c.player_id)
+    .where(listed(members.c.room_id, "rooms"), _PRESENT)
+    .order_by(members.c.joined_at, players.c.id)
+)
 _LINK: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
 _JOINED = _LINK.join(members, members.c.room_id == rooms.c.id).where(
     members.c.player_id == bindparam("player"), _PRESENT

@@ -10,7 +10,7 @@ challenge. It remains pending until the rival opens it, and a player can have on
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from functools import cache
 from typing import Any
@@ -34,6 +34,7 @@ from codemojex.play.people.players import full_name
 from codemojex.play.rooms.games import is_valid_id
 from codemojex.store.predicates import IS_CLOSED
 from codemojex.store.schema import AnyRow, AnySelect, challenges, finishes, games, players
+from codemojex.store.statements import listed
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +73,15 @@ def between(tx: Connection, player_id: int, rival_id: int) -> Rivalry | None:
     if not rows or name is None:
         return None
     return Rivalry(rival_id, full_name(*name), _score(rows), max(row.last for row in rows))
+
+
+def scores(tx: Connection, pairs: Collection[tuple[int, int]]) -> dict[tuple[int, int], DuelScore]:
+    """Return the score of each (player, rival) pair from the player's side, in at most one statement."""
+    rows: dict[tuple[int, int], list[AnyRow]] = {pair: [] for pair in pairs}
+    about = {"players": {player for player, _ in pairs}, "rivals": {rival for _, rival in pairs}}
+    for row in tx.execute(_grouped_by_pair(), about) if pairs else ():
+        rows.get((row.player_id, row.rival_id), []).append(row)
+    return {pair: _score(duels) for pair, duels in rows.items()}
 
 
 def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
@@ -124,8 +134,17 @@ def _result_columns(finish: FromClause, prefix: str) -> list[ColumnElement[Any]]
     ]
 
 
-def _duels(*, pair: bool) -> Subquery:
-    """Build the query for a player's duels as seen from their side; with ``pair``, against one rival only."""
+def _duels(*, pair: bool, many: bool = False) -> Subquery:
+    """Build the query for a player's duels as seen from their side.
+
+    Args:
+        pair: only those against one rival.
+        many: the player and the rival are given as lists.
+    """
+
+    def named(column: ColumnElement[int], name: str) -> ColumnElement[bool]:
+        return listed(column, f"{name}s") if many else column == bindparam(name)
+
     sent, answered = finishes.alias("sent"), finishes.alias("answered")
     tables = (
         games.join(challenges, challenges.c.id == games.c.challenge_id)
@@ -136,12 +155,12 @@ def _duels(*, pair: bool) -> Subquery:
     sides = []
     for (me, mine), (rival, theirs) in ((challenger, friend), (friend, challenger)):
         side = (
-            select(games.c.id.label("game_id"), rival.label("rival_id"))
+            select(games.c.id.label("game_id"), me.label("player_id"), rival.label("rival_id"))
             .add_columns(*_result_columns(mine, "my"), *_result_columns(theirs, "their"))
             .select_from(tables)
-            .where(me == bindparam("player"), games.c.state == IS_CLOSED, games.c.challenge_id.is_not(None))
+            .where(named(me, "player"), games.c.state == IS_CLOSED, games.c.challenge_id.is_not(None))
         )
-        sides.append(side.where(rival == bindparam("rival")) if pair else side)
+        sides.append(side.where(named(rival, "rival")) if pair else side)
     return union_all(*sides).subquery()
 
 
@@ -149,8 +168,15 @@ def _duels(*, pair: bool) -> Subquery:
 def _grouped(*, pair: bool) -> AnySelect:
     """Group duels by their results, which bounds the rows however many friends play a link."""
     duels = _duels(pair=pair)
-    same = [column for column in duels.c if column.name not in ("game_id", "rival_id")]
+    same = [column for column in duels.c if column.name not in ("game_id", "player_id", "rival_id")]
     return select(*same, func.count().label("duels"), func.max(duels.c.game_id).label("last")).group_by(*same)
+
+
+@cache
+def _grouped_by_pair() -> AnySelect:
+    duels = _duels(pair=True, many=True)
+    same = [column for column in duels.c if column.name != "game_id"]
+    return select(*same, func.count().label("duels")).group_by(*same)
 
 
 @cache

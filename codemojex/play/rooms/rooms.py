@@ -86,6 +86,13 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
     return Room(entered.scalar_one(), kind, chat_id, thread_id, title)
 
 
+def find(tx: Connection, chat: ChatRef) -> Room | None:
+    """Return the room of ``chat`` if it exists. Unlike `enter`, this writes nothing."""
+    thread_id = 0 if chat.type == "private" else chat.thread_id or 0
+    row = tx.execute(_OF_CHAT, {"chat": chat.id, "thread": thread_id}).one_or_none()
+    return None if row is None else as_room(row)
+
+
 def met(tx: Connection, group: ChatRef, now: datetime) -> int:
     """Store a group with its current title, and mark it as reachable.
 
@@ -142,7 +149,7 @@ def met_in_private(tx: Connection, person_id: int) -> bool:
 
 def room(tx: Connection, room_id: int) -> Room | None:
     """Return a room by id."""
-    row = tx.execute(select(*COLUMNS).where(rooms.c.id == room_id)).one_or_none()
+    row = tx.execute(_BY_ID, {"room": room_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
@@ -181,6 +188,10 @@ def _meet(dialect: str) -> Any:
     return found.on_conflict_do_update(index_elements=["id"], set_=changed)
 
 
+_BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))
+_OF_CHAT = select(*COLUMNS).where(
+    rooms.c.chat_id == bindparam("chat"), rooms.c.thread_id == bindparam("thread")
+)
 _SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))
 _KNOWN = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(
     chats.c.id == bindparam("chat")

@@ -49,6 +49,7 @@ from codemojex.store.schema import (
     games,
     guesses,
     hints,
+    notes,
     notices,
     pins,
     poison,
@@ -291,7 +292,7 @@ def _deleted(*, some: bool) -> Iterator[Delete]:
     theirs = select(cards.c.id).where(_there(cards, some=some))
     yield delete(notices).where(notices.c.guess_id.in_(told))
     yield delete(entrants).where(entrants.c.card_id.in_(theirs))
-    for table in (notices, cards, hints, pins, votes, drafts, coachings, finishes, guesses):
+    for table in (notices, cards, hints, pins, notes, votes, drafts, coachings, finishes, guesses):
         yield delete(table).where(_there(table, some=some))
     if not some:
         yield delete(games).where(listed(games.c.id, "games"))

@@ -25,7 +25,7 @@ from sqlalchemy import (
 
 from codemojex.play.admission.guesses import GuessJob, guess_job
 from codemojex.play.daily import daily
-from codemojex.play.lifecycle.scores import RESULTS, result_drafts, stored_result
+from codemojex.play.lifecycle.scores import RESULTS, app_boards, result_drafts, stored_result
 from codemojex.play.outbox import addressees, cards, outbox
 from codemojex.play.outbox.outbox import ANSWER_LOST, DROPPED, ONCE, SPENT, WAITS, Mint, NoticeRef
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
@@ -170,7 +170,8 @@ def untold(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[Notice
         return []
     ids = [result.id for result in results]
     tables = standings(tx, {result.game_id for result in results}, ids)
-    return outbox.write_many(tx, mint, now, result_drafts(results, tables))
+    refs = outbox.write_many(tx, mint, now, result_drafts(results, tables))
+    return refs + cards.refresh_games(tx, mint, now, app_boards(results))
 
 
 # Those of a dropped notice are left out by the index: whoever blocks the bot adds to them for ever.

@@ -116,7 +116,7 @@ def board(
             mine = replace(mine, guesses=own.places[0].guesses, hints=own.places[0].hints)
         return BoardView(view, known.rows, mine)
     table = standings(tx, [game_id])[game_id]
-    rows = _rows(view, table)
+    rows = board_rows(view, table)
     if kept is not None and now is not None and len(rows) >= _CROWD:
         for old in [key for key, each in kept.items() if now - each.at >= _KEPT]:
             del kept[old]
@@ -128,7 +128,7 @@ def board(
 def boards(tx: Connection, these: Collection[GameView]) -> dict[int, BoardView]:
     """The boards of games as nobody in particular may see them, by game."""
     tables = standings(tx, [view.id for view in these])
-    return {view.id: BoardView(view, _rows(view, tables[view.id])) for view in these}
+    return {view.id: BoardView(view, board_rows(view, tables[view.id])) for view in these}
 
 
 def _hidden(view: GameView) -> bool:
@@ -136,7 +136,8 @@ def _hidden(view: GameView) -> bool:
     return view.open and not view.mode.spec.live_ranking
 
 
-def _rows(view: GameView, table: Standings) -> tuple[BoardRow, ...]:
+def board_rows(view: GameView, table: Standings) -> tuple[BoardRow, ...]:
+    """Return the standings as the game's mode shows them, in an order that reveals nothing more."""
     rows = [_row(place, view) for place in table.places]
     if _hidden(view):
         rows.sort(key=lambda row: row.player_id)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, FromClause, and_, exists, func, select
+from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
 
 from codemojex.game.pins import no_pins
 from codemojex.play.admission.drafts import pinned
@@ -132,21 +132,30 @@ def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
     return views
 
 
+def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:
+    """Return `CardView.learning` for a player's current game, or for their next one if ``game_id`` is None."""
+    return bool(tx.execute(_LEARNING, {"player": player_id, "game": game_id or 0}).scalar_one())
+
+
+def _learning(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
+    before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
+    skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS)
+    return ~before & ~skipped
+
+
 def _about() -> AnySelect:
     """Of each card, the room of its game, how far its player is in that, and what lies below it."""
     game, player = cards.c.game_id, cards.c.player_id
     mine = guesses.c.game_id == game, guesses.c.player_id == player
     solved = exists().where(*mine, is_crack())
     pinning = exists().where(pins.c.game_id == game, pins.c.player_id == player)
-    before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
     hinted = select(func.count()).where(hints.c.game_id == game, hints.c.player_id == player)
-    skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS)
     beside = notices.c.message_id.is_not(None) & notices.c.guess_id.is_(None) & notices.c.card_id.is_(None)
     return (
         select(*COLUMNS, cards.c.id.label("card"), player, cards.c.topic)
         .add_columns(rooms.c.kind, rooms.c.code, rooms.c.day)
         .add_columns(drafts.c.symbols, drafts.c.version, solved.label("solved"), pinning.label("pins"))
-        .add_columns(and_(player.is_not(None), ~before, ~skipped).label("learning"))
+        .add_columns(and_(player.is_not(None), _learning(game, player)).label("learning"))
         .add_columns(
             hinted.scalar_subquery().label("hints"), games.c.challenge_id.is_not(None).label("challenge")
         )
@@ -171,3 +180,4 @@ def _below(table: FromClause, *which: ColumnElement[bool]) -> ColumnElement[int]
 
 
 _ABOUT = _about()
+_LEARNING = select(_learning(bindparam("game"), bindparam("player")))

@@ -94,6 +94,10 @@ pins-none = Nothing is pinned. To keep 🍌 in spot 3 of every guess, send /pin 
 perhaps = Is that a guess? Tap the button to submit it.
 accepted = Guess submitted: { $symbols }
 not-your-game = You're not in that game. Send /new to start your own.
+refused-key-reused = That guess got mixed up with an earlier one and wasn't counted. Send it again.
+refused-hint-out-of-order = Hints come one at a time. Take the earlier one first.
+refused-not-in-room = You're not in a room. Create one or join a friend's.
+refused-review-failed = I couldn't review this game. Try again later.
 button-failed = That didn't work. Please try again.
 
 ## Hints

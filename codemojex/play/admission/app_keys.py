@@ -1,0 +1,55 @@
+"""Idempotency keys for guesses from the Mini App.
+
+A guess is identified by its chat and message id. An app guess uses the player's own chat, even in a group's game, and
+a hash of the client's key as its message id. A key therefore belongs to one player, across all their games.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Collection
+from datetime import datetime
+from typing import Final, NamedTuple
+
+from sqlalchemy import Connection, select
+
+from codemojex.play.admission.guesses import Receipt, Source
+from codemojex.store.records import fetch
+from codemojex.store.schema import guesses
+from codemojex.store.statements import pair_listed
+
+HIGHEST_ID: Final = -(1 << 52)
+"""The app's message ids are the 2**52 numbers from this one down, which JSON can carry exactly.
+
+Telegram's ids are positive, and those of drafts stay above this for the first 450 billion drafts.
+"""
+
+
+class Admitted(NamedTuple):
+    """The guess that a key has admitted."""
+
+    receipt: Receipt
+    symbols: str
+
+
+def source(player_id: int, key: str, at: datetime) -> Source:
+    """Return the source of the guess that a player sends with ``key``."""
+    digest = hashlib.sha256(f"{player_id}:{key}".encode(errors="surrogatepass")).digest()
+    return Source(player_id, HIGHEST_ID - int.from_bytes(digest[:8]) % -HIGHEST_ID, at, in_app=True)
+
+
+def admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int, int], Admitted]:
+    """Return the guesses that these (chat id, message id) pairs have already admitted, with duplicate receipts."""
+    return {
+        (row.chat_id, row.message_id): Admitted(
+            Receipt(row.id, row.number, True, row.game_id, row.player_id), row.symbols
+        )
+        for row in fetch(tx, _ADMITTED, {"ids": ids})
+    }
+
+
+_ADMITTED = (
+    select(guesses.c.chat_id, guesses.c.message_id, guesses.c.id, guesses.c.number)
+    .add_columns(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols)
+    .where(pair_listed(guesses.c.chat_id, guesses.c.message_id, "ids"))
+)

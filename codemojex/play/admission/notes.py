@@ -1,0 +1,39 @@
+"""Store players' private notes. They are deleted with the game or the player."""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import Any
+
+from sqlalchemy import Connection
+
+from codemojex.game.notes import Notes
+from codemojex.store import changes, schema
+from codemojex.store.statements import upsert
+
+_UNLOCKED = "_"
+
+
+def save(tx: Connection, game_id: int, player_id: int, notes: Notes) -> None:
+    """Replace a player's notes on a game. They must have passed `check_notes`."""
+    values = {
+        "game_id": game_id,
+        "player_id": player_id,
+        "crossed_out": "".join(notes.crossed_out),
+        "locked": "".join(symbol or _UNLOCKED for symbol in notes.locked),
+    }
+    tx.execute(_save(tx.dialect.name), values)
+    changes.note(tx, changes.player(player_id))
+
+
+def as_notes(crossed_out: str | None, locked: str | None, places: int) -> Notes:
+    """Convert the columns of a row of `notes`. They are None if the player has made no notes."""
+    slots = tuple(None if symbol == _UNLOCKED else symbol for symbol in locked or _UNLOCKED * places)
+    return Notes(tuple(crossed_out or ""), slots)
+
+
+@cache
+def _save(dialect: str) -> Any:
+    saved = upsert(dialect, schema.notes)
+    changed = {name: saved.excluded[name] for name in ("crossed_out", "locked")}
+    return saved.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=changed)

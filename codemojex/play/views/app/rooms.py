@@ -1,0 +1,33 @@
+"""Read friends' rooms as their members see them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from sqlalchemy import Connection, select
+
+from codemojex.play.rooms.members import present_in
+from codemojex.play.views.snapshots import RoomMember, RoomSnapshot
+from codemojex.store.predicates import IS_OPEN
+from codemojex.store.records import fetch
+from codemojex.store.schema import games, members, rooms
+from codemojex.store.statements import listed
+
+
+def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
+    """Return the room of each of these players who is in one, by player id."""
+    rows = fetch(tx, _JOINED, {"players": player_ids}) if player_ids else []
+    present = present_in(tx, {row.id for row in rows})
+    found = {}
+    for row in rows:
+        here = tuple(RoomMember(each.name, each.player_id == row.player_id) for each in present[row.id])
+        found[row.player_id] = RoomSnapshot(row.id, row.code, here[0].you, here, row.game_id)
+    return found
+
+
+_OPEN_GAME = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
+_JOINED = (
+    select(members.c.player_id, rooms.c.id, rooms.c.code, _OPEN_GAME.label("game_id"))
+    .join(rooms, rooms.c.id == members.c.room_id)
+    .where(listed(members.c.player_id, "players"), members.c.left_at.is_(None))
+)

@@ -1,0 +1,86 @@
+"""Detect that a game has changed for a player, at a fraction of the cost of reading its snapshot."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from typing import Any, NamedTuple
+
+from sqlalchemy import BigInteger, ColumnElement, Connection, Integer, Table, exists, func, select
+
+from codemojex.play.rooms.games import is_valid_id
+from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.schema import games, guesses, hints, members, notes, players, rooms, votes
+from codemojex.store.statements import given, listed
+
+
+class Version(NamedTuple):
+    """Compare two of these for equality. They never leave the server, because they change before a settlement.
+
+    They ignore changes of names and, in a finished game, of the rating and the number of players of a daily.
+
+    Attributes:
+        registered: the player is stored, which ends when they are forgotten.
+    """
+
+    registered: bool
+    own: tuple[object, ...]
+    shared: tuple[object, ...] | None
+
+
+def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Version]:
+    """Return the version of each (game id or None, player id) pair, in order, in two statements."""
+    if not watched:
+        return []
+    seats = [
+        {
+            "place": place,
+            "game_id": game_id if game_id and is_valid_id(game_id) else 0,
+            "player_id": player_id,
+        }
+        for place, (game_id, player_id) in enumerate(watched)
+    ]
+    rows = tx.execute(_own(tx.dialect.name), {"seats": seats}).all()
+    found = tx.execute(_SHARED, {"games": {seat["game_id"] for seat in seats}})
+    shared = {row[0]: tuple(row) for row in found}
+    return [
+        Version(row[0], row[1:], shared.get(seat["game_id"])) for seat, row in zip(seats, rows, strict=True)
+    ]
+
+
+def _progress(*conditions: ColumnElement[bool]) -> Any:
+    """Count guesses and their scores together. The sum only grows."""
+    return select(func.count() + func.count(guesses.c.points)).where(*conditions).scalar_subquery()
+
+
+@cache
+def _own(dialect: str) -> Any:
+    row = given(dialect, "seats", place=Integer(), game_id=BigInteger(), player_id=BigInteger())
+    seat = select(*row.values()).offset(0).subquery("seat").c
+
+    def own(table: Table) -> ColumnElement[bool]:
+        return (table.c.game_id == seat.game_id) & (table.c.player_id == seat.player_id)
+
+    return (
+        select(exists().where(players.c.id == seat.player_id), _progress(own(guesses)))
+        .add_columns(select(games.c.state).where(games.c.id == seat.game_id).scalar_subquery())
+        .add_columns(select(func.count()).where(own(hints)).scalar_subquery())
+        .add_columns(select(notes.c.locked + notes.c.crossed_out).where(own(notes)).scalar_subquery())
+        .select_from(seat.place.table)
+        .order_by(seat.place)
+    )
+
+
+_PRESENT = members.c.room_id == games.c.room_id, members.c.left_at.is_(None)
+_SHARED = (
+    select(games.c.id, _progress(guesses.c.game_id == games.c.id))
+    .add_columns(
+        *(
+            select(func.count()).where(table.c.game_id == games.c.id).scalar_subquery()
+            for table in (hints, votes)
+        )
+    )
+    .add_columns(select(func.sum(members.c.player_id % 2**31)).where(*_PRESENT).scalar_subquery())
+    .join(rooms, rooms.c.id == games.c.room_id)
+    .where(listed(games.c.id, "games"), rooms.c.kind.not_in([RoomKind.PRIVATE, RoomKind.DAILY]))
+)
