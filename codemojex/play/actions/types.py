@@ -5,17 +5,19 @@ Front ends import them from here, because the modules that define them also writ
 
 from codemojex.play.admission.drafts import Key as DraftKey
 from codemojex.play.admission.drafts import Remove
+from codemojex.play.context import Actor
 from codemojex.play.context.actor import Actor
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.outbox.buttons import Action as Key
 from codemojex.play.outbox.buttons import Offers, Removal, Tap, read_tap
 from codemojex.play.people.languages import language_for
-from codemojex.play.people.players import Person
+from codemojex.play.people.players import Person, full_name
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import INSTEAD, LEAST_MINUTES, MOST_MINUTES, NEXT, GameOptions
 from codemojex.play.rooms.games import words as option_words
 from codemojex.play.rooms.preferences import PERSONAL, Setting, settings_of
+from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views.leaderboards import Period
 
 __all__ = [
@@ -26,6 +28,7 @@ __all__ = [
     "PERSONAL",
     "Act",
     "Actor",
+    "ChatRef",
     "DraftKey",
     "GameOptions",
     "Key",
@@ -38,6 +41,7 @@ __all__ = [
     "Setting",
     "Tap",
     "Wishes",
+    "full_name",
     "language_for",
     "option_words",
     "read_tap",

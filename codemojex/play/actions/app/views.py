@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from enum import StrEnum
@@ -66,14 +66,14 @@ class AppSession:
 
 @dataclass(frozen=True, slots=True)
 class AppStats:
-    """The numbers of /stats, over all levels. ``distribution`` counts cracked codes by guesses, fewest first."""
+    """The numbers of /stats, over all levels. ``distribution`` has (guesses, codes cracked), fewest first."""
 
     games: int
     cracked: int
     rating: int | None
     streak: int
     best_streak: int
-    distribution: Mapping[int, int]
+    distribution: Sequence[tuple[int, int]]
 
 
 @_read
@@ -124,7 +124,7 @@ def stats(ctx: Context) -> AppStats:
     """Return the actor's statistics."""
     view = stats_view.stats(ctx.tx, ctx.actor.id, ctx.today)
     cracks = sum((Counter(level.cracked) for level in view.levels), Counter[int]())
-    distribution = dict(sorted(cracks.items()))
+    distribution = sorted(cracks.items())
     return AppStats(view.games, view.cracked, view.rating, view.streak.days, view.streak.best, distribution)
 
 

@@ -132,7 +132,7 @@ async def test_a_chat_card_is_edited_only_at_the_end_of_a_game_continued_in_the_
 
     await app.guess(ADA, game_id, SECRET)
     [last] = [row for row in await rows(app.store, schema.notices) if row.sent_at is None]
-    assert (last.kind, json.loads(last.data)) == ("card", cards.LAST_IN_APP)
+    assert (last.kind, json.loads(last.data)) == ("card", cards.LAST)
 
 
 async def test_a_chat_guess_gets_its_result_when_the_game_is_given_up_in_the_app(app):
