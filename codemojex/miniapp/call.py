@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import ParamSpec, TypeVar
@@ -12,6 +13,7 @@ from telegram import Bot
 from codemojex.miniapp.auth import Launch
 from codemojex.miniapp.bodies import Body, parse_body
 from codemojex.miniapp.errors import ApiError
+from codemojex.miniapp.groups import Groups
 from codemojex.miniapp.stats import MiniAppStats
 from codemojex.play.actions.action import Action
 from codemojex.play.actions.runner import Runner
@@ -23,6 +25,7 @@ _R = TypeVar("_R")
 _B = TypeVar("_B", bound=Body)
 
 _MAX_ID = 2**63 - 1
+_CODE = re.compile(r"[A-Za-z0-9]{1,32}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,6 +34,7 @@ class Services:
 
     runner: Runner
     bot: Bot
+    groups: Groups
     stats: MiniAppStats
 
 
@@ -39,6 +43,7 @@ class Call:
     """An authenticated request.
 
     Attributes:
+        actor: the player, in the group whose link opened the app, or else in their private chat.
         language: for the text in the response.
         params: the values of the placeholders in the route's path.
         content: the raw body.
@@ -47,14 +52,10 @@ class Call:
     services: Services
     request: web.BaseRequest
     launch: Launch
+    actor: Actor
     language: Language
     params: Mapping[str, str]
     content: bytes
-
-    @property
-    def actor(self) -> Actor:
-        """The player, acting in their private chat."""
-        return Actor.in_private(self.launch.person)
 
     def body(self, model: type[_B]) -> _B:
         """Return the validated body; see `parse_body`."""
@@ -63,6 +64,16 @@ class Call:
     def number(self, name: str) -> int:
         """Return a placeholder of the path as a positive integer; see `parse_id`."""
         return parse_id(name, self.params[name])
+
+    def code(self) -> str:
+        """Return the code of a room or a challenge from the path.
+
+        Raises:
+            ApiError: it cannot be a code.
+        """
+        if _CODE.fullmatch(self.params["code"]):
+            return self.params["code"]
+        raise ApiError("bad_request", "code must be 1 to 32 letters or digits")
 
     async def run(self, action: Action[_P, _R], /, *args: _P.args, **kwargs: _P.kwargs) -> _R:
         """Run an action as `actor`."""

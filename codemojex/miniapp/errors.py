@@ -51,7 +51,7 @@ _REASONS = {
             "repeated",
             "already_tried",
         ),
-        *("bad_option", "not_on_keyboard", "bad_position", "pin_taken"),
+        *("bad_option", "not_on_keyboard", "bad_position", "pin_taken", "key_reused", "unknown_argument"),
     ),
     429: ("too_much", "too_fast"),
     431: ("headers_too_large",),

@@ -26,6 +26,11 @@ class Route:
     handler: Callable[[Call], Awaitable[web.StreamResponse]]
     streams: bool = False
 
+    @property
+    def name(self) -> str:
+        """The method and the path, as in ``GET api/games/{id}``."""
+        return f"{self.method} {self.path}"
+
 
 class Router:
     """Finds the route for a request."""

@@ -11,7 +11,7 @@ from typing import Any
 from codemojex.game.duels import DuelResult
 from codemojex.game.modes import Feedback
 from codemojex.game.secret import fingerprint
-from codemojex.play.views.snapshots import DailyResult, Duel, Ending, GameSnapshot, Rival, RoomSnapshot
+from codemojex.play.actions.app.types import DailyResult, Duel, Ending, GameSnapshot, Rival, RoomSnapshot
 from codemojex.texts import coach
 from codemojex.texts.deep_links import Bot, room_link
 from codemojex.texts.language import Language
@@ -81,8 +81,8 @@ def room(snapshot: RoomSnapshot, language: Language, bot: Bot) -> Json:
     }
 
 
-def review(data: Mapping[str, Any], keys: tuple[str, ...], language: Language) -> Json:
-    """Return the coach's review of a game that is played with ``keys``, in the same words as in the chat."""
+def review(data: Mapping[str, Any], language: Language) -> Json:
+    """Return the coach's review of a game, in the same words as in the chat."""
     guesses = data["guesses"]
     skill, luck = coach.skill_and_luck(guesses)
     return {
@@ -91,9 +91,7 @@ def review(data: Mapping[str, Any], keys: tuple[str, ...], language: Language) -
         "luck": luck,
         "guesses": [
             {
-                "symbols": sorted(
-                    (key for key in keys if key in guess["symbols"]), key=guess["symbols"].index
-                ),
+                "symbols": list(guess["symbols"]),
                 "before": guess["before"],
                 "after": guess["after"],
                 "skill": guess["skill"],

@@ -21,6 +21,7 @@ from codemojex.miniapp.errors import ApiError, Rejection, error_response
 from codemojex.miniapp.router import Router, method_not_allowed
 from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.site import Site
+from codemojex.miniapp.stats import NO_ROUTE, STATIC_ROUTE
 from codemojex.play.actions.types import language_for
 from codemojex.store.errors import StoreDown
 from codemojex.texts.language import Language, language
@@ -38,6 +39,7 @@ class MiniAppServer:
 
     Attributes:
         stats: the counters for metrics.
+        site: the public files.
         address: the host and port of the listener, with the real port if 0 was configured; None unless listening.
     """
 
@@ -46,7 +48,7 @@ class MiniAppServer:
         self.stats = services.stats
         self.address: tuple[str, int] | None = None
         self._authenticator = authenticator
-        self._site = site
+        self.site = site
         self._router = Router(ROUTES)
         self._runner = public_runner(self._respond, self._malformed, _STOP_S)
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
@@ -87,60 +89,64 @@ class MiniAppServer:
             await self._runner.cleanup()
 
     async def _respond(self, request: web.BaseRequest) -> web.StreamResponse:
-        try:
-            response = await self._dispatch(request)
-        except ApiError as error:
-            response = self._reject(error, _language(request))
-        self.stats.responses[response.status] += 1
+        path = self._relative(request.path)
+        route, response = (
+            await self._api(request, path) if path.startswith("api/") else self._file(request, path)
+        )
+        self.stats.responses[route, response.status] += 1
         return response
 
-    async def _dispatch(self, request: web.BaseRequest) -> web.StreamResponse:
-        path = self._relative(request.path)
-        if path.startswith("api/"):
-            return await self._api(request, path)
-        if path not in self._site.files:
-            raise ApiError("not_found", "no file has this path")
+    def _file(self, request: web.BaseRequest, path: str) -> tuple[str, web.Response]:
+        """Return the route's name for metrics, and the response."""
+        if path not in self.site.files:
+            return NO_ROUTE, self._reject(ApiError("not_found", "no file has this path"), _language(request))
         if request.method not in ("GET", "HEAD"):
-            raise method_not_allowed(["GET", "HEAD"])
-        return self._site.files[path].response(request)
+            return STATIC_ROUTE, self._reject(method_not_allowed(["GET", "HEAD"]), _language(request))
+        return STATIC_ROUTE, self.site.files[path].response(request)
 
     def _relative(self, path: str) -> str:
         """Return ``path`` relative to MINIAPP_URL, whether or not the proxy has stripped the URL's own path."""
-        path, prefix = path.removeprefix("/"), self._site.prefix
+        path, prefix = path.removeprefix("/"), self.site.prefix
         # A stripped path can start with the prefix too, if that is /api or /static.
         if not prefix or not f"{path}/".startswith(f"{prefix}/"):
             return path
-        return path if path in self._site.files or self._router.knows(path) else path[len(prefix) + 1 :]
+        return path if path in self.site.files or self._router.knows(path) else path[len(prefix) + 1 :]
 
-    async def _api(self, request: web.BaseRequest, path: str) -> web.StreamResponse:
-        began = time.monotonic()
-        launch = self._authenticator.authenticate(request.headers.get("Authorization"))
-        spoken = _language(request, launch)
+    async def _api(self, request: web.BaseRequest, path: str) -> tuple[str, web.StreamResponse]:
+        """Return the route's name for metrics, and the response."""
+        began, launch, route = time.monotonic(), None, None
         try:
+            launch = self._authenticator.authenticate(request.headers.get("Authorization"))
             route, params = self._router.resolve(request.method, path)
-            call = Call(self.services, request, launch, spoken, params, await read_body(request))
+            content = await read_body(request)
             if len(self._in_flight) >= MAX_IN_FLIGHT:
                 raise ApiError("unavailable", "too many concurrent requests")
         except ApiError as error:
-            return self._reject(error, spoken)
+            return NO_ROUTE if route is None else route.name, self._reject(error, _language(request, launch))
+        spoken = _language(request, launch)
+
+        async def handle() -> web.StreamResponse:
+            actor = await self.services.groups.actor(launch)
+            return await route.handler(Call(self.services, request, launch, actor, spoken, params, content))
+
         if route.streams:
-            return await self._handle(route.handler, call)
-        # Cancelling a handler between its commit and the effects of that commit would leave a guess unenqueued.
-        task = asyncio.create_task(self._handle(route.handler, call))
+            return route.name, await self._guarded(handle, spoken)
+        # A handler outlives its client, so that a disconnection cannot interrupt an action after its commit.
+        task = asyncio.create_task(self._guarded(handle, spoken))
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
         response = await asyncio.shield(task)
         self.stats.latency.add(time.monotonic() - began)
-        return response
+        return route.name, response
 
-    async def _handle(
-        self, handler: Callable[[Call], Awaitable[web.StreamResponse]], call: Call
+    async def _guarded(
+        self, handle: Callable[[], Awaitable[web.StreamResponse]], spoken: Language
     ) -> web.StreamResponse:
-        """Call a handler, and turn whatever it raises into an error response."""
+        """Call ``handle``, and turn whatever it raises into an error response."""
         try:
-            response = await handler(call)
+            response = await handle()
         except (ApiError, GuessRefused, GameRefused) as error:
-            return self._reject(error, call.language)
+            return self._reject(error, spoken)
         except StoreDown as error:
             self._outages += 1
             if should_log(self._outages):
@@ -150,10 +156,10 @@ class MiniAppServer:
                     error=str(error),
                     requests=self._outages,
                 )
-            return self._reject(ApiError("unavailable", "the database is unavailable"), call.language)
+            return self._reject(ApiError("unavailable", "the database is unavailable"), spoken)
         except Exception:
             log.exception("Mini App request failed", event_key="miniapp.request_failed")
-            return self._reject(ApiError("internal_error"), call.language)
+            return self._reject(ApiError("internal_error"), spoken)
         self._outages = 0
         return response
 
@@ -169,7 +175,7 @@ class MiniAppServer:
                 "bad_request", f"the request must be valid HTTP with at most {MAX_HEADERS} headers"
             )
         response = self._reject(error, language(DEFAULT))
-        self.stats.responses[response.status] += 1
+        self.stats.responses[NO_ROUTE, response.status] += 1
         return response
 
 

@@ -7,19 +7,23 @@ from dataclasses import dataclass, field
 
 from codemojex.metrics import Histogram
 
+STATIC_ROUTE = "static"
+NO_ROUTE = "none"
+"""For an unknown path, and for a request that is rejected before routing."""
+
 
 @dataclass(slots=True)
 class MiniAppStats:
     """What the server has done since it started.
 
     Attributes:
-        responses: by HTTP status, including those for static files.
+        responses: by route and HTTP status. The route is a `Route.name`, `STATIC_ROUTE` or `NO_ROUTE`.
         errors: error responses, by reason.
         latency: the time taken to answer an API request. Event streams are not included.
         streams: the event streams that are open now.
     """
 
-    responses: Counter[int] = field(default_factory=Counter)
+    responses: Counter[tuple[str, int]] = field(default_factory=Counter)
     errors: Counter[str] = field(default_factory=Counter)
     latency: Histogram = field(default_factory=Histogram)
     streams: int = 0

@@ -8,6 +8,7 @@ from telegram import Bot
 
 from codemojex.miniapp.auth import Authenticator
 from codemojex.miniapp.call import Services
+from codemojex.miniapp.groups import Groups
 from codemojex.miniapp.server import MiniAppServer
 from codemojex.miniapp.site import Site
 from codemojex.miniapp.stats import MiniAppStats
@@ -25,9 +26,10 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
     settings = app.settings
     if settings.miniapp_url is None or settings.miniapp_on is None:
         return []
-    services = Services(runner, bot, MiniAppStats())
+    services = Services(runner, bot, Groups(runner, bot), MiniAppStats())
     site = Site(settings.miniapp_url, app.overrides.miniapp_host)
     server = MiniAppServer(services, Authenticator(settings.token(), app.clock), site)
+    stack.push_async_callback(services.groups.close)
     stack.push_async_callback(server.close)
     await server.listen(*settings.miniapp_on)
     app.watched.miniapp = server

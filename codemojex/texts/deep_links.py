@@ -11,6 +11,7 @@ DAILY = "daily"
 
 _ROOM = "r_"
 _CHALLENGE = "c_"
+_GROUP = "g_"
 _SENT = re.compile(r"c_[A-Za-z0-9]{1,12}")
 _CODE = re.compile(r"r_([A-Za-z0-9]{1,12})")
 
@@ -68,6 +69,11 @@ def has_code(payload: str) -> bool:
 def group_link(bot: Bot) -> str:
     """Return a link that adds the bot to a group of the user's choice."""
     return f"https://t.me/{bot.username}?startgroup=hello"
+
+
+def group_token_in(payload: str) -> str | None:
+    """Return the unverified token in the ``start_param`` of a link to a group's game, if any."""
+    return payload.removeprefix(_GROUP) if payload.startswith(_GROUP) else None
 
 
 def code_in(payload: str) -> str | None:

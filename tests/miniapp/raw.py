@@ -75,3 +75,9 @@ class Api:
             method, self.url + path, json=body, headers={**signed, **(headers or {})}, **options
         ) as response:
             return Reply(response.status, response.headers, await response.read())
+
+    async def ok(self, who: Participant, method: str, path: str, body: Any = None, **options: Any) -> Any:
+        """Send a request that must succeed, and return its JSON."""
+        reply = await self.request(who, method, path, body, **options)
+        assert reply.status in (200, 202), (method, path, reply.status, reply.body.decode())
+        return reply.json

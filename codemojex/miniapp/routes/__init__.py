@@ -1,7 +1,27 @@
-"""The table of API routes. The server authenticates a request before it looks here."""
+"""The table of API routes. The server authenticates a request, and checks its group, before a handler sees it."""
 
 from __future__ import annotations
 
 from codemojex.miniapp.router import Route
+from codemojex.miniapp.routes import games, reviews, rooms, session, sharing
 
-ROUTES: tuple[Route, ...] = ()
+ROUTES = (
+    Route("GET", "api/session", session.get_session),
+    Route("GET", "api/stats", session.get_stats),
+    Route("PUT", "api/reminder", session.set_reminder),
+    Route("POST", "api/games", games.start_game),
+    Route("POST", "api/daily", games.start_daily),
+    Route("POST", "api/challenges/{code}", games.accept_challenge),
+    Route("GET", "api/games/{id}", games.get_game),
+    Route("POST", "api/games/{id}/guesses", games.submit_guess),
+    Route("PUT", "api/games/{id}/hints/{number}", games.take_hint),
+    Route("PUT", "api/games/{id}/notes", games.save_notes),
+    Route("POST", "api/games/{id}/give-up", games.give_up),
+    Route("POST", "api/games/{id}/rematch", games.rematch),
+    Route("POST", "api/games/{id}/review", reviews.get_review),
+    Route("POST", "api/games/{id}/share", sharing.share),
+    Route("PUT", "api/room", rooms.enter_room),
+    Route("DELETE", "api/room", rooms.leave_room),
+    Route("POST", "api/room/games", rooms.start_room_game),
+    Route("POST", "api/rooms/{code}/members", rooms.join_room),
+)

@@ -6,7 +6,6 @@ Front ends import them from here, because the modules that define them also writ
 from codemojex.play.admission.drafts import Key as DraftKey
 from codemojex.play.admission.drafts import Remove
 from codemojex.play.context import Actor
-from codemojex.play.context.actor import Actor
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.outbox.buttons import Action as Key
 from codemojex.play.outbox.buttons import Offers, Removal, Tap, read_tap

@@ -22,6 +22,7 @@ api-game-running = Finish your current game first.
 api-nothing-to-give-up = There's no game to give up.
 api-daily-not-given-up = You can't give up on the daily puzzle, but you can come back to it later today.
 api-nothing-to-review = There's nothing to review in this game yet.
+api-unknown-argument = I don't know your time zone. You can set the reminder in our chat instead.
 api-nothing-to-share = You can share a game once you've finished it.
 
 ## Shown instead of a name that looks blank.

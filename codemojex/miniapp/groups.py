@@ -1,0 +1,134 @@
+"""Launches from a group's board. Anyone can forward the link, so Telegram is asked whether the user is a member."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+
+import structlog
+from telegram import Bot, ChatMember, ChatMemberRestricted
+from telegram.error import BadRequest, Forbidden, TelegramError
+
+from codemojex.background.retry import should_log
+from codemojex.miniapp.auth import Launch
+from codemojex.miniapp.errors import ApiError
+from codemojex.play.actions.app import views
+from codemojex.play.actions.runner import Runner
+from codemojex.play.actions.types import Actor, ChatRef
+from codemojex.telegram_http import trouble
+from codemojex.texts.deep_links import group_token_in
+
+log = structlog.get_logger(__name__)
+
+MEMBER_TTL = timedelta(seconds=60)
+"""How long a member who has left, or an admin who was demoted, keeps their access."""
+
+REFUSAL_TTL = timedelta(seconds=5)
+"""How long a new member can still be refused. It limits the lookups that one user can cause."""
+
+_LOOKUP_S = 3.0
+_MAX_CACHED = 20_000
+_ADMINS = (ChatMember.OWNER, ChatMember.ADMINISTRATOR)
+# Telegram does not document its error texts. Any other text also refuses, but as a temporary failure.
+_UNKNOWN_USER = ("user not found", "member not found", "participant_id_invalid", "user_not_participant")
+
+_Key = tuple[str, int]
+
+
+@dataclass(frozen=True, slots=True)
+class _Membership:
+    """The result of a lookup. ``refusal`` is the reason of an `ApiError`, or None for a member."""
+
+    refusal: str | None = None
+    group: ChatRef | None = None
+    admin: bool = False
+
+
+class Groups:
+    """Turns a launch into an actor, with a cache of memberships that expires by the game's clock."""
+
+    def __init__(self, runner: Runner, bot: Bot) -> None:
+        self._runner = runner
+        self._bot = bot
+        self._clock = runner.rules.clock
+        self._cache: dict[_Key, tuple[datetime, _Membership]] = {}
+        self._lookups: dict[_Key, asyncio.Task[_Membership]] = {}
+        self._failures = 0
+
+    async def actor(self, launch: Launch) -> Actor:
+        """Return the player, acting in the group that the launch names, or else in their private chat.
+
+        Raises:
+            ApiError: ``no_such_group``, ``not_a_member``, ``muted`` or ``membership_unknown``.
+            GameRefused, StoreError: from the action that finds the group.
+        """
+        private = Actor.of_app(launch.person, reachable=launch.reachable)
+        token = group_token_in(launch.start_param)
+        if token is None:
+            return private
+        found = await self._membership(token, private)
+        if found.refusal is not None:
+            raise ApiError(found.refusal)
+        return Actor.of_app(launch.person, group=found.group, admin=found.admin, reachable=launch.reachable)
+
+    async def close(self) -> None:
+        """Cancel the lookups in flight."""
+        for lookup in self._lookups.values():
+            lookup.cancel()
+        await asyncio.gather(*self._lookups.values(), return_exceptions=True)
+
+    async def _membership(self, token: str, player: Actor) -> _Membership:
+        key = token, player.id
+        if (cached := self._cache.get(key)) is not None and self._clock() < cached[0]:
+            return cached[1]
+        if key not in self._lookups:
+            self._lookups[key] = asyncio.create_task(self._look_up(token, player))
+            self._lookups[key].add_done_callback(lambda lookup: self._remember(key, lookup))
+        return await asyncio.shield(self._lookups[key])  # other requests may be waiting for it too
+
+    def _remember(self, key: _Key, lookup: asyncio.Task[_Membership]) -> None:
+        del self._lookups[key]
+        if lookup.cancelled() or lookup.exception() is not None:
+            return
+        found = lookup.result()
+        self._cache.pop(key, None)
+        self._cache[key] = self._clock() + (REFUSAL_TTL if found.refusal else MEMBER_TTL), found
+        if len(self._cache) > _MAX_CACHED:
+            del self._cache[next(iter(self._cache))]
+
+    async def _look_up(self, token: str, player: Actor) -> _Membership:
+        group = await self._runner.run(player, views.group, token)
+        if group is None:
+            return _Membership("no_such_group")
+        try:
+            async with asyncio.timeout(_LOOKUP_S):
+                member = await self._bot.get_chat_member(group.id, player.id)
+        except (TelegramError, TimeoutError) as error:
+            return _Membership(self._refusal_after(error, group))
+        self._failures = 0
+        return _Membership(_refusal_of(member), group, member.status in _ADMINS)
+
+    def _refusal_after(self, error: Exception, group: ChatRef) -> str:
+        text = error.message.lower() if isinstance(error, BadRequest) else ""
+        if isinstance(error, Forbidden) or "chat not found" in text:  # the bot is no longer in the group
+            return "no_such_group"
+        if any(phrase in text for phrase in _UNKNOWN_USER):
+            return "not_a_member"
+        self._failures += 1
+        if should_log(self._failures):
+            log.warning(
+                "cannot check a Mini App player's group membership",
+                event_key="miniapp.membership_lookup_failed",
+                chat=group.id,
+                error=trouble(error),
+            )
+        return "membership_unknown"
+
+
+def _refusal_of(member: ChatMember) -> str | None:
+    if isinstance(member, ChatMemberRestricted):  # restrictions outlast a membership
+        if not member.is_member:
+            return "not_a_member"
+        return None if member.can_send_messages else "muted"
+    return None if member.status in (*_ADMINS, ChatMember.MEMBER) else "not_a_member"

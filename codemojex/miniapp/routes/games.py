@@ -1,0 +1,113 @@
+"""Start, read, play and end games."""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated
+
+from aiohttp import web
+from pydantic import Field
+
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.miniapp import serializers
+from codemojex.miniapp.bodies import Body
+from codemojex.miniapp.call import Call
+from codemojex.miniapp.errors import ApiError
+from codemojex.miniapp.responses import json_response, no_content
+from codemojex.play.actions.app import games, guesses, views
+from codemojex.play.actions.app.types import Entered, GameSnapshot, Notes
+from codemojex.play.actions.types import Wishes
+
+_IDEMPOTENCY_KEY = re.compile(r"[A-Za-z0-9_-]{8,64}")
+
+_Symbol = Annotated[str, Field(max_length=16)]
+
+
+class NewGame(Body):
+    """An option that is left out takes the player's or the group's default."""
+
+    level: Level | None = None
+    mode: Mode | None = None
+    group: bool = False
+
+
+class Guess(Body):
+    """The symbols are entries of the game's ``keys``."""
+
+    symbols: tuple[_Symbol, ...]
+
+
+class NewNotes(Body):
+    """Replaces all of the player's notes on a game."""
+
+    crossed_out: tuple[_Symbol, ...] = ()
+    locked: tuple[_Symbol | None, ...] = ()
+
+
+async def start_game(call: Call) -> web.Response:
+    """Start a game, or resume the open one."""
+    body = call.body(NewGame)
+    if body.group and call.actor.private:
+        raise ApiError("bad_request", "group: the app must have been opened from a group's board")
+    return game_response(
+        call, await call.run(games.start, Wishes(body.level, body.mode), in_group=body.group)
+    )
+
+
+async def start_daily(call: Call) -> web.Response:
+    """Start or resume today's daily puzzle."""
+    return game_response(call, await call.run(games.daily))
+
+
+async def accept_challenge(call: Call) -> web.Response:
+    """Start or resume a friend's challenge."""
+    return _entered(call, await call.run(games.accept, call.code()))
+
+
+async def rematch(call: Call) -> web.Response:
+    """Continue the rivalry of a finished challenge."""
+    return _entered(call, await call.run(games.rematch, call.number("id")))
+
+
+async def get_game(call: Call) -> web.Response:
+    """Return a game."""
+    return game_response(call, await call.run(views.game, call.number("id")))
+
+
+async def submit_guess(call: Call) -> web.Response:
+    """Admit a guess, and answer once it is committed. Its result arrives on the event stream."""
+    key = call.request.headers.get("Idempotency-Key", "")
+    if not _IDEMPOTENCY_KEY.fullmatch(key):
+        raise ApiError(
+            "bad_request", "Idempotency-Key must be 8 to 64 letters, digits, hyphens or underscores"
+        )
+    receipt = await call.run(guesses.submit, call.number("id"), key, call.body(Guess).symbols)
+    return json_response({"id": receipt.id, "number": receipt.number, "duplicate": receipt.duplicate}, 202)
+
+
+async def take_hint(call: Call) -> web.Response:
+    """Take the hint with a given number, unless the player already has it."""
+    return game_response(call, await call.run(games.hint, call.number("id"), call.number("number")))
+
+
+async def save_notes(call: Call) -> web.Response:
+    """Replace the player's notes."""
+    body = call.body(NewNotes)
+    await call.run(games.save_notes, call.number("id"), Notes(body.crossed_out, body.locked))
+    return no_content()
+
+
+async def give_up(call: Call) -> web.Response:
+    """Give up a game, or vote to give up a shared one."""
+    return game_response(call, await call.run(games.give_up, call.number("id")))
+
+
+def game_response(call: Call, game: GameSnapshot) -> web.Response:
+    """Return the response that holds one game."""
+    return json_response({"game": serializers.game(game, call.language)})
+
+
+def _entered(call: Call, entered: Entered) -> web.Response:
+    game = entered.game and serializers.game(entered.game, call.language)
+    return json_response({"game": game, "status": entered.status})

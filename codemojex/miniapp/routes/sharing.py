@@ -1,0 +1,59 @@
+"""Share a result, with the same text and link as ``/share`` in the chat."""
+
+from __future__ import annotations
+
+import asyncio
+
+import structlog
+from aiohttp import web
+from telegram.error import TelegramError
+
+from codemojex.miniapp.call import Call
+from codemojex.miniapp.responses import json_response
+from codemojex.miniapp.serializers import Json
+from codemojex.play.actions.app import games
+from codemojex.telegram_http import trouble
+from codemojex.texts import texts_in
+from codemojex.texts.deep_links import share_link
+from codemojex.texts.markup import plain
+
+log = structlog.get_logger(__name__)
+
+_PREPARE_S = 1.5
+
+
+async def share(call: Call) -> web.Response:
+    """Return a result as text, and the id of the same result as a message that the player can send."""
+    shared = await call.run(games.share, call.number("id"))
+    texts, card, challenge = texts_in(call.language.code), shared.card, shared.challenge_code is not None
+    link = share_link(call.services.bot, shared.challenge_code, card.day)
+    return json_response(
+        {
+            "text": plain(texts.shared(card, challenge=challenge)),
+            "link": link,
+            "challenge": challenge,
+            "prepared_id": await _prepare(call, texts.offer_result(card, link, challenge=challenge)),
+        }
+    )
+
+
+async def _prepare(call: Call, result: Json) -> str | None:
+    """Store an inline result at Telegram and return its id, or None if that fails."""
+    try:
+        async with asyncio.timeout(_PREPARE_S):
+            prepared = await call.services.bot.save_prepared_inline_message(
+                call.launch.person.id,
+                result,  # type: ignore[arg-type]  # already in the Bot API's form
+                allow_user_chats=True,
+                allow_bot_chats=True,
+                allow_group_chats=True,
+                allow_channel_chats=True,
+            )
+    except (TelegramError, TimeoutError) as error:
+        log.warning(
+            "cannot prepare a message to share",
+            event_key="miniapp.prepare_share_failed",
+            error=trouble(error),
+        )
+        return None
+    return prepared.id
