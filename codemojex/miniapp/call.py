@@ -14,6 +14,7 @@ from codemojex.miniapp.auth import Launch
 from codemojex.miniapp.bodies import Body, parse_body
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.groups import Groups
+from codemojex.miniapp.push.hub import Hub
 from codemojex.miniapp.stats import MiniAppStats
 from codemojex.play.actions.action import Action
 from codemojex.play.actions.runner import Runner
@@ -35,6 +36,7 @@ class Services:
     runner: Runner
     bot: Bot
     groups: Groups
+    hub: Hub
     stats: MiniAppStats
 
 

@@ -34,7 +34,15 @@ Rejection = ApiError | GuessRefused | GameRefused
 _REASONS = {
     400: ("bad_request",),
     401: ("auth_missing", "auth_invalid", "auth_expired"),
-    403: ("banned", "not_a_member", "muted", "not_your_game", "opened_by_admins", "room_not_yours"),
+    403: (
+        "banned",
+        "not_a_member",
+        "muted",
+        "forgotten",
+        "not_your_game",
+        "opened_by_admins",
+        "room_not_yours",
+    ),
     404: ("not_found", "no_such_game", "no_such_room", "no_such_challenge", "no_such_group"),
     405: ("method_not_allowed",),
     408: ("request_timeout",),
@@ -53,10 +61,10 @@ _REASONS = {
         ),
         *("bad_option", "not_on_keyboard", "bad_position", "pin_taken", "key_reused", "unknown_argument"),
     ),
-    429: ("too_much", "too_fast"),
+    429: ("too_much", "too_fast", "too_many_streams"),
     431: ("headers_too_large",),
     500: ("internal_error",),
-    503: ("unavailable", "under_maintenance", "membership_unknown"),
+    503: ("unavailable", "under_maintenance", "membership_unknown", "server_full"),
 }
 
 STATUSES: Mapping[str, int] = MappingProxyType(
@@ -64,7 +72,13 @@ STATUSES: Mapping[str, int] = MappingProxyType(
 )
 """The status for each reason. Any other refusal conflicts with the state of a game, and gets 409."""
 
-_RETRY_AFTER_S = {"under_maintenance": 10, "membership_unknown": 5, "unavailable": 2}
+_RETRY_AFTER_S = {
+    "under_maintenance": 10,
+    "membership_unknown": 5,
+    "unavailable": 2,
+    "server_full": 5,
+    "too_many_streams": 5,
+}
 
 
 def error_object(error: Rejection, language: Language) -> dict[str, str]:

@@ -21,9 +21,11 @@ class MiniAppStats:
         errors: error responses, by reason.
         latency: the time taken to answer an API request. Event streams are not included.
         streams: the event streams that are open now.
+        events: the snapshots sent on them.
     """
 
     responses: Counter[tuple[str, int]] = field(default_factory=Counter)
     errors: Counter[str] = field(default_factory=Counter)
     latency: Histogram = field(default_factory=Histogram)
     streams: int = 0
+    events: int = 0

@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Coroutine
 from contextlib import aclosing
+from functools import partial
 from itertools import islice
 
 import structlog
@@ -34,18 +35,16 @@ class ChangeRelay:
 
     Args:
         guess_queue: GUESS_QUEUE, which identifies the deployment on a shared server.
-
-    Attributes:
-        subscribed: this process is receiving changes.
     """
 
     def __init__(self, conn: emq.Connector, guess_queue: str) -> None:
-        self.subscribed = False
+        self._subscribed = False
         self._conn = conn
         # An ACL that allows the queue's channels allows this one. Unlike keys, channels span all database numbers.
         self._channel = f"emq:{{{guess_queue}}}:codemojex.changes.{parse_url(conn.url).options.get('db', 0)}"
         self._sender = secrets.token_hex(4)
         self._pending: set[Topic] = set()
+        self._receive: Callable[[], Coroutine[None, None, None]] | None = None
         self._changed = asyncio.Event()
         self._stop = asyncio.Event()
 
@@ -54,30 +53,37 @@ class ChangeRelay:
         self._pending.update(islice(topics, _MAX_TOPICS - len(self._pending)))
         self._changed.set()
 
-    async def publish(self) -> None:
-        """Publish until `stop`. Topics that are added while a message is in flight go in the next."""
-        while not self._stop.is_set():
-            await self._changed.wait()
-            self._changed.clear()
-            if self._pending and not await self._send():
-                await rest(self._stop, UNHEARD_PAUSE_S)
-
-    def stop(self) -> None:
-        """Make `publish` return."""
-        self._stop.set()
-        self._changed.set()
-
-    async def receive(self, changed: Listener, missed: Callable[[], None]) -> None:
-        """Pass the topics of other processes to ``changed`` until cancelled, reconnecting as needed.
+    def subscribe(self, changed: Listener, missed: Callable[[], None]) -> None:
+        """Make `run` pass the topics of other processes to ``changed``.
 
         Args:
             missed: called whenever a subscription begins, because earlier messages were not received.
         """
+        self._receive = partial(self._listen, changed, missed)
+
+    async def run(self) -> None:
+        """Publish and receive until `stop`. Topics that are added while a message is in flight go in the next."""
+        async with asyncio.TaskGroup() as tasks:
+            receiving = None if self._receive is None else tasks.create_task(self._receive())
+            while not self._stop.is_set():
+                await self._changed.wait()
+                self._changed.clear()
+                if self._pending and not await self._send():
+                    await rest(self._stop, UNHEARD_PAUSE_S)
+            if receiving is not None:
+                receiving.cancel()
+
+    def stop(self) -> None:
+        """Make `run` return."""
+        self._stop.set()
+        self._changed.set()
+
+    async def _listen(self, changed: Listener, missed: Callable[[], None]) -> None:
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while True:
             try:
                 async with aclosing(await self._conn.listen(self._channel)) as subscription:
-                    self.subscribed = True
+                    self._subscribed = True
                     retry.succeeded()
                     missed()
                     while (message := await subscription.next()) is not None:
@@ -92,7 +98,7 @@ class ChangeRelay:
                         error=str(error),
                     )
             finally:
-                self.subscribed = False
+                self._subscribed = False
             await retry.pause()
 
     async def _send(self) -> bool:
@@ -103,4 +109,4 @@ class ChangeRelay:
             receivers: int = await self._conn.command("PUBLISH", self._channel, message)
         except emq.EmqError:
             return False  # the subscribers log the cause, which affects them too
-        return receivers > self.subscribed
+        return receivers > self._subscribed

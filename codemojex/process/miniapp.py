@@ -9,6 +9,8 @@ from telegram import Bot
 from codemojex.miniapp.auth import Authenticator
 from codemojex.miniapp.call import Services
 from codemojex.miniapp.groups import Groups
+from codemojex.miniapp.push.hub import Hub
+from codemojex.miniapp.push.limits import stream_capacity
 from codemojex.miniapp.server import MiniAppServer
 from codemojex.miniapp.site import Site
 from codemojex.miniapp.stats import MiniAppStats
@@ -26,11 +28,15 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
     settings = app.settings
     if settings.miniapp_url is None or settings.miniapp_on is None:
         return []
-    services = Services(runner, bot, Groups(runner, bot), MiniAppStats())
+    stats = MiniAppStats()
+    hub = Hub(runner, stats, stream_capacity())
+    app.store.listeners.append(hub.wake)
+    app.changes.subscribe(hub.wake, hub.wake_all)
+    services = Services(runner, bot, Groups(runner, bot), hub, stats)
     site = Site(settings.miniapp_url, app.overrides.miniapp_host)
     server = MiniAppServer(services, Authenticator(settings.token(), app.clock), site)
-    stack.push_async_callback(services.groups.close)
-    stack.push_async_callback(server.close)
+    for part in (runner, hub, services.groups, server):  # closed in reverse order
+        stack.push_async_callback(part.close)
     await server.listen(*settings.miniapp_on)
     app.watched.miniapp = server
-    return [Part("mini app", server.run, server.stop)]
+    return [Part("event streams", hub.run, hub.stop), Part("mini app", server.run, server.stop)]

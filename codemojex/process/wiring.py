@@ -160,7 +160,7 @@ class App:
         parts = [
             Part("sweep", self.sweeper.run, self.sweeper.stop),
             Part("shards", self.guess_lanes.run, self.guess_lanes.stop),
-            Part("change relay", self.changes.publish, self.changes.stop),
+            Part("change relay", self.changes.run, self.changes.stop),
         ]
         if self.notifier is None:
             parts.append(Part("wake-ups", self._waker.run, self._waker.stop))

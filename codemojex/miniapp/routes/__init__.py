@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.miniapp.router import Route
-from codemojex.miniapp.routes import games, reviews, rooms, session, sharing
+from codemojex.miniapp.routes import events, games, reviews, rooms, session, sharing
 
 ROUTES = (
     Route("GET", "api/session", session.get_session),
@@ -24,4 +24,5 @@ ROUTES = (
     Route("DELETE", "api/room", rooms.leave_room),
     Route("POST", "api/room/games", rooms.start_room_game),
     Route("POST", "api/rooms/{code}/members", rooms.join_room),
+    Route("GET", "api/events", events.stream_events, streams=True),
 )

@@ -82,7 +82,8 @@ async def submit_guess(call: Call) -> web.Response:
         raise ApiError(
             "bad_request", "Idempotency-Key must be 8 to 64 letters, digits, hyphens or underscores"
         )
-    receipt = await call.run(guesses.submit, call.number("id"), key, call.body(Guess).symbols)
+    guess = guesses.AppGuess(call.actor, call.number("id"), key, call.body(Guess).symbols)
+    receipt = await call.services.runner.submit(guess)
     return json_response({"id": receipt.id, "number": receipt.number, "duplicate": receipt.duplicate}, 202)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from typing import Any, ParamSpec, TypeVar
@@ -14,7 +15,10 @@ from sqlalchemy import Connection
 from codemojex.game.admission import Rate
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions.action import Action
+from codemojex.play.actions.app import guesses as app_guesses
+from codemojex.play.actions.app.guesses import AppGuess
 from codemojex.play.actions.batching import SharedTransactions
+from codemojex.play.admission.guesses import Receipt
 from codemojex.play.context import Actor, AfterCommit, Context, Rules, Session
 from codemojex.play.context.rate_limits import Act, RateLimiter, Refusal, rates
 from codemojex.play.people import access
@@ -29,6 +33,7 @@ GATE_MAX_AGE_S = 2.0
 """How long a ban or a change of the maintenance mode can take to reach a process."""
 
 _ACTIONS_AT_ONCE = 8  # each runs its own statements, and on SQLite the event loop waits for them
+_GUESSES_AT_ONCE = 100
 
 
 class Runner:
@@ -43,6 +48,7 @@ class Runner:
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
         self._actions = SharedTransactions(partial(self._commit, _call_each), _ACTIONS_AT_ONCE)
+        self._guesses = SharedTransactions(partial(self._commit, _submit_all), _GUESSES_AT_ONCE)
 
     async def load_gate(self) -> Gate:
         """Read the bans and the maintenance mode from the database."""
@@ -65,10 +71,17 @@ class Runner:
             except (GuessRefused, GameRefused) as refusal:
                 return session.rates.charge_refusal(actor.id, action.cost, at, refusal)
 
-        result: R | Refusal = await self._actions.run(actor.id, work)
-        if isinstance(result, GuessRefused | GameRefused):
-            raise result
-        return result
+        if action.read_only and actor.in_app:
+            return _accepted(await self.read(work, durable=True))
+        return _accepted(await self._actions.run(actor.id, work))
+
+    async def submit(self, guess: AppGuess) -> Receipt:
+        """Admit a guess from the Mini App, and return its receipt once it is on disk. Raises as `run` does.
+
+        Concurrent guesses share their statements as well as their transaction.
+        """
+        at = self.charge(guess.actor, app_guesses.submit.cost)
+        return _accepted(await self._guesses.run(guess.actor.id, replace(guess, at=at)))
 
     def charge(self, actor: Actor, cost: Sequence[Act]) -> datetime:
         """Count a request against the actor's rate limits, and return its time.
@@ -97,6 +110,7 @@ class Runner:
     async def close(self) -> None:
         """Cancel the requests that are waiting for a transaction."""
         await self._actions.close()
+        await self._guesses.close()
 
     async def transact(self, work: Callable[[Session], R], gate: Gate) -> R:
         """Run ``work`` in one transaction. After the commit, apply its rate limit charges and effects.
@@ -143,3 +157,19 @@ class Runner:
 
 def _call_each(session: Session, calls: Sequence[Callable[[Session], Any]]) -> list[Any]:
     return [call(session) for call in calls]
+
+
+def _submit_all(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt | Refusal]:
+    cost, rates = app_guesses.submit.cost, session.rates
+    return [
+        result
+        if isinstance(result, Receipt)
+        else rates.charge_refusal(guess.actor.id, cost, guess.at or session.now, result)
+        for guess, result in zip(guesses, app_guesses.submit_many(session, guesses), strict=True)
+    ]
+
+
+def _accepted(result: R | Refusal) -> R:
+    if isinstance(result, GuessRefused | GameRefused):
+        raise result
+    return result

@@ -7,6 +7,7 @@ from codemojex.play.admission.drafts import Key as DraftKey
 from codemojex.play.admission.drafts import Remove
 from codemojex.play.context import Actor
 from codemojex.play.context.rate_limits import Act
+from codemojex.play.context.session import Session
 from codemojex.play.outbox.buttons import Action as Key
 from codemojex.play.outbox.buttons import Offers, Removal, Tap, read_tap
 from codemojex.play.people.languages import language_for
@@ -37,6 +38,7 @@ __all__ = [
     "Removal",
     "Remove",
     "RequestKind",
+    "Session",
     "Setting",
     "Tap",
     "Wishes",

@@ -58,7 +58,8 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, dice: Dic
     number = len(had) + 1
     values = {"game_id": game.id, "player_id": player.id, "number": number, "symbol": symbol, "asked_at": now}
     tx.execute(insert(hints), values)
-    changes.note(tx, changes.player(player.id))
+    # In a shared game, a hint can change everyone's rank.
+    changes.note(tx, changes.game(game.id) if held.day is None else changes.player(player.id))
     return Hint(symbol, number, EACH - number)
 
 

@@ -1,0 +1,174 @@
+"""The event streams of this process: wakes them, reads their snapshots in batches, and polls for lost wake-ups."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections.abc import Collection, Iterator, Sequence
+from datetime import datetime
+from functools import partial
+
+from codemojex.background.batcher import Batcher
+from codemojex.background.retry import rest
+from codemojex.game.refusals import GameRefused
+from codemojex.miniapp.errors import ApiError
+from codemojex.miniapp.push import reads
+from codemojex.miniapp.push.limits import REPLACEABLE_AFTER_S, STREAMS_PER_PLAYER
+from codemojex.miniapp.push.reads import Snapshot, Watch
+from codemojex.miniapp.push.stream import Stream
+from codemojex.miniapp.stats import MiniAppStats
+from codemojex.play.actions.runner import Runner
+from codemojex.store import changes
+from codemojex.store.changes import Topic
+from codemojex.store.engine import StoreDown, is_outage
+
+POLL_S = 3.0
+"""A stream that has not been read for this long is compared with the database."""
+
+CROWD = 10
+"""A change that wakes more streams than this is read in the background, so that it delays nobody's own result."""
+
+_TICK_S = 0.5
+# On SQLite, the event loop waits for each batch.
+_SNAPSHOTS_AT_ONCE, _OUTLINES_AT_ONCE = 50, 200
+
+
+class Hub:
+    """Tracks the open streams.
+
+    Args:
+        capacity: the maximum number of streams.
+    """
+
+    def __init__(self, runner: Runner, stats: MiniAppStats, capacity: int) -> None:
+        self.capacity = capacity
+        self._runner = runner
+        self._stats = stats
+        self._streams: set[Stream] = set()
+        self._by_topic: dict[Topic, set[Stream]] = {}
+        self._urgent = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, is_outage)
+        self._background = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, is_outage)
+        self._stop = asyncio.Event()
+
+    @contextlib.contextmanager
+    def open(self, watch: Watch, expires_at: datetime) -> Iterator[Stream]:
+        """Track a new stream for the duration of the block.
+
+        Raises:
+            ApiError: the player or the process has too many streams, or the process is stopping.
+        """
+        self._make_room(watch.actor.id)
+        stream = Stream(watch, expires_at)
+        self._streams.add(stream)
+        self._stats.streams += 1
+        try:
+            self._subscribe(stream, _topics(stream))
+            stream.wake(urgent=True)
+            yield stream
+        finally:
+            self._subscribe(stream, frozenset())
+            self._streams.remove(stream)
+            self._stats.streams -= 1
+
+    def wake(self, topics: Collection[Topic]) -> None:
+        """Wake the streams that watch any of ``topics``. This is a `changes.Listener`."""
+        for topic in topics:
+            streams = self._by_topic.get(topic, ())
+            for stream in streams:
+                stream.wake(urgent=len(streams) <= CROWD)
+
+    def wake_all(self) -> None:
+        """Make every stream repeat its access checks and read its snapshot, because wake-ups were lost."""
+        for stream in self._streams:
+            stream.wake(urgent=False)
+
+    async def read(self, stream: Stream) -> Snapshot:
+        """Return the stream's current snapshot.
+
+        Raises:
+            GameRefused, ApiError: the player may not watch, or has been forgotten.
+            StoreDown: the database is unavailable. The next successful poll wakes the stream.
+        """
+        batcher = self._urgent if stream.begin_read() else self._background
+        try:
+            snapshot = await batcher.ask(stream.watch)
+        except StoreDown:
+            stream.outline = None
+            raise
+        if not isinstance(snapshot, Snapshot):
+            raise snapshot
+        if stream.registered and not snapshot.outline.version.registered:
+            raise ApiError("forgotten")
+        stream.outline, stream.registered = snapshot.outline, snapshot.outline.version.registered
+        topics = _topics(stream)
+        if not topics <= stream.topics:
+            stream.wake(urgent=False)  # the new room may have changed since the read
+        self._subscribe(stream, topics)
+        return snapshot
+
+    async def run(self) -> None:
+        """Poll until `stop`."""
+        while not self._stop.is_set():
+            with contextlib.suppress(StoreDown):  # requests and the sweep log the outage
+                await self._poll()
+            await rest(self._stop, _TICK_S)
+
+    def stop(self) -> None:
+        """End every stream, refuse new ones, and make `run` return."""
+        self._stop.set()
+        for stream in self._streams:
+            stream.close()
+
+    async def close(self) -> None:
+        """Cancel the reads that are still waiting."""
+        await self._urgent.close()
+        await self._background.close()
+
+    async def _poll(self) -> None:
+        """Wake the idle streams that are out of date or must end."""
+        idle_since, now = time.monotonic() - POLL_S, self._runner.rules.clock()
+        idle = [stream for stream in self._streams if stream.checked_at <= idle_since]
+        for start in range(0, len(idle), _OUTLINES_AT_ONCE):
+            some = idle[start : start + _OUTLINES_AT_ONCE]
+            began = time.monotonic()
+            found = await self._runner.read(partial(reads.outlines, watches=[each.watch for each in some]))
+            for stream, outline in zip(some, found, strict=True):
+                stream.checked_at = began
+                if outline != stream.outline or stream.expires_at < now:
+                    stream.wake(urgent=False)
+            await asyncio.sleep(0)
+
+    async def _snapshots(self, watches: Sequence[Watch]) -> Sequence[Snapshot | GameRefused]:
+        return await self._runner.read(partial(reads.snapshots, watches=watches), durable=True)
+
+    def _make_room(self, player_id: int) -> None:
+        theirs = [each for each in self._by_topic.get(changes.player(player_id), ()) if not each.closed]
+        if self._stop.is_set():
+            raise ApiError("unavailable", "the server is shutting down")
+        if len(self._streams) >= self.capacity:
+            raise ApiError("server_full", f"this process serves at most {self.capacity} event streams")
+        if len(theirs) >= STREAMS_PER_PLAYER:
+            oldest = min(theirs, key=lambda stream: stream.opened_at)
+            if time.monotonic() - oldest.opened_at < REPLACEABLE_AFTER_S:
+                raise ApiError("too_many_streams", f"a player can have {STREAMS_PER_PLAYER} event streams")
+            oldest.close()
+
+    def _subscribe(self, stream: Stream, topics: frozenset[Topic]) -> None:
+        for topic in stream.topics - topics:
+            self._by_topic[topic].remove(stream)
+            if not self._by_topic[topic]:
+                del self._by_topic[topic]
+        for topic in topics - stream.topics:
+            self._by_topic.setdefault(topic, set()).add(stream)
+        stream.topics = topics
+
+
+def _topics(stream: Stream) -> frozenset[Topic]:
+    actor, game_id = stream.watch
+    topics = {changes.player(actor.id)}
+    if game_id is not None:
+        topics.add(changes.game(game_id))
+    if stream.outline is not None and stream.outline.room is not None:
+        topics.add(changes.room(stream.outline.room.id))
+    return frozenset(topics)

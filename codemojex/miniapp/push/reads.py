@@ -1,0 +1,55 @@
+"""Read the state of many streams at once, in a constant number of statements."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from codemojex.game.refusals import GameRefused
+from codemojex.play.actions.app import views
+from codemojex.play.actions.app.access import refusal_of
+from codemojex.play.actions.app.types import GameSnapshot, RoomSnapshot, Version
+from codemojex.play.actions.types import Actor, Session
+
+
+class Watch(NamedTuple):
+    """What a stream shows: the actor's friends' room, and optionally a game."""
+
+    actor: Actor
+    game_id: int | None
+
+
+class Outline(NamedTuple):
+    """The part of a stream's state that is cheap to read. If it is unchanged, so is the snapshot."""
+
+    version: Version
+    room: RoomSnapshot | None
+
+
+class Snapshot(NamedTuple):
+    """A stream's whole state."""
+
+    outline: Outline
+    game: GameSnapshot | None
+
+
+def outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | GameRefused]:
+    """Return the outline of each watch, or `Banned` or `UnderMaintenance`."""
+    rooms = views.rooms_of(session, {watch.actor.id for watch in watches})
+    return [
+        refusal_of(session, watch.actor) or Outline(version, rooms.get(watch.actor.id))
+        for watch, version in zip(watches, views.versions(session, watches), strict=True)
+    ]
+
+
+def snapshots(session: Session, watches: Sequence[Watch]) -> list[Snapshot | GameRefused]:
+    """Return the snapshot of each watch, or the reason why its actor may not see it."""
+    games = iter(views.games_of(session, [(actor, id) for actor, id in watches if id is not None]))
+    found: list[Snapshot | GameRefused] = []
+    for watch, outline in zip(watches, outlines(session, watches), strict=True):
+        game = None if watch.game_id is None else next(games)
+        if isinstance(outline, GameRefused):
+            found.append(outline)
+        else:
+            found.append(game if isinstance(game, GameRefused) else Snapshot(outline, game))
+    return found

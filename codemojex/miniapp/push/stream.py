@@ -1,0 +1,67 @@
+"""The state of one client's event stream."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from codemojex.background.retry import rest
+from codemojex.miniapp.push.reads import Outline, Watch
+from codemojex.store.changes import Topic
+
+BACKGROUND_GAP_S = 0.25
+"""The minimum time between two reads of a stream for wake-ups that are not urgent."""
+
+
+@dataclass(slots=True, eq=False)
+class Stream:
+    """What a client watches, and whether that may have changed. Nothing is queued, so a slow client costs no memory.
+
+    Attributes:
+        expires_at: when the client's launch data expires.
+        topics: the changes that wake it.
+        outline: that of the last snapshot; None if the last read failed.
+        registered: a snapshot has shown that the player is stored.
+        checked_at: when ``outline`` was last known to be current. Like ``opened_at``, in monotonic seconds.
+        closed: the server is ending the stream, and the client should reconnect.
+    """
+
+    watch: Watch
+    expires_at: datetime
+    topics: frozenset[Topic] = frozenset()
+    outline: Outline | None = None
+    registered: bool = False
+    opened_at: float = field(default_factory=time.monotonic)
+    checked_at: float = field(default_factory=time.monotonic)
+    closed: bool = False
+    _woken: asyncio.Event = field(default_factory=asyncio.Event)
+    _urgent: asyncio.Event = field(default_factory=asyncio.Event)
+    _read_at: float = 0.0
+
+    def wake(self, *, urgent: bool) -> None:
+        """Make `wait` return: at once if ``urgent``, otherwise `BACKGROUND_GAP_S` after the previous read."""
+        self._woken.set()
+        if urgent:
+            self._urgent.set()
+
+    def close(self) -> None:
+        """End the stream."""
+        self.closed = True
+        self.wake(urgent=True)
+
+    async def wait(self, timeout_s: float) -> bool:
+        """Wait for a wake-up, and return False if there was none in time."""
+        await rest(self._woken, timeout_s)
+        if self._woken.is_set():
+            await rest(self._urgent, self._read_at + BACKGROUND_GAP_S - time.monotonic())
+        return self._woken.is_set()
+
+    def begin_read(self) -> bool:
+        """Consume the wake-ups so far, and return whether the read is urgent. A later one causes another read."""
+        urgent = self._urgent.is_set()
+        self._woken.clear()
+        self._urgent.clear()
+        self._read_at = self.checked_at = time.monotonic()
+        return urgent

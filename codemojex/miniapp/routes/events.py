@@ -1,0 +1,115 @@
+"""``GET api/events``: server-sent events with the current game and room."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+
+from aiohttp import web
+
+from codemojex.game.refusals import GameRefused
+from codemojex.miniapp import serializers
+from codemojex.miniapp.call import Call, parse_id
+from codemojex.miniapp.errors import ApiError, error_object
+from codemojex.miniapp.push.reads import Watch
+from codemojex.miniapp.push.stream import Stream
+from codemojex.miniapp.responses import HEADERS, dumps
+from codemojex.play.actions.types import Act
+from codemojex.store.errors import StoreDown
+
+PING_S = 15.0
+"""The longest silence on a stream. Proxies close idle connections, and clients detect dead ones by it."""
+
+WRITE_S = 30.0
+"""How long a client may leave its socket's buffers full before it is disconnected."""
+
+_HEADERS = {
+    **HEADERS,
+    "Content-Type": "text/event-stream",
+    "Cache-Control": "no-store, no-transform",  # a proxy that compresses the stream also buffers it
+    "X-Accel-Buffering": "no",  # nginx
+}
+_PING = b": ping\n\n"
+
+
+async def stream_events(call: Call) -> web.StreamResponse:
+    """Send the current snapshots, and then each one that changes. A refusal before the first is an HTTP error."""
+    services, game = call.services, call.request.query.get("game")
+    game_id = None if game is None else parse_id("game", game)
+    services.runner.charge(call.actor, [Act.TAP])
+    watch = Watch(call.actor, game_id)
+    with services.hub.open(watch, call.launch.expires_at) as stream:
+        sender = _Sender(call, stream)
+        first = await sender.changes()
+        response = web.StreamResponse(headers=_HEADERS)
+        try:
+            await response.prepare(call.request)
+            await sender.run(response, first)
+        except (ConnectionError, TimeoutError):
+            if call.request.transport is not None:
+                call.request.transport.abort()  # closing would wait for the client to read the buffer
+    return response
+
+
+class _Sender:
+    """Turns the wake-ups of one stream into events."""
+
+    def __init__(self, call: Call, stream: Stream) -> None:
+        self._call = call
+        self._stream = stream
+        self._sent: dict[str, bytes] = {}
+
+    async def run(self, response: web.StreamResponse, data: bytes) -> None:
+        """Write ``data`` and then every change, until the stream is closed or the player loses access."""
+        try:
+            while data:
+                await _write(response, data)
+                data = await self._next()
+        except (ApiError, GameRefused) as error:
+            self._call.services.stats.errors[error.reason] += 1
+            await _write(response, _event("error", error_object(error, self._call.language)))
+
+    async def changes(self) -> bytes:
+        """Read the snapshots, and return the events for those that differ from the last ones sent."""
+        call = self._call
+        snapshot = await call.services.hub.read(self._stream)
+        room = snapshot.outline.room
+        current = {"room": _event("room", room and serializers.room(room, call.language, call.services.bot))}
+        if snapshot.game is not None:
+            current = {"game": _event("game", serializers.game(snapshot.game, call.language)), **current}
+        changed = [event for name, event in current.items() if event != self._sent.get(name)]
+        self._sent = current
+        call.services.stats.events += len(changed)
+        return b"".join(changed)
+
+    async def _next(self) -> bytes:
+        """Wait for the next events or ping. Return nothing once the stream is closed."""
+        ping_at = time.monotonic() + PING_S
+        while (left_s := ping_at - time.monotonic()) > 0:
+            woken = await self._stream.wait(left_s)
+            if self._stream.closed:
+                return b""
+            await self._check_launch()
+            try:
+                if woken and (data := await self.changes()):
+                    return data
+            except StoreDown:
+                continue  # the hub wakes the stream when the database is back
+        return _PING
+
+    async def _check_launch(self) -> None:
+        """Repeat the checks of the request that opened the stream. Group membership is cached."""
+        services, launch = self._call.services, self._call.launch
+        if launch.expires_at < services.runner.rules.clock():
+            raise ApiError("auth_expired")
+        await services.groups.actor(launch)
+
+
+def _event(name: str, data: object) -> bytes:
+    """Encode an event. JSON escapes line breaks, so a player's name cannot end it."""
+    return b"event: %b\ndata: %b\n\n" % (name.encode(), dumps(data))
+
+
+async def _write(response: web.StreamResponse, data: bytes) -> None:
+    async with asyncio.timeout(WRITE_S):
+        await response.write(data)

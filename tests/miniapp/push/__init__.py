@@ -1,0 +1,1 @@
+"""Event streams, wake-ups and shared transactions."""
