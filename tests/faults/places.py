@@ -12,7 +12,7 @@ import uuid
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import psycopg
 import pytest
@@ -96,16 +96,16 @@ async def _aside(manager: AbstractContextManager[T]) -> AsyncIterator[T]:
 
 @contextlib.asynccontextmanager
 async def stage(
-    database_kind: str, server_kind: Kind, *, workers: int = 1, quiet: bool = False
+    database_kind: str, server_kind: Kind, *, quiet: bool = False, **options: Any
 ) -> AsyncIterator[Stage]:
-    """A stage with everything running; what its processes said is printed at the end, unless ``quiet``."""
+    """Run a `Stage` with these options. Its processes' output is printed at the end, unless ``quiet``."""
     folder = Path(tempfile.mkdtemp(prefix="cmf-"))
     try:
         async with (
             _aside(database(database_kind, folder)) as url,
             _aside(queue_server(server_kind, folder / "q")) as server,
         ):
-            made = Stage(folder, url, server, f"t.{uuid.uuid4().hex[:12]}", workers=workers)
+            made = Stage(folder, url, server, f"t.{uuid.uuid4().hex[:12]}", **options)
             try:
                 await made.open()
                 yield made

@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from tests.faults.steps import SEAMS, Seam
+from tests.faults.steps import APP_SEAMS, SEAMS, Seam
 
 ORDERS = "FAULTS_ORDERS"
 
@@ -100,7 +100,7 @@ class _Wrapped:
 def install(orders: Orders) -> None:
     """Wrap every place."""
     wrapped: dict[str, _Wrapped] = {}
-    for seam in SEAMS:
+    for seam in (*SEAMS, *APP_SEAMS):
         place = wrapped.setdefault(seam.place, _Wrapped(seam.place))
         (place.before if seam.edge == "before" else place.after).append(seam)
     for name, place in wrapped.items():

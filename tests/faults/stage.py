@@ -45,6 +45,7 @@ class Stage:
     queue: str
     settings: dict[str, str] = field(default_factory=dict)
     workers: int = 1
+    bots: int = 1
     kills: int = 0
     cuts: int = 0
     telegram_url: str = ""
@@ -78,8 +79,9 @@ class Stage:
         """Start the local Telegram, the bot and the workers."""
         await self._open_telegram()
         names = ["bot", "worker", *(f"worker{n}" for n in range(2, self.workers + 1))]
+        names += [f"bot{n}" for n in range(2, self.bots + 1)]
         for name in names:
-            verb = "bot" if name == "bot" else "worker"
+            verb = "bot" if name.startswith("bot") else "worker"
             lines = await self._lines()
             self.actors[name] = Actor(name, ["codemojex", verb], lines, self.folder / f"{name}.orders")
         await asyncio.gather(*(self.start(actor) for actor in self.actors.values()))

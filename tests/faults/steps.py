@@ -165,4 +165,31 @@ SEAMS = (
     ),
     Seam("told", "bot", "codemojex.outbound.outbox:Outbox.settle", "after", "the guess is marked as told"),
 )
+# The steps that only a guess from the Mini App takes.
+APP_SEAMS = (
+    Seam(
+        "app_received",
+        "bot",
+        "codemojex.play.actions.runner:Runner.submit",
+        "before",
+        "a request has arrived",
+    ),
+    Seam(
+        "app_in_transaction",
+        "bot",
+        "codemojex.play.actions.app.guesses:submit_many",
+        "after",
+        "the guess is written, but not committed",
+    ),
+    Seam(
+        "publishing",
+        "worker",
+        "codemojex.process.change_relay:ChangeRelay._send",
+        "before",
+        "the score is committed, and no bot has been woken",
+    ),
+    Seam(
+        "pushing", "bot", "codemojex.miniapp.push.hub:Hub.read", "after", "a snapshot is read, but not sent"
+    ),
+)
 BY_STEP = {seam.step: seam for seam in SEAMS}
