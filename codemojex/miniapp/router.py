@@ -18,12 +18,14 @@ class Route:
 
     Attributes:
         path: relative to MINIAPP_URL. A ``{name}`` stands for one segment.
+        takes_body: the handler reads a body. Other routes accept only an empty one, or ``{}``.
         streams: the handler is cancelled when its client disconnects. Other handlers always finish.
     """
 
     method: str
     path: str
     handler: Callable[[Call], Awaitable[web.StreamResponse]]
+    takes_body: bool = False
     streams: bool = False
 
     @property

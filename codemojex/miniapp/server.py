@@ -15,7 +15,7 @@ from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.http_server import HEADER_BYTES, MAX_HEADERS, listen, public_runner
 from codemojex.locales import DEFAULT, LANGUAGES
 from codemojex.miniapp.auth import Authenticator, Launch
-from codemojex.miniapp.bodies import read_body
+from codemojex.miniapp.bodies import Body, parse_body, read_body
 from codemojex.miniapp.call import Call, Services
 from codemojex.miniapp.errors import ApiError, Rejection, error_response
 from codemojex.miniapp.router import Router, method_not_allowed
@@ -30,6 +30,9 @@ log = structlog.get_logger(__name__)
 
 MAX_IN_FLIGHT = 2_000
 """API requests that are being handled at once, not counting event streams."""
+
+TIMEOUT_S = 8.0
+"""After this long, for example if the database hangs, the client is asked to retry. The handler keeps running."""
 
 _STOP_S = 2.0
 
@@ -50,7 +53,7 @@ class MiniAppServer:
         self._authenticator = authenticator
         self.site = site
         self._router = Router(ROUTES)
-        self._runner = public_runner(self._respond, self._malformed, _STOP_S)
+        self._runner = public_runner(self._respond, self._malformed, _STOP_S / 2)  # aiohttp waits twice
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
         self._outages = 0
         self._stop = asyncio.Event()
@@ -78,15 +81,13 @@ class MiniAppServer:
     async def close(self) -> None:
         """Stop listening, and give the requests in flight two seconds to finish."""
         self.address = None
-        try:
-            async with asyncio.timeout(_STOP_S):
-                await self._runner.cleanup()
-                if self._in_flight:  # their clients have disconnected
-                    await asyncio.wait(self._in_flight)
-        except TimeoutError:
-            for task in self._in_flight:
-                task.cancel()
-            await self._runner.cleanup()
+        deadline = time.monotonic() + _STOP_S
+        await self._runner.cleanup()
+        if self._in_flight:  # their connections are closed
+            await asyncio.wait(self._in_flight, timeout=max(0, deadline - time.monotonic()))
+        for task in self._in_flight:
+            task.cancel()
+        await asyncio.gather(*self._in_flight, return_exceptions=True)
 
     async def _respond(self, request: web.BaseRequest) -> web.StreamResponse:
         path = self._relative(request.path)
@@ -119,6 +120,8 @@ class MiniAppServer:
             launch = self._authenticator.authenticate(request.headers.get("Authorization"))
             route, params = self._router.resolve(request.method, path)
             content = await read_body(request)
+            if content and not route.takes_body:
+                parse_body(content, Body)
             if len(self._in_flight) >= MAX_IN_FLIGHT:
                 raise ApiError("unavailable", "too many concurrent requests")
         except ApiError as error:
@@ -131,13 +134,15 @@ class MiniAppServer:
 
         if route.streams:
             return route.name, await self._guarded(handle, spoken)
-        # A handler outlives its client, so that a disconnection cannot interrupt an action after its commit.
+        # In a task of its own, so that neither a disconnection nor the timeout interrupts an action.
         task = asyncio.create_task(self._guarded(handle, spoken))
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
-        response = await asyncio.shield(task)
+        await asyncio.wait([task], timeout=TIMEOUT_S)
         self.stats.latency.add(time.monotonic() - began)
-        return route.name, response
+        if task.done():
+            return route.name, task.result()
+        return route.name, self._reject(ApiError("unavailable", "the request timed out"), spoken)
 
     async def _guarded(
         self, handle: Callable[[], Awaitable[web.StreamResponse]], spoken: Language

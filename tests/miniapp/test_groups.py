@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import inspect
 import json
+from datetime import timedelta
 
 import pytest
 from telegram import ChatMemberRestricted
@@ -75,9 +76,10 @@ async def test_every_answer_but_a_membership_is_refused(game, api, monkeypatch):
     group = await game.group("Club", "Ada")
     await group.ada.says("/new")
     telegram = game.telegram
+    monkeypatch.setattr(groups, "MEMBER_TTL", timedelta(0))
+    monkeypatch.setattr(groups, "REFUSAL_TTL", timedelta(0))
 
     async def outcome(start_param=None):
-        game.clock.forward(groups.MEMBER_TTL)
         reply = await api.request(group.ada, "GET", "api/stats", start_param=start_param or link(game, group))
         return None if reply.status == 200 else reply.error
 
@@ -112,4 +114,3 @@ async def test_every_answer_but_a_membership_is_refused(game, api, monkeypatch):
     monkeypatch.setattr(groups, "_LOOKUP_S", 0.02)
     telegram.hang("getChatMember")
     assert await outcome() == (503, "membership_unknown")
-    telegram.release()

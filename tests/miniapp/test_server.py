@@ -66,6 +66,7 @@ async def test_bad_requests_get_a_json_error_and_no_log_line(game, api):
         ("POST", "api/games", {"data": b"{}"}, (415, "unsupported_media_type")),
         ("POST", "api/games", {"data": b" " * 4_097, "headers": JSON}, (413, "too_large")),
         ("POST", "api/games", {"data": b" " * 4_097, "headers": JSON, "chunked": True}, (413, "too_large")),
+        ("POST", "api/daily", {"body": {"level": "hard"}}, (400, "bad_request")),
         ("POST", "api/challenges/a%00b", {}, (400, "bad_request")),
         ("POST", "api/games/1/guesses", {"body": {"symbols": []}}, (400, "bad_request")),
         ("GET", f"api/games/{2**63 - 1}", {}, (404, "no_such_game")),
@@ -199,6 +200,15 @@ async def test_an_action_finishes_after_its_client_disconnects(game, api, monkey
     assert len(await game.played()) == 1
 
 
+async def test_a_client_is_asked_to_retry_while_the_database_hangs(game, api, monkeypatch):
+    ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
+    monkeypatch.setattr(server, "TIMEOUT_S", 0.01)
+    assert (await api.request(ada, "POST", "api/games")).error == (503, "unavailable")
+    actions.release.set()
+    await asyncio.wait_for(actions.finished.wait(), 10)
+    assert len(await game.played()) == 1
+
+
 async def test_requests_beyond_the_limit_are_refused_at_once(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     monkeypatch.setattr(server, "MAX_IN_FLIGHT", 1)
@@ -222,9 +232,13 @@ async def test_shutdown_refuses_connections_and_finishes_requests_in_flight(game
     await closing
 
 
-async def test_shutdown_does_not_wait_for_a_stuck_request(game, api, monkeypatch):
-    ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
+@pytest.fixture
+def short_grace(monkeypatch):
     monkeypatch.setattr(server, "_STOP_S", 0.02)
+
+
+async def test_shutdown_does_not_wait_for_a_stuck_request(short_grace, game, api, monkeypatch):
+    ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     request = asyncio.create_task(api.request(ada, "POST", "api/games"))
     await actions.entered.wait()
     await api.server.close()
