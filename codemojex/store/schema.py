@@ -94,7 +94,8 @@ players = Table(
     Column("language", String(35)),
     Column("created_at", UtcDateTime, nullable=False),
     Column("seen_at", UtcDateTime, nullable=False),
-    Column("unreachable_at", UtcDateTime),  # blocked the bot; cleared when they write again
+    # They blocked the bot, or use only the Mini App and never allowed messages. Cleared when they write.
+    Column("unreachable_at", UtcDateTime),
     Column("pace_tokens", Float),  # the token bucket of game/admission.py
     Column("pace_at", UtcDateTime),
     Column("pace_told", Boolean, nullable=False, default=False, server_default=text("false")),

@@ -31,7 +31,7 @@ from sqlalchemy import (
 from codemojex.play.outbox.outbox import DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, notices
+from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
 from codemojex.store.statements import listed, upsert
 
 KIND = "card"  # of a notice that shows one
@@ -184,9 +184,14 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
     A card that nobody has seen yet is still sent, because it shows the seal that everybody may hold against the
     secret. Buttons go without this, too, at a refresh of the card of somebody who has no guess left.
     """
-    these = _of_games(tx, game_ids)
+    these = [_in_its_topic(card) for card in _of_games(tx, game_ids)]
     _withdraw(tx, [card for card in these if card.shown_at is not None])
     return _notify(tx, mint, now, these, LAST)
+
+
+def _in_its_topic(card: Card) -> Card:
+    """Address a composer to the topic that it is shown in. A notice for another topic would send it again."""
+    return card._replace(thread_id=card.topic) if card.kind is CardKind.COMPOSER else card
 
 
 def _composer(tx: Connection, game_id: int, player_id: int, topic: int) -> Card:
@@ -278,10 +283,14 @@ def _notice(card: Card, id: str, now: datetime, data: dict[str, Any]) -> dict[st
 
 
 _BY_ID = select(cards).where(cards.c.id == bindparam("card"))
+# See `reserve`. The result of a chat guess may be on its way, with a card that is not marked as shown yet.
 _RESERVED = (
     (cards.c.kind == CardKind.COMPOSER)
     & cards.c.shown_at.is_(None)
     & ~exists().where(notices.c.card_id == cards.c.id)
+    & ~exists().where(
+        guesses.c.game_id == cards.c.game_id, guesses.c.player_id == cards.c.player_id, ~guesses.c.in_app
+    )
 )
 _OF_GAMES = (
     select(cards).where(listed(cards.c.game_id, "games"), ~_RESERVED).order_by(cards.c.chat_id, cards.c.id)

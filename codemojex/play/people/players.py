@@ -7,7 +7,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, null, select, update
+from sqlalchemy import Connection, bindparam, null, select, update
 
 from codemojex.store.schema import players
 from codemojex.store.statements import upsert
@@ -97,16 +97,19 @@ def is_known(tx: Connection, player_id: int) -> bool:
 
 def unreachable(tx: Connection, player_id: int, now: datetime) -> None:
     """Mark a player as unreachable until they next write in private. An unknown id is ignored."""
-    tx.execute(
-        update(players)
-        .where(players.c.id == player_id, players.c.unreachable_at.is_(None))
-        .values(unreachable_at=now)
-    )
+    tx.execute(_UNREACHABLE, {"player": player_id, "now": now})
 
 
 def reachable(tx: Connection, player_id: int) -> None:
     """Record that the bot may write to a player. An unknown id is ignored."""
     tx.execute(update(players).where(players.c.id == player_id).values(unreachable_at=None))
+
+
+_UNREACHABLE = (
+    update(players)
+    .where(players.c.id == bindparam("player"), players.c.unreachable_at.is_(None))
+    .values(unreachable_at=bindparam("now"))
+)
 
 
 @cache

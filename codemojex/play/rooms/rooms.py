@@ -136,15 +136,8 @@ def unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
 
 
 def met_in_private(tx: Connection, person_id: int) -> bool:
-    """Return whether a person has written to the bot in private and has not blocked it since."""
-    # Telegram gives a private chat the id of the person in it.
-    query = (
-        select(rooms.c.id)
-        .join(players, players.c.id == rooms.c.chat_id)
-        .where(players.c.id == person_id, players.c.unreachable_at.is_(None))
-        .where(rooms.c.kind == RoomKind.PRIVATE)
-    )
-    return tx.execute(query).first() is not None
+    """Return whether a person has a private chat with the bot, and the bot may write to it."""
+    return tx.execute(_MET_IN_PRIVATE, {"person": person_id}).first() is not None
 
 
 def room(tx: Connection, room_id: int) -> Room | None:
@@ -191,6 +184,13 @@ def _meet(dialect: str) -> Any:
 _BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))
 _OF_CHAT = select(*COLUMNS).where(
     rooms.c.chat_id == bindparam("chat"), rooms.c.thread_id == bindparam("thread")
+)
+# Telegram gives a private chat the id of the person in it.
+_MET_IN_PRIVATE = (
+    select(rooms.c.id)
+    .join(players, players.c.id == rooms.c.chat_id)
+    .where(players.c.id == bindparam("person"), players.c.unreachable_at.is_(None))
+    .where(rooms.c.kind == RoomKind.PRIVATE)
 )
 _SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))
 _KNOWN = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(

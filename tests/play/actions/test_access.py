@@ -38,9 +38,9 @@ from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group, 
 from tests.play.makers import T0, rows
 
 ACTIONS = {
-    f"{module.name}.{name}": each
-    for module in pkgutil.iter_modules(actions.__path__)
-    for name, each in vars(import_module(f"{actions.__name__}.{module.name}")).items()
+    f"{module.name.removeprefix(f'{actions.__name__}.')}.{name}": each
+    for module in pkgutil.walk_packages(actions.__path__, f"{actions.__name__}.")
+    for name, each in vars(import_module(module.name)).items()
     if isinstance(each, Action)
 }
 
@@ -130,7 +130,7 @@ async def test_a_banned_player_is_refused_every_action_except_privacy_requests(r
         told.append(refused.value.tell)
     await runner.run(ADA, privacy.request, RequestKind.EXPORT)
 
-    assert "guesses.submit" in ACTIONS
+    assert {"guesses.submit", "app.guesses.submit"} <= ACTIONS.keys()
     assert told == [True] + [False] * (len(ACTIONS) - 2)
     assert [row.player_id for row in await rows(runner.store, schema.requests)] == [ADA.id]
 

@@ -146,6 +146,9 @@ PLANTED = {
         )
     ],
     "pin_impossible": lambda game, puzzle: [update(schema.pins).values(symbol="🐶")],
+    "notes_invalid": lambda game, puzzle: [
+        insert(schema.notes).values(game_id=game.id, player_id=BO.id, crossed_out="", locked="_")
+    ],
     "coached_gain": lambda game, puzzle: [
         insert(schema.coachings).values(
             game_id=game.id, player_id=BO.id, job_id=mint("JOB"), helped=True, thread_id=0, asked_at=T0

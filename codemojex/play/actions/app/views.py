@@ -86,7 +86,8 @@ def session(ctx: Context) -> AppSession:
     current = _current_game(ctx, room)
     options = options_for(tx, room, actor.id, chosen.get("mode"), ctx.rules.usual)
     return AppSession(
-        language=_language(actor, chosen),
+        language=chosen.get("language")
+        or language_for(None if actor.person is None else actor.person.language),
         learning=card_views.is_learning(tx, actor.id, None if current is None else current.id),
         game=None if current is None else snapshot(ctx, current.id),
         room=room_views.snapshots(tx, [actor.id]).get(actor.id),
@@ -95,12 +96,6 @@ def session(ctx: Context) -> AppSession:
         level=options.level,
         mode=options.mode,
     )
-
-
-@_read
-def language(ctx: Context) -> str:
-    """Return `AppSession.language` alone."""
-    return _language(ctx.actor, preferences.chosen(ctx.tx, ctx.actor.id))
 
 
 @_read
@@ -144,10 +139,6 @@ def rooms_of(session: Session, player_ids: Collection[int]) -> dict[int, RoomSna
 def versions(session: Session, watched: Sequence[tuple[Actor, int | None]]) -> list[Version]:
     """Return a value for each actor and game id that changes when the game does. This checks no permission."""
     return version_views.read(session.tx, [(game_id, actor.id) for actor, game_id in watched])
-
-
-def _language(actor: Actor, chosen: preferences.Chosen) -> str:
-    return chosen.get("language") or language_for(None if actor.person is None else actor.person.language)
 
 
 def _current_game(ctx: Context, room: Room) -> GameView | None:

@@ -1,4 +1,4 @@
-"""Check pins, hints and coaching. The database compares hints with the secret, so no secret is read."""
+"""Check pins, notes, hints and coaching. The database compares hints with the secret, so no secret is read."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from codemojex.store.schema import (
     finishes,
     games,
     hints,
+    notes,
     pins,
 )
 
@@ -39,6 +40,14 @@ def aids() -> Iterator[Check]:
                 ),
             )
         ),
+    )
+    yield Check(
+        "notes_invalid",
+        "A player's notes have one entry for each position of the code.",
+        select(notes.c.game_id)
+        .join(games, games.c.id == notes.c.game_id)
+        .where(func.length(notes.c.locked) != func.length(games.c.secret))
+        .distinct(),
     )
     yield Check(
         "too_many_hints",

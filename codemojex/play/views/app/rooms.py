@@ -18,10 +18,14 @@ def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnap
     """Return the room of each of these players who is in one, by player id."""
     rows = fetch(tx, _JOINED, {"players": player_ids}) if player_ids else []
     present = present_in(tx, {row.id for row in rows})
+    # Each list is built once, so that a large room whose members all watch it stays cheap.
+    names = {id: [RoomMember(each.name, you=False) for each in here] for id, here in present.items()}
+    places = {each.player_id: place for here in present.values() for place, each in enumerate(here)}
     found = {}
     for row in rows:
-        here = tuple(RoomMember(each.name, each.player_id == row.player_id) for each in present[row.id])
-        found[row.player_id] = RoomSnapshot(row.id, row.code, here[0].you, here, row.game_id)
+        here, place = names[row.id].copy(), places[row.player_id]
+        here[place] = RoomMember(here[place].name, you=True)
+        found[row.player_id] = RoomSnapshot(row.id, row.code, place == 0, tuple(here), row.game_id)
     return found
 
 

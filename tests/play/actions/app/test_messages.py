@@ -141,7 +141,7 @@ async def test_a_chat_guess_gets_its_result_when_the_game_is_given_up_in_the_app
 
     await app.run(ADA, games.give_up, game_id)
 
-    assert await app.deliver() == {ADA.id: ["result"]}
+    assert await app.deliver() == {ADA.id: ["card", "result"]}  # sent as one message
 
 
 async def test_a_queue_outage_is_not_announced_for_app_guesses(app):
