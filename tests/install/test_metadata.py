@@ -63,6 +63,9 @@ def test_both_wheels_install_the_same_emq(game_wheel, emq_wheel):
 
     assert checksums(game_wheel) == checksums(emq_wheel)
     assert {"emq/py.typed", "emq/lua/claim.lua", "emq/emq.c"} <= checksums(game_wheel).keys()
+    page = {file.relative_to(ROOT).as_posix() for file in (ROOT / "codemojex/miniapp/static").rglob("*.*")}
+    assert "codemojex/miniapp/static/index.html" in page
+    assert page <= checksums(game_wheel).keys()
     assert GAME["scripts"]["emq"] == EMQ["scripts"]["emq"]
 
 

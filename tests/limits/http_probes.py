@@ -6,6 +6,8 @@ import asyncio
 import contextlib
 import socket
 from collections.abc import AsyncIterator
+from datetime import UTC, datetime
+from types import SimpleNamespace
 from urllib.parse import urlsplit
 
 import pytest
@@ -14,7 +16,12 @@ from aiohttp.test_utils import RawTestServer
 
 from codemojex.bot.webhook import SECRET_HEADER
 from codemojex.local.telegram import LocalTelegram
+from codemojex.local.telegram.init_data import sign
 from codemojex.local.web import People, Site, Symbols
+from codemojex.miniapp.auth import Authenticator
+from codemojex.miniapp.server import MiniAppServer
+from codemojex.miniapp.site import Site as MiniAppSite
+from codemojex.miniapp.stats import MiniAppStats
 from codemojex.telegram_http import Calls, NotTelegram
 from emq import console
 from tests.bot.test_webhook import SECRET, Book, listening, post
@@ -24,11 +31,11 @@ BLOCK = b" " * 2**16
 GIBIBYTE = 2**30
 
 
-async def flood(url: str, cookie_bytes: int = 1) -> int:
+async def flood(url: str, cookie_bytes: int = 1, headers: str = "") -> int:
     """Post a gibibyte until the server hangs up, and return the status it answered with."""
     address, loop = urlsplit(url), asyncio.get_running_loop()
     head = (
-        f"POST {address.path} HTTP/1.1\r\nHost: {address.netloc}\r\n{SECRET_HEADER}: {SECRET}\r\n"
+        f"POST {address.path} HTTP/1.1\r\nHost: {address.netloc}\r\n{SECRET_HEADER}: {SECRET}\r\n{headers}"
         f"Content-Type: application/json\r\nContent-Length: {GIBIBYTE}\r\nCookie: a={'x' * cookie_bytes}\r\n\r\n"
     )
     # On Linux, a plain socket can still read the response after a write has failed.
@@ -49,6 +56,17 @@ async def local_page() -> AsyncIterator[str]:
         await site.start()
         yield f"{site.url}do/person"
         await site.stop()
+
+
+@contextlib.asynccontextmanager
+async def mini_app() -> AsyncIterator[str]:
+    """Serve a Mini App without a game behind it: an oversized request must not get that far."""
+    services = SimpleNamespace(stats=MiniAppStats())
+    authenticator = Authenticator("1:x", lambda: datetime.fromtimestamp(0, UTC))
+    server = MiniAppServer(services, authenticator, MiniAppSite("https://game.example"))
+    await server.listen("127.0.0.1", 0)
+    yield f"http://127.0.0.1:{server.address[1]}/api/games"
+    await server.close()
 
 
 @exceeds("emq.console.server.HEADER_BYTES")
@@ -93,6 +111,25 @@ async def webhook_nesting(case: Case) -> None:
         for depth in (case.limit, 100_000):
             body = b'{"update_id": 1, "message": %b%b}' % (b"[" * depth, b"]" * depth)
             assert (await post(webhook, body)).status_code == 400
+
+
+@exceeds("codemojex.http_server.MAX_HEADERS")
+async def mini_app_headers(case: Case) -> None:
+    async with mini_app() as url:
+        assert await flood(url, headers="X: 1\r\n" * case.limit) == 400
+
+
+@exceeds("codemojex.miniapp.auth.MAX_BYTES")
+async def mini_app_authorization(case: Case) -> None:
+    async with mini_app() as url:
+        assert await flood(url, headers=f"Authorization: tma {'x' * case.limit}\r\n") == 431
+
+
+@exceeds("codemojex.miniapp.bodies.MAX_BYTES")
+async def mini_app_body(case: Case) -> None:
+    init_data = sign("1:x", {"id": 1, "first_name": "Ada"}, auth_date=0)
+    async with mini_app() as url:
+        assert await flood(url, headers=f"Authorization: tma {init_data}\r\n") == 413
 
 
 @exceeds("codemojex.local.telegram.files.MAX_BYTES")

@@ -1,0 +1,33 @@
+"""docs/miniapp-api.md lists the API's routes, errors and fields."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from codemojex.miniapp import serializers
+from codemojex.miniapp.errors import STATUSES
+from codemojex.miniapp.routes import ROUTES, session
+
+PAGE = (Path(__file__).parents[2] / "docs/miniapp-api.md").read_text("utf-8")
+
+
+def test_routes_match_the_route_table():
+    assert set(re.findall(r"^\| `(\w+ api/.+?)` \|", PAGE, re.MULTILINE)) == {route.name for route in ROUTES}
+
+
+def test_each_reason_is_listed_with_its_status():
+    listed = {
+        reason: statuses.split(", ")
+        for statuses, reasons in re.findall(r"^\| ([\d, ]+) \| (.+) \|$", PAGE, re.MULTILINE)
+        for reason in re.findall(r"`(\w+)`", reasons)
+    }
+    assert STATUSES.keys() <= listed.keys()
+    assert [reason for reason in listed if str(STATUSES.get(reason, 409)) not in listed[reason]] == []
+
+
+def test_each_serialized_field_is_described():
+    source = "".join(Path(module.__file__).read_text("utf-8") for module in (serializers, session))
+    fields = set(re.findall(r'"(\w+)": ', source))
+    assert len(fields) > 50
+    assert fields - set(re.findall(r"(\w+)[:}]", PAGE)) == set()
