@@ -21,7 +21,7 @@ from codemojex.miniapp.stats import MiniAppStats
 from codemojex.play.actions.runner import Runner
 from codemojex.store import changes
 from codemojex.store.changes import Topic
-from codemojex.store.engine import StoreDown, is_outage
+from codemojex.store.errors import StoreDown
 
 POLL_S = 3.0
 """A stream that has not been read for this long is compared with the database."""
@@ -47,8 +47,8 @@ class Hub:
         self._stats = stats
         self._streams: set[Stream] = set()
         self._by_topic: dict[Topic, set[Stream]] = {}
-        self._urgent = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, is_outage)
-        self._background = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, is_outage)
+        self._urgent = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage)
+        self._background = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage)
         self._stop = asyncio.Event()
 
     @contextlib.contextmanager
@@ -162,6 +162,10 @@ class Hub:
         for topic in topics - stream.topics:
             self._by_topic.setdefault(topic, set()).add(stream)
         stream.topics = topics
+
+
+def _is_outage(error: Exception) -> bool:
+    return isinstance(error, StoreDown)
 
 
 def _topics(stream: Stream) -> frozenset[Topic]:

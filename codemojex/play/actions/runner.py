@@ -73,7 +73,8 @@ class Runner:
 
         if action.read_only and actor.in_app:
             return _accepted(await self.read(work, durable=True))
-        return _accepted(await self._actions.run(actor.id, work))
+        result: R | Refusal = await self._actions.run(actor.id, work)
+        return _accepted(result)
 
     async def submit(self, guess: AppGuess) -> Receipt:
         """Admit a guess from the Mini App, and return its receipt once it is on disk. Raises as `run` does.
