@@ -54,6 +54,12 @@ def test_registry_references_are_distinguished_from_paths(template, is_reference
     assert bool(REGISTRY_REFERENCE.search(template.format("emq"))) is is_reference
 
 
+def test_the_wheel_contains_the_mini_apps_page(game_wheel):
+    page = {file.relative_to(ROOT).as_posix() for file in (ROOT / "codemojex/miniapp/static").rglob("*.*")}
+    with ZipFile(game_wheel) as archive:
+        assert page | {"codemojex/miniapp/static/index.html"} <= set(archive.namelist())
+
+
 def test_both_wheels_install_the_same_emq(game_wheel, emq_wheel):
     def checksums(wheel: Path) -> dict[str, int]:
         with ZipFile(wheel) as archive:
@@ -63,9 +69,6 @@ def test_both_wheels_install_the_same_emq(game_wheel, emq_wheel):
 
     assert checksums(game_wheel) == checksums(emq_wheel)
     assert {"emq/py.typed", "emq/lua/claim.lua", "emq/emq.c"} <= checksums(game_wheel).keys()
-    page = {file.relative_to(ROOT).as_posix() for file in (ROOT / "codemojex/miniapp/static").rglob("*.*")}
-    assert "codemojex/miniapp/static/index.html" in page
-    assert page <= checksums(game_wheel).keys()
     assert GAME["scripts"]["emq"] == EMQ["scripts"]["emq"]
 
 

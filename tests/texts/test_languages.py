@@ -14,6 +14,7 @@ from codemojex.bot.handlers import command_table
 from codemojex.game.keyboards import THEMES
 from codemojex.game.modes import Mode
 from codemojex.game.tutorial import Lesson
+from codemojex.miniapp.errors import STATUSES
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED, Setting
@@ -23,7 +24,7 @@ from codemojex.texts.endings import _TOGETHER
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.options import OPTIONS
-from codemojex.texts.refusals import STEPS
+from codemojex.texts.refusals import REFUSALS, STEPS
 from codemojex.texts.symbols import KEYS
 from codemojex.texts.times import KEYWORDS
 from tests.texts.catalogs import nodes, referenced, variables
@@ -71,6 +72,7 @@ MADE = {
     *(f"step-{step}" for steps in (*STEPS.values(), ("new", "daily", "help")) for step in steps),
     *(f"guide-{lesson}" for lesson in Lesson),
     *(f"refused-not-coached-{where}" for where in ("daily", "link", "group")),
+    *(key for reason in (*STATUSES, *REFUSALS) if ENGLISH.knows(key := f"api-{reason}".replace("_", "-"))),
     *("fillers", "other-names"),  # never said
 }
 
@@ -97,7 +99,11 @@ class Asked(ast.NodeVisitor):
 
 def asked() -> Asked:
     found = Asked()
-    for path in (*HERE.glob("*.py"), *HERE.parent.glob("bot/handlers/*.py")):
+    for path in (
+        *HERE.glob("*.py"),
+        *HERE.parent.glob("bot/handlers/*.py"),
+        *HERE.parent.glob("miniapp/*.py"),
+    ):
         found.visit(ast.parse(path.read_text()))
     return found
 

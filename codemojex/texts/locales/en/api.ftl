@@ -26,6 +26,10 @@ api-nothing-to-give-up = There's no game to give up.
 api-daily-not-given-up = You can't give up on the daily puzzle, but you can come back to it later today.
 api-nothing-to-review = There's nothing to review in this game yet.
 api-unknown-argument = I don't know your time zone. You can set the reminder in our chat instead.
+api-code-known = You've already played this code.
+api-no-such-challenge = That challenge is no longer available.
+api-bad-position = This game doesn't have that many spots.
+api-pin-taken = That emoji is already locked to another spot.
 api-nothing-to-share = You can share a game once you've finished it.
 
 ## Shown instead of a name that looks blank.
