@@ -48,7 +48,7 @@ _CHECKS_BY_FIX = {
     _BUG: (
         "over_the_limit", "told_without_a_message", "sent_too_often", "guessed_on_after_solving", "forgotten_anew",
         "marked_too_long", "pin_impossible", "too_many_hints", "hint_untrue", "coached_gain",
-        "rematch_without_challenge",
+        "rematch_without_challenge", "notes_invalid",
     ),
 }  # fmt: skip
 

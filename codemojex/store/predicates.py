@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from sqlalchemy import (
     ColumnElement,
     FromClause,
-    exists,
     func,
     literal_column,
+    select,
 )
 
 from codemojex.store.schema import games, guesses, notices
@@ -32,4 +34,13 @@ def is_published() -> ColumnElement[bool]:
     A crack, and every guess after it, gets its notice only when the game is settled. Retention deletes the notices
     of closed games.
     """
-    return (games.c.state == IS_CLOSED) | exists().where(notices.c.guess_id == guesses.c.id)
+    has_notice = any_row(notices.c.id, notices.c.guess_id == guesses.c.id)
+    return guesses.c.told_at.is_not(None) | (games.c.state == IS_CLOSED) | has_notice
+
+
+def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:
+    """Whether the table of a non-null ``column`` has a matching row, looked up separately for each outer row.
+
+    Under OR or in a select list, PostgreSQL may answer EXISTS by hashing the whole table instead.
+    """
+    return select(column).where(*conditions).limit(literal_column("1")).scalar_subquery().is_not(None)

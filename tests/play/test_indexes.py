@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import random
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
 
 from bench.growth.filling import fill
 from bench.growth.game import OF_WHAT_WAITS
+from codemojex.play.actions.app import games as app_games
+from codemojex.play.actions.app import reviews as app_reviews
+from codemojex.play.actions.app import rooms as app_rooms
+from codemojex.play.actions.app import views as app_views
 from codemojex.play.admission import drafts, enqueued, hints, routing, updates
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.daily import daily, reminders, streaks, unsettled
@@ -28,6 +33,9 @@ from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
 from tests.play import plans
+from tests.play.actions.app import app as in_app
+from tests.play.actions.app.app import App
+from tests.play.actions.front_end import Dispatched, new_runner
 from tests.play.makers import (
     ADA,
     BO,
@@ -203,6 +211,23 @@ async def _rivals(table):
     await table.store.transact(accept)
 
 
+async def _app(table):
+    app = App(new_runner(table.store, dispatched := Dispatched(), fixed_secret=tuple(SECRET)), dispatched)
+    ada, bo = in_app.ADA, replace(in_app.BO, reachable=False)
+    solo, group = await app.solo(ada), await app.group(bo)
+    await app.guess(in_app.in_group(bo), group, NEAR)
+    await app.guess(ada, solo, *(await app.codes(solo))[1])
+    code = (await app.run(ada, app_games.share, solo)).challenge_code
+    await app.guess(bo, (await app.run(bo, app_games.accept, code)).game.game.id, SECRET)
+    room, day = await app.room(ada, [bo]), await app.daily(ada)
+    await app.guess(ada, day, (await app.codes(day))[0])
+    await app.guess(bo, room, SECRET)
+    await app.run(bo, app_rooms.leave)
+    await app.run(bo, app_reviews.request, room)
+    await app.run(ada, app_views.session)
+    await app.batch(app_views.versions, [(ada, room), (bo, day)])
+
+
 async def _forgotten(table):
     await table.score(*await table.admit((NEAR, ADA)))
     await table.store.read(lambda tx: export(tx, ADA.id))
@@ -221,11 +246,13 @@ RUNS = [
     _day,
     _people,
     _rivals,
+    _app,
     _forgotten,
 ]
 
 # What could not be handled is read from end to end, and what people have asked for: that is a handful of rows.
-FEW = ("poison", "requests")
+# The gate reads every ban and the one row of `deployment`.
+FEW = ("poison", "requests", "bans", "deployment")
 
 
 @pytest.mark.parametrize("run", RUNS)

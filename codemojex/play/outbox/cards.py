@@ -19,7 +19,6 @@ from sqlalchemy import (
     Result,
     bindparam,
     delete,
-    exists,
     false,
     func,
     or_,
@@ -30,6 +29,7 @@ from sqlalchemy import (
 
 from codemojex.play.outbox.outbox import DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
 from codemojex.play.outbox.priority import Priority
+from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
 from codemojex.store.statements import listed, upsert
@@ -287,9 +287,12 @@ _BY_ID = select(cards).where(cards.c.id == bindparam("card"))
 _RESERVED = (
     (cards.c.kind == CardKind.COMPOSER)
     & cards.c.shown_at.is_(None)
-    & ~exists().where(notices.c.card_id == cards.c.id)
-    & ~exists().where(
-        guesses.c.game_id == cards.c.game_id, guesses.c.player_id == cards.c.player_id, ~guesses.c.in_app
+    & ~any_row(notices.c.id, notices.c.card_id == cards.c.id)
+    & ~any_row(
+        guesses.c.id,
+        guesses.c.game_id == cards.c.game_id,
+        guesses.c.player_id == cards.c.player_id,
+        ~guesses.c.in_app,
     )
 )
 _OF_GAMES = (

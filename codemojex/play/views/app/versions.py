@@ -6,10 +6,11 @@ from collections.abc import Sequence
 from functools import cache
 from typing import Any, NamedTuple
 
-from sqlalchemy import BigInteger, ColumnElement, Connection, Integer, Table, exists, func, select
+from sqlalchemy import BigInteger, ColumnElement, Connection, Integer, Table, func, select
 
 from codemojex.play.rooms.games import is_valid_id
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.predicates import any_row
 from codemojex.store.schema import games, guesses, hints, members, notes, players, rooms, votes
 from codemojex.store.statements import given, listed
 
@@ -62,7 +63,7 @@ def _own(dialect: str) -> Any:
         return (table.c.game_id == seat.game_id) & (table.c.player_id == seat.player_id)
 
     return (
-        select(exists().where(players.c.id == seat.player_id), _progress(own(guesses)))
+        select(any_row(players.c.id, players.c.id == seat.player_id), _progress(own(guesses)))
         .add_columns(select(games.c.state).where(games.c.id == seat.game_id).scalar_subquery())
         .add_columns(select(func.count()).where(own(hints)).scalar_subquery())
         .add_columns(select(notes.c.locked + notes.c.crossed_out).where(own(notes)).scalar_subquery())

@@ -82,7 +82,7 @@ privacy =
     🔏 <b>What I store about you</b>
     • Your Telegram ID, name, username and language
     • When you last wrote to me, and which messages I've received in the last three days
-    • Your games, guesses, hints, pins and votes
+    • Your games, guesses, hints, pins, notes and votes
     • Your settings, time zone, streak, points and rankings
     • The rooms you've joined
     • Messages I've sent you or am about to send

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from itertools import count, islice, permutations
 
 import emq
+from codemojex.play import coaching
 from codemojex.play.actions.app import games, guesses, rooms, views
 from codemojex.play.actions.runner import Runner
 from codemojex.play.context import Actor
@@ -14,11 +15,12 @@ from codemojex.play.outbox import outbox
 from codemojex.play.people.players import Person
 from codemojex.store import schema
 from tests.play.actions.front_end import GROUP, HARD, Dispatched
-from tests.play.makers import T0, rows
+from tests.play.makers import SECRET, T0, rows
 
 ADA, BO, CY = (
     Actor.of_app(Person(id, name), reachable=True) for id, name in ((101, "Ada"), (102, "Bo"), (103, "Cy"))
 )
+REVIEW = {"guesses": [{"symbols": SECRET}]}
 
 
 def in_chat(actor):
@@ -78,6 +80,12 @@ class App:
         if settle:
             self.dispatched.guesses.clear()
             await self.store.transact(lambda tx: settlement.settle_all(tx, batch.to_settle, T0, emq.mint))
+
+    async def coach(self, kind="coach_reviews"):
+        """Answer the one pending question, as the coach's worker does."""
+        [job] = await self.store.read(lambda tx: coaching.waiting(tx, 10))
+        draft = outbox.Draft(job.player_id, kind, REVIEW, player_id=job.player_id, game_id=job.game_id)
+        await self.store.transact(lambda tx: coaching.answer(tx, job.id, draft, emq.mint, T0))
 
     async def see(self, actor, game_id):
         return await self.run(actor, views.game, game_id)

@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-import emq
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.notes import Notes
@@ -24,24 +23,13 @@ from codemojex.game.refusals import (
     ReviewFailed,
     TooMuch,
 )
-from codemojex.play import coaching
 from codemojex.play.actions import chats, coach
 from codemojex.play.actions.app import games, reviews, rooms, views
-from codemojex.play.outbox.outbox import Draft
 from codemojex.play.rooms import group_links
 from codemojex.play.rooms.game_options import Wishes
-from tests.play.actions.app.app import ADA, BO, App, in_chat, in_group
+from tests.play.actions.app.app import ADA, BO, REVIEW, App, in_chat, in_group
 from tests.play.actions.front_end import GROUP, HARD, new_runner
-from tests.play.makers import NEAR, SECRET, T0
-
-REVIEW = {"guesses": [{"symbols": SECRET}]}
-
-
-async def answer(app, kind="coach_reviews"):
-    """Answer the one pending question, as the coach's worker does."""
-    [job] = await app.store.read(lambda tx: coaching.waiting(tx, 10))
-    draft = Draft(job.player_id, kind, REVIEW, player_id=job.player_id, game_id=job.game_id)
-    await app.store.transact(lambda tx: coaching.answer(tx, job.id, draft, emq.mint, T0))
+from tests.play.makers import NEAR, SECRET
 
 
 async def test_start_resumes_a_game_and_replaces_only_an_unplayed_one_of_another_level(app):
@@ -102,7 +90,7 @@ async def test_a_review_is_computed_once_and_sent_to_no_chat(app):
     limited = App(new_runner(app.store, app.dispatched, acts_per_second=1), app.dispatched)
 
     waiting = [await limited.run(ADA, reviews.request, game_id) for _ in range(7)]  # `Act.COUNT` allows five
-    await answer(app)
+    await app.coach()
 
     assert waiting == [None] * 7
     assert (
@@ -121,7 +109,7 @@ async def test_a_failed_review_is_reported_and_retried_within_the_rate_limit(app
 
     for _ in range(5):
         assert await limited.run(ADA, reviews.request, game_id) is None
-        await answer(app, "coach_fails")
+        await app.coach("coach_fails")
         with pytest.raises(ReviewFailed):
             await limited.run(ADA, reviews.request, game_id)
 
@@ -138,7 +126,7 @@ async def test_one_answer_serves_a_review_requested_in_both_the_app_and_the_chat
 
     for actor, action in requests if first == "app" else reversed(requests):
         await app.run(actor, action, game_id)
-    await answer(app)
+    await app.coach()
 
     assert await app.run(ADA, reviews.result, game_id) == REVIEW
     assert await app.deliver() == {ADA.id: ["coach_reviews"]}
