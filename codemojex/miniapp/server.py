@@ -50,8 +50,8 @@ class MiniAppServer:
         self.services = services
         self.stats = services.stats
         self.address: tuple[str, int] | None = None
-        self._authenticator = authenticator
         self.site = site
+        self._authenticator = authenticator
         self._router = Router(ROUTES)
         self._runner = public_runner(self._respond, self._malformed, _STOP_S / 2)  # aiohttp waits twice
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
@@ -133,7 +133,10 @@ class MiniAppServer:
             return await route.handler(Call(self.services, request, launch, actor, spoken, params, content))
 
         if route.streams:
-            return route.name, await self._guarded(handle, spoken)
+            response = await self._guarded(handle, spoken)
+            if not response.prepared and request.writer.output_size and request.transport is not None:
+                request.transport.close()  # the stream has begun, so it is too late for an error response
+            return route.name, response
         # In a task of its own, so that neither a disconnection nor the timeout interrupts an action.
         task = asyncio.create_task(self._guarded(handle, spoken))
         self._in_flight.add(task)

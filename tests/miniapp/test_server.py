@@ -12,6 +12,7 @@ import aiohttp
 import pytest
 
 from codemojex.miniapp import bodies, server
+from codemojex.miniapp.push.stream import Stream
 from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.site import File
 from codemojex.process.run import EVERYTHING, open_parts
@@ -187,6 +188,21 @@ async def test_a_bug_is_logged_without_the_launch_data_and_not_shown_to_the_clie
     assert "miniapp.request_failed" in log
     assert "auth_date" not in log
     game.log.stream.truncate(game.log.stream.seek(0))  # the fixture fails a test that leaves errors
+
+
+async def test_a_bug_in_an_open_stream_ends_its_connection(game, api, monkeypatch):
+    async def broken(*_):
+        raise ZeroDivisionError
+
+    monkeypatch.setattr(Stream, "wait", broken)
+    launch = api.init_data(await game.person("Ada")).encode()
+    reader, writer = await asyncio.open_connection(api.host, api.port)
+    with contextlib.closing(writer):
+        writer.write(b"GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: tma %b\r\n\r\n" % launch)
+        received = await asyncio.wait_for(reader.read(), 5)
+    assert (received.count(b"HTTP/1.1"), b"event: room" in received) == (1, True)
+    assert "miniapp.request_failed" in game.log.stream.getvalue()
+    game.log.stream.truncate(game.log.stream.seek(0))
 
 
 async def test_an_action_finishes_after_its_client_disconnects(game, api, monkeypatch):
