@@ -19,7 +19,7 @@ ADVICE = {
     "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",
     "miniapp.button_rejected": "Set `MINIAPP_URL` to a public HTTPS address. The message was sent without the button.",
     "miniapp.database_unavailable": _DATABASE,
-    "miniapp.membership_lookup_failed": "The player is asked to retry. If one group always fails, make the bot its admin.",
+    "miniapp.membership_lookup_failed": "If it keeps failing for one group, make the bot an admin there.",
     "miniapp.prepare_share_failed": "The player shares a link instead.",
     "miniapp.request_failed": _BUG,
     "miniapp.subscription_failed": "Restore the queue server, or let its user subscribe to the guess queue's channels.",
