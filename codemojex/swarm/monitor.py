@@ -118,7 +118,7 @@ class Monitor:
     async def doubled(self) -> int:
         """Count the rows that repeat a player's earlier guess in the same game."""
         rows = guesses.c
-        query = select(func.count()).group_by(rows.game_id, rows.player_id, rows.symbols)
+        query = select(func.count(rows.id)).group_by(rows.game_id, rows.player_id, rows.symbols)
         found = await self._store.read(partial(_rows, query=query.having(func.count() > 1)), long=True)
         return sum(copies - 1 for [copies] in found)
 
