@@ -29,13 +29,15 @@ def is_waiting(guess: FromClause = guesses) -> ColumnElement[bool]:
 
 
 def is_published() -> ColumnElement[bool]:
-    """Whether players may see a guess's score. The query must join the guess to its game.
+    """Whether players may see a guess's score.
 
     A crack, and every guess after it, gets its notice only when the game is settled. Retention deletes the notices
     of closed games.
     """
     has_notice = any_row(notices.c.id, notices.c.guess_id == guesses.c.id)
-    return guesses.c.told_at.is_not(None) | (games.c.state == IS_CLOSED) | has_notice
+    game = games.alias("its_game")
+    closed = any_row(game.c.id, game.c.id == guesses.c.game_id, game.c.state == IS_CLOSED)
+    return guesses.c.told_at.is_not(None) | has_notice | closed
 
 
 def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:

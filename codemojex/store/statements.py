@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 import orjson
 from sqlalchemy import (
     Boolean,
+    Column,
     ColumnElement,
     Dialect,
     Table,
@@ -39,6 +40,16 @@ def listed(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
 def pair_listed(first: ColumnElement[int], second: ColumnElement[int], name: str) -> ColumnElement[bool]:
     """Whether two columns of whole numbers are a pair in the list given under ``name``."""
     return _PairAmong(first, second, bindparam(name, type_=_Pairs()))
+
+
+def pair_looked_up(first: Column[int], second: Column[int], name: str) -> ColumnElement[bool]:
+    """Return `pair_listed`, with one index lookup for each pair whatever the table's statistics say.
+
+    PostgreSQL answers `pair_listed` by reading a table that was small when the statement was prepared, and keeps that
+    plan until the table is analyzed. The table must have a primary key of one column.
+    """
+    [key] = first.table.primary_key.columns
+    return _PairLookedUp(first, second, bindparam(name, type_=_Pairs()), key)
 
 
 class _Members(TypeDecorator[Collection[Any]]):
@@ -91,6 +102,10 @@ class _PairAmong(_Membership):
     inherit_cache = True
 
 
+class _PairLookedUp(_PairAmong):
+    inherit_cache = True
+
+
 @compiles(_Among, "sqlite")
 def _among_sqlite(element: _Among, compiler: Any, **how: Any) -> str:
     column, members = (compiler.process(each, **how) for each in element.clauses)
@@ -104,8 +119,9 @@ def _among_postgresql(element: _Among, compiler: Any, **how: Any) -> str:
 
 
 @compiles(_PairAmong, "sqlite")
+@compiles(_PairLookedUp, "sqlite")
 def _pair_among_sqlite(element: _PairAmong, compiler: Any, **how: Any) -> str:
-    first, second, pairs = (compiler.process(each, **how) for each in element.clauses)
+    first, second, pairs, *_ = (compiler.process(each, **how) for each in element.clauses)
     one, other = "json_extract(value, '$[0]')", "json_extract(value, '$[1]')"
     return f"({first}, {second}) IN (SELECT {one}, {other} FROM json_each({pairs}))"  # noqa: S608
 
@@ -115,6 +131,18 @@ def _pair_among_postgresql(element: _PairAmong, compiler: Any, **how: Any) -> st
     first, second, pairs = (compiler.process(each, **how) for each in element.clauses)
     one, other = "(pair ->> 0)::bigint", "(pair ->> 1)::bigint"
     return f"({first}, {second}) IN (SELECT {one}, {other} FROM jsonb_array_elements({pairs}) AS pair)"  # noqa: S608
+
+
+@compiles(_PairLookedUp, "postgresql")
+def _pair_looked_up_postgresql(element: _PairLookedUp, compiler: Any, **how: Any) -> str:
+    first, second, pairs, key = (compiler.process(each, **how) for each in element.clauses)
+    table = key.partition(".")[0]
+    # OFFSET 0 keeps the planner from turning the lateral subquery into a join.
+    found = (
+        f"SELECT {key} FROM {table} WHERE {first} = (pair ->> 0)::bigint AND {second} = (pair ->> 1)::bigint"  # noqa: S608
+    )
+    keys = f"SELECT found.* FROM jsonb_array_elements({pairs}) AS pair, LATERAL ({found} OFFSET 0) AS found"  # noqa: S608
+    return f"{key} = ANY (ARRAY({keys}))"
 
 
 T = TypeVar("T")

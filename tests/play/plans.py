@@ -42,8 +42,12 @@ def noted(store: Store) -> Iterator[Sent]:
             found[statement] = parameters[0] if isinstance(parameters, list) else parameters
 
 
-async def whole(store: Store, sent: Sent) -> set[tuple[str, str]]:
-    """(step, statement) of every step that reads a whole table."""
+async def whole(store: Store, sent: Sent, *, as_configured: bool = False) -> set[tuple[str, str]]:
+    """(step, statement) of every step that reads a whole table.
+
+    Args:
+        as_configured: let PostgreSQL choose hash and merge joins, as it may in production.
+    """
     explain = _of_postgresql if store.kind == "PostgreSQL" else _of_sqlite
 
     def look(tx: Any) -> set[tuple[str, str]]:
@@ -52,7 +56,7 @@ async def whole(store: Store, sent: Sent) -> set[tuple[str, str]]:
                 None  # "explained" is a different statement each time
             )
             # Of small tables it would rather read all; asked not to, it does so where nothing else is possible.
-            for way in ("seqscan", "hashjoin", "mergejoin"):
+            for way in () if as_configured else ("seqscan", "hashjoin", "mergejoin"):
                 tx.execute(text(f"SET LOCAL enable_{way} = off"))
         if PLAN_EACH_CALL in sent:
             tx.exec_driver_sql(PLAN_EACH_CALL)

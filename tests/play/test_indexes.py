@@ -14,7 +14,7 @@ from codemojex.play.actions.app import games as app_games
 from codemojex.play.actions.app import reviews as app_reviews
 from codemojex.play.actions.app import rooms as app_rooms
 from codemojex.play.actions.app import views as app_views
-from codemojex.play.admission import drafts, enqueued, hints, routing, updates
+from codemojex.play.admission import app_keys, drafts, enqueued, hints, routing, updates
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.daily import daily, reminders, streaks, unsettled
 from codemojex.play.lifecycle import settlement
@@ -265,6 +265,22 @@ async def test_no_query_of_the_running_system_reads_a_whole_table_of_sqlite(sqli
 async def test_no_query_of_the_running_system_reads_a_whole_table_of_postgresql(own_postgres_url, run):
     """Its planner goes by what there is, so there is a past."""
     assert await _whole(own_postgres_url, run, past=5_000) == set()
+
+
+async def test_the_apps_reads_use_indexes_when_planned_on_a_new_postgresql_database(own_postgres_url):
+    """A prepared statement keeps its plan while the tables grow, until they are first analyzed."""
+    store = open_store(own_postgres_url)
+    app = App(new_runner(store, dispatched := Dispatched()), dispatched)
+    solo, group = await app.solo(), await app.group()
+    with plans.noted(store) as sent:
+        await app.batch(app_views.games_of, [(in_app.ADA, solo), (in_app.in_group(in_app.ADA), group)])
+        await app.batch(app_views.versions, [(in_app.ADA, solo)])
+        await store.read(lambda tx: app_keys.admitted(tx, [(1, 1)]))
+
+    found = await plans.whole(store, sent, as_configured=True)
+    await store.aclose()
+
+    assert found == set()
 
 
 def _larger(tx):

@@ -16,7 +16,7 @@ from sqlalchemy import Connection, select
 from codemojex.play.admission.guesses import Receipt, Source
 from codemojex.store.records import fetch
 from codemojex.store.schema import guesses
-from codemojex.store.statements import pair_listed
+from codemojex.store.statements import pair_looked_up
 
 HIGHEST_ID: Final = -(1 << 52)
 """The app's message ids are the 2**52 numbers from this one down, which JSON can carry exactly.
@@ -51,5 +51,5 @@ def admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tuple[int
 _ADMITTED = (
     select(guesses.c.chat_id, guesses.c.message_id, guesses.c.id, guesses.c.number)
     .add_columns(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols)
-    .where(pair_listed(guesses.c.chat_id, guesses.c.message_id, "ids"))
+    .where(pair_looked_up(guesses.c.chat_id, guesses.c.message_id, "ids"))
 )

@@ -24,7 +24,7 @@ from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Place, Standings, among
 from codemojex.store.locks import lock_finishers
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
-from codemojex.store.statements import given, pair_listed, upsert
+from codemojex.store.statements import given, pair_looked_up, upsert
 
 _A_DAY = timedelta(days=1)
 
@@ -236,7 +236,7 @@ def _solved_query() -> Any:
         .join(rooms, rooms.c.id == games.c.room_id)
         .outerjoin(days, (days.c.player_id == guesses.c.player_id) & (days.c.day == rooms.c.day))
         .outerjoin(reminders, reminders.c.player_id == guesses.c.player_id)
-        .where(pair_listed(guesses.c.player_id, guesses.c.game_id, "who"), rooms.c.day.is_not(None))
+        .where(pair_looked_up(guesses.c.player_id, guesses.c.game_id, "who"), rooms.c.day.is_not(None))
         .order_by(guesses.c.player_id, guesses.c.game_id, guesses.c.number)
     )
 

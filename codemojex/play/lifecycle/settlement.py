@@ -371,10 +371,9 @@ def _ended_in_app(
     return {(guess.game_id, guess.player_id) for guess in last if guess.in_app}
 
 
-_LAST_ALLOWED = (
-    select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app)
-    .join(games, games.c.id == guesses.c.game_id)
-    .where(_THESE, guesses.c.number == games.c.guess_limit)
+_LIMIT = select(games.c.guess_limit).where(games.c.id == guesses.c.game_id).scalar_subquery()
+_LAST_ALLOWED = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app).where(
+    _THESE, guesses.c.number == _LIMIT
 )
 
 

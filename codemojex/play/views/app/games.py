@@ -18,8 +18,8 @@ from codemojex.play.views.app.seats import Seat
 from codemojex.play.views.snapshots import GameSnapshot, OwnGuess
 from codemojex.store.predicates import is_published
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, games, guesses, hints, notes
-from codemojex.store.statements import given, pair_listed
+from codemojex.store.schema import AnyRow, guesses, hints, notes
+from codemojex.store.statements import given, pair_looked_up
 
 
 def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> list[GameSnapshot]:
@@ -83,8 +83,7 @@ _GUESSES = (
         *(case((is_published(), guesses.c[name])).label(name) for name in ("points", "exact", "misplaced"))
     )
     .add_columns(guesses.c.late)
-    .join(games, games.c.id == guesses.c.game_id)
-    .where(pair_listed(guesses.c.game_id, guesses.c.player_id, "seats"))
+    .where(pair_looked_up(guesses.c.game_id, guesses.c.player_id, "seats"))
     .order_by(guesses.c.number)
 )
 

@@ -16,7 +16,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.snapshots import GameKind
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, guesses, players, rooms
-from codemojex.store.statements import listed, pair_listed
+from codemojex.store.statements import listed, pair_looked_up
 
 
 class Claim(NamedTuple):
@@ -113,5 +113,5 @@ _GAMES = (
     .where(listed(games.c.id, "games"))
 )
 _PLAYED = select(guesses.c.game_id, guesses.c.player_id).where(
-    pair_listed(guesses.c.game_id, guesses.c.player_id, "seats")
+    pair_looked_up(guesses.c.game_id, guesses.c.player_id, "seats")
 )

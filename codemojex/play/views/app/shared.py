@@ -18,7 +18,7 @@ from codemojex.play.views.boards import BoardRow, board_rows
 from codemojex.play.views.snapshots import FeedGuess, GameKind, PlayerRow, VoteCount
 from codemojex.store.predicates import is_published
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, games, guesses, players
+from codemojex.store.schema import AnyRow, guesses, players
 from codemojex.store.statements import listed
 
 MAX_PLAYERS: Final = 20
@@ -106,15 +106,18 @@ def _board(seat: Seat, table: Standings) -> dict[int, BoardRow]:
 
 
 _other = guesses.alias("other")
-_last = select(func.max(_other.c.ordinal)).where(_other.c.game_id == games.c.id).scalar_subquery()
+_last = select(func.max(_other.c.ordinal)).where(_other.c.game_id == guesses.c.game_id).scalar_subquery()
 _LATEST = (
     select(
         guesses.c.game_id, guesses.c.player_id, guesses.c.symbols, players.c.first_name, players.c.last_name
     )
     .add_columns(guesses.c.points, guesses.c.exact, guesses.c.misplaced)
-    .select_from(games)
-    .join(guesses, (guesses.c.game_id == games.c.id) & (guesses.c.ordinal > _last - MAX_FEED))
     .join(players, players.c.id == guesses.c.player_id)
-    .where(listed(games.c.id, "games"), is_published(), ~guesses.c.late)
+    .where(
+        listed(guesses.c.game_id, "games"),
+        guesses.c.ordinal > _last - MAX_FEED,
+        is_published(),
+        ~guesses.c.late,
+    )
     .order_by(guesses.c.ordinal)
 )
