@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import math
+import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Generic, TypeVar
@@ -20,6 +22,8 @@ class Batcher(Generic[T, R]):
         serve: a result for each item, in order; or nothing is done and it raises.
         is_outage: whether an error is no call's own fault. Any other sends the calls of its batch again, each alone, so
             that one that cannot be served fails by itself.
+        interval_s: the minimum time between the starts of batches that are not full. Under load, it trades that much
+            latency for fewer and larger batches. A call after a quiet interval is served at once.
     """
 
     def __init__(
@@ -27,10 +31,13 @@ class Batcher(Generic[T, R]):
         serve: Callable[[Sequence[T]], Awaitable[Sequence[R]]],
         most: int,
         is_outage: Callable[[Exception], bool] = lambda _: False,
+        interval_s: float = 0.0,
     ) -> None:
         self._serve = serve
         self._most = most
         self._is_outage = is_outage
+        self._interval_s = interval_s
+        self._started_at = -math.inf
         self._waiting: deque[tuple[T, asyncio.Future[R]]] = deque()
         self._serving: asyncio.Task[None] | None = None
 
@@ -59,6 +66,10 @@ class Batcher(Generic[T, R]):
 
     async def _serve_all(self) -> None:
         while self._waiting:
+            early_s = self._started_at + self._interval_s - time.monotonic()
+            if early_s > 0 and len(self._waiting) < self._most:
+                await asyncio.sleep(early_s)
+            self._started_at = time.monotonic()
             batch = [self._waiting.popleft() for _ in range(min(self._most, len(self._waiting)))]
             if wanted := [call for call in batch if not call[1].done()]:
                 await self._serve_batch(wanted)

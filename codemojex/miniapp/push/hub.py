@@ -30,6 +30,7 @@ CROWD = 10
 """A change that wakes more streams than this is read in the background, so that it delays nobody's own result."""
 
 _TICK_S = 0.5
+_INTERVAL_S = 0.015
 # On SQLite, the event loop waits for each batch.
 _SNAPSHOTS_AT_ONCE, _OUTLINES_AT_ONCE = 50, 200
 
@@ -47,8 +48,8 @@ class Hub:
         self._stats = stats
         self._streams: set[Stream] = set()
         self._by_topic: dict[Topic, set[Stream]] = {}
-        self._urgent = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage)
-        self._background = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage)
+        self._urgent = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage, _INTERVAL_S)
+        self._background = Batcher(self._snapshots, _SNAPSHOTS_AT_ONCE, _is_outage, _INTERVAL_S)
         self._stop = asyncio.Event()
 
     @contextlib.contextmanager

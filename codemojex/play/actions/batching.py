@@ -23,10 +23,13 @@ class SharedTransactions(Generic[T, R]):
     Args:
         commit: applies requests in one transaction, and returns a result for each.
         most: the maximum number of requests in a transaction.
+        interval_s: see `Batcher`.
     """
 
-    def __init__(self, commit: Callable[[Sequence[T]], Awaitable[Sequence[R]]], most: int) -> None:
-        self._together = Batcher(commit, most, is_outage)
+    def __init__(
+        self, commit: Callable[[Sequence[T]], Awaitable[Sequence[R]]], most: int, interval_s: float = 0.0
+    ) -> None:
+        self._together = Batcher(commit, most, is_outage, interval_s)
         self._alone = Batcher(commit, 1, is_outage)
         self._blocked: set[int] = set()  # players whose last request waited for a lock in vain
 

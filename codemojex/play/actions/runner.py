@@ -34,6 +34,9 @@ GATE_MAX_AGE_S = 2.0
 
 _ACTIONS_AT_ONCE = 8  # each runs its own statements, and on SQLite the event loop waits for them
 _GUESSES_AT_ONCE = 100
+# A batch of guesses stays together through the queue, the worker and the event streams. Each of them spends about as
+# much CPU time on a batch of one as on five more guesses.
+_GUESS_INTERVAL_S = 0.025
 
 
 class Runner:
@@ -48,7 +51,9 @@ class Runner:
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
         self._actions = SharedTransactions(partial(self._commit, _call_each), _ACTIONS_AT_ONCE)
-        self._guesses = SharedTransactions(partial(self._commit, _submit_all), _GUESSES_AT_ONCE)
+        self._guesses = SharedTransactions(
+            partial(self._commit, _submit_all), _GUESSES_AT_ONCE, _GUESS_INTERVAL_S
+        )
 
     async def load_gate(self) -> Gate:
         """Read the bans and the maintenance mode from the database."""
