@@ -6,6 +6,7 @@ By default, aiohttp would read and decompress a rejected body only to discard it
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -25,6 +26,9 @@ MAX_HEADERS = 64
 _IDLE_S = 130.0
 # After a restart, every client reconnects at once.
 _BACKLOG = 2_048
+# uvloop accepts one connection per descriptor in each iteration of the event loop. A busy loop has few iterations, so
+# with a single descriptor new connections would wait for seconds while open ones are served.
+_DESCRIPTORS = 16
 
 # No legitimate client compresses its requests.
 _AS_IT_COMES: dict[str, Any] = {"auto_decompress": False, "lingering_time": 0.0, "access_log": None}
@@ -105,21 +109,35 @@ def public_runner(
     return web.ServerRunner(Server(answer, handler_cancellation=True), shutdown_timeout=stop_s)
 
 
-async def listen(runner: web.BaseRunner, host: str, port: int, variable: str) -> None:
+async def listen(
+    runner: web.BaseRunner, host: str, port: int, variable: str, *, public: bool = False
+) -> None:
     """Make ``runner``, which must be set up, listen on ``host`` and ``port``. Port 0 picks a free one.
 
     Args:
         variable: the setting that names the address.
+        public: expect many new connections a second.
 
     Raises:
         BadSettings: the address is unavailable.
     """
     try:
-        await web.TCPSite(runner, host, port, backlog=_BACKLOG).start()
+        if public:
+            await _listen_many_times(runner, host, port)
+        else:
+            await web.TCPSite(runner, host, port, backlog=_BACKLOG).start()
     except OSError as error:
         raise BadSettings(
             f"{variable}: cannot listen on {host}:{port} ({error.strerror}). Choose a free address."
         ) from error
+
+
+async def _listen_many_times(runner: web.BaseRunner, host: str, port: int) -> None:
+    found = await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM)
+    for family, _, _, _, address in dict.fromkeys(found):
+        with socket.create_server(address, family=family) as bound:
+            for _ in range(_DESCRIPTORS):
+                await web.SockSite(runner, bound.dup(), backlog=_BACKLOG).start()
 
 
 async def _part(request: BaseRequest, response: web.StreamResponse) -> None:

@@ -65,7 +65,7 @@ class MiniAppServer:
             BadSettings: the address is unavailable.
         """
         await self._runner.setup()
-        await listen(self._runner, host, port, "MINIAPP_LISTEN")
+        await listen(self._runner, host, port, "MINIAPP_LISTEN", public=True)
         self.address = host, self._runner.addresses[0][1]
         log.info("Mini App listening", event_key="miniapp.listening", host=host, port=self.address[1])
 
