@@ -75,7 +75,7 @@ def variable_for(url: str, variables: Mapping[str, str]) -> str | None:
     """Return the name of the standard variable that applies to ``url``, or None to connect directly."""
     parts = urlsplit(url)
     name = next((name for name in (f"{parts.scheme.upper()}_PROXY", "ALL_PROXY") if name in variables), None)
-    if name is None or _is_loopback(parts.hostname or ""):
+    if name is None or is_loopback(parts.hostname or ""):
         return None
     address = parts.netloc.rpartition("@")[2]
     if "NO_PROXY" in variables:
@@ -85,7 +85,8 @@ def variable_for(url: str, variables: Mapping[str, str]) -> str | None:
     return None if exempt else name
 
 
-def _is_loopback(host: str) -> bool:
+def is_loopback(host: str) -> bool:
+    """Return whether ``host``, a name or an address, is this machine."""
     try:
         return ipaddress.ip_address(host).is_loopback
     except ValueError:

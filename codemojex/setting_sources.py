@@ -71,7 +71,10 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
             sources[name] = Source("default")
     # Hosting platforms export PORT. In a file, it usually belongs to another program.
     port = os.environ.get("PORT", "").strip()
-    listen = sources.get("WEBHOOK_LISTEN")
+    given = {name for name, source in sources.items() if source.value.strip().strip("\"'")}
+    # The one port goes to the webhook if there is one. A bot that polls can serve the Mini App on it.
+    name = "MINIAPP_LISTEN" if "MINIAPP_URL" in given and "WEBHOOK_URL" not in given else "WEBHOOK_LISTEN"
+    listen = sources.get(name)
     if listen and not listen.value and re.fullmatch(r"[0-9]{1,5}", port) and int(port) <= 65_535:
-        sources["WEBHOOK_LISTEN"] = Source("PORT", f":{port}")
+        sources[name] = Source("PORT", f":{port}")
     return sources

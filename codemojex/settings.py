@@ -31,12 +31,14 @@ from pydantic_core import ErrorDetails, PydanticUseDefault
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
 from codemojex.env_file import EnvFile, EnvFileError
-from codemojex.proxy import STANDARD_NAMES, Proxy, standard_variables, variable_for
+from codemojex.proxy import STANDARD_NAMES, Proxy, is_loopback, standard_variables, variable_for
 from codemojex.setting_sources import current_file, find_sources
 from codemojex.setting_sources import settings_file as settings_file
 
 log = logging.getLogger(__name__)
 
+_TELEGRAM_API = "https://api.telegram.org"
+_ALL_INTERFACES = ("0.0.0.0", "::")  # noqa: S104
 _QUEUE_NAME = re.compile(r"[A-Za-z0-9._-]{1,128}")
 WEBHOOK_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
 _WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
@@ -115,7 +117,7 @@ def _is_queue_name(value: str) -> str:
 
 
 def _is_public(value: str | None) -> str | None:
-    """Validate a URL that Telegram or its clients connect to."""
+    """Validate the URL to which Telegram posts updates."""
     if value is None:
         return None
     _is_web_root(value)
@@ -124,6 +126,24 @@ def _is_public(value: str | None) -> str | None:
         if parts.hostname and parts.port != 0 and not parts.query and not parts.fragment:
             return value
     raise ValueError("must be a URL like https://example.org/telegram, without ? or #")
+
+
+def _is_miniapp_url(value: str | None) -> str | None:
+    if value is None:
+        return None
+    if "@" in value.partition("://")[2].partition("/")[0]:
+        raise ValueError("must not contain a user name or password, because every player receives it")
+    with contextlib.suppress(ValueError):  # its message may quote a password
+        parts = urlsplit(value)
+        secure = value.startswith("https://") or (
+            value.startswith("http://") and is_loopback(parts.hostname or "")
+        )
+        if secure and parts.hostname and parts.port != 0 and not re.search(r"[?#\s]", value):
+            return value
+    raise ValueError(
+        "must be an HTTPS URL like https://play.example.org/, without ?, # or spaces; "
+        "http:// is allowed only for localhost"
+    )
 
 
 def _is_address(value: str) -> str:
@@ -208,9 +228,7 @@ class Settings(BaseSettings):
     _proxy_variables: dict[str, str] = PrivateAttr(default_factory=dict)
 
     telegram_token: SecretStr | None = None
-    telegram_api_url: Annotated[str, BeforeValidator(_no_slash), AfterValidator(_is_web_root)] = (
-        "https://api.telegram.org"
-    )
+    telegram_api_url: Annotated[str, BeforeValidator(_no_slash), AfterValidator(_is_web_root)] = _TELEGRAM_API
     telegram_proxy: Annotated[str | None, AfterValidator(_is_proxy)] = None
     telegram_max_rate: float | None = Field(None, ge=1, le=100_000)
     database_url: Annotated[str | None, AfterValidator(_has_usable_path)] = None
@@ -227,7 +245,7 @@ class Settings(BaseSettings):
     webhook_listen: Annotated[str, AfterValidator(_is_address)] = "127.0.0.1:8080"
     webhook_secret: Annotated[SecretStr | None, AfterValidator(_is_secret)] = None
 
-    miniapp_url: Annotated[str | None, AfterValidator(_is_public)] = None
+    miniapp_url: Annotated[str | None, AfterValidator(_is_miniapp_url)] = None
     miniapp_listen: Annotated[str, AfterValidator(_is_address)] = "127.0.0.1:8090"
 
     daily_tz: Annotated[str, AfterValidator(_is_zone)] = "UTC"
@@ -271,6 +289,21 @@ class Settings(BaseSettings):
         if self.guess_shards > 1 and added.fullmatch(self.notify_queue):
             raise ValueError("NOTIFY_QUEUE clashes with the name of a guess shard; give it another name")
         return self
+
+    @model_validator(mode="after")
+    def _own_miniapp_port(self) -> Settings:
+        others = {"WEBHOOK_LISTEN": self.listen_on if self.webhook_url else None, "OPS_LISTEN": self.ops_on}
+        for name, other in others.items():
+            if self.miniapp_on and other and _overlap(self.miniapp_on, other):
+                raise ValueError(
+                    f"MINIAPP_LISTEN and {name} both use port {other[1]}; give each its own port"
+                )
+        return self
+
+    @property
+    def uses_real_telegram(self) -> bool:
+        """Whether TELEGRAM_API_URL is Telegram's own server, not a self-hosted or simulated one."""
+        return self.telegram_api_url == _TELEGRAM_API
 
     @property
     def coach_queue(self) -> str:
@@ -377,6 +410,15 @@ def read_settings(**overrides: Any) -> Settings:
 def _host_and_port(address: str) -> tuple[str, int]:
     host, _, port = address.rpartition(":")
     return host.strip("[]"), int(port)
+
+
+def _overlap(one: tuple[str, int], other: tuple[str, int]) -> bool:
+    """Return whether two listeners would need the same port on the same interface."""
+    if one[1] != other[1] or one[1] == 0:
+        return False
+    a, b = ("127.0.0.1" if host == "localhost" else host for host in (one[0], other[0]))
+    same_family = (":" in a) == (":" in b)
+    return a == b or (same_family and (a in _ALL_INTERFACES or b in _ALL_INTERFACES))
 
 
 def _describe(error: ErrorDetails, lines: Mapping[str, str]) -> str:

@@ -91,9 +91,12 @@ def _warn_about_ineffective_lines(settings: Settings) -> None:
                 name=name,
                 at=file.locate(name),
             )
-    if "PORT" in file.entries and settings.webhook_url and "webhook_listen" not in settings.model_fields_set:
+    listener = (
+        "webhook_listen" if settings.webhook_url else "miniapp_listen" if settings.miniapp_url else None
+    )
+    if "PORT" in file.entries and listener and listener not in settings.model_fields_set:
         log.warning(
-            "PORT is read only from the environment; set WEBHOOK_LISTEN",
+            "PORT is read only from the environment; set WEBHOOK_LISTEN or MINIAPP_LISTEN",
             event_key="settings.port_ignored",
             at=file.locate("PORT"),
         )

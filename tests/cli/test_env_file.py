@@ -147,6 +147,14 @@ def test_port_in_the_environment_is_the_default_for_webhook_listen(read):
     assert read("", PORT="/dev/ttyS0").listen_on == read("PORT=5000").listen_on == ("127.0.0.1", 8080)
 
 
+def test_port_goes_to_the_mini_app_unless_there_is_a_webhook(read):
+    app = "MINIAPP_URL=https://play.example.org/\n"
+    assert read(f"{app}WEBHOOK_URL=", PORT="5000").miniapp_listen == "0.0.0.0:5000"
+    assert read(f"{app}MINIAPP_LISTEN=127.0.0.1:81", PORT="5000").miniapp_on == ("127.0.0.1", 81)
+    both = read(f"{app}WEBHOOK_URL=https://example.org/hook", PORT="5000")
+    assert (both.webhook_listen, both.miniapp_listen) == ("0.0.0.0:5000", "127.0.0.1:8090")
+
+
 @pytest.mark.parametrize(
     "options",
     ["pgbouncer=true&connection_limit=1&sslmode=require", "schema=public&ssl=true", "sslmode=require&supa=x"],

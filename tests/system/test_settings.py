@@ -55,6 +55,16 @@ def test_the_example_file_is_itself_a_working_configuration(monkeypatch):
         ("WEBHOOK_LISTEN", "8080"),
         ("WEBHOOK_LISTEN", "127.0.0.1:99999"),
         ("WEBHOOK_LISTEN", "::1:8080"),
+        ("MINIAPP_URL", "play.example.org"),
+        ("MINIAPP_URL", "http://play.example.org/"),
+        ("MINIAPP_URL", "http://localhost.example.org/"),
+        ("MINIAPP_URL", "https://user:password@play.example.org/"),
+        ("MINIAPP_URL", "https://user:pass/word@play.example.org/"),
+        ("MINIAPP_URL", "https://play.example.org/?"),
+        ("MINIAPP_URL", "https://play.example.org/#game"),
+        ("MINIAPP_URL", "https://play.example.org/my app"),
+        ("MINIAPP_URL", "https:///app"),
+        ("MINIAPP_LISTEN", "8090"),
         ("OPS_LISTEN", "9090"),
         ("OPS_LISTEN", "127.0.0.1:99999"),
         ("WEBHOOK_SECRET", "not a secret"),
@@ -139,6 +149,45 @@ def test_where_the_webhook_listens_is_a_host_and_a_port(monkeypatch, value, wher
 def test_operators_are_answered_where_an_address_is_set(monkeypatch, value, where):
     monkeypatch.setenv("OPS_LISTEN", value)
     assert read_settings(_env_file=None).ops_on == where
+
+
+@pytest.mark.parametrize(
+    "url",
+    ["https://play.example.org", "https://example.org:8443/app/", "http://localhost:8090/", "http://[::1]/"],
+)
+def test_miniapp_url_is_https_or_on_loopback(url):
+    assert read_settings(_env_file=None, miniapp_url=url).miniapp_on == ("127.0.0.1", 8090)
+
+
+_APP = {"miniapp_url": "https://play.example.org/"}
+_WEBHOOK = {"webhook_url": "https://example.org/hook"}
+
+
+@pytest.mark.parametrize(
+    ("given", "other"),
+    [
+        (_WEBHOOK | {"miniapp_listen": "127.0.0.1:8080"}, "WEBHOOK_LISTEN"),
+        (_WEBHOOK | {"webhook_listen": ":8090"}, "WEBHOOK_LISTEN"),
+        ({"ops_listen": "localhost:8090"}, "OPS_LISTEN"),
+    ],
+)
+def test_miniapp_cannot_share_a_port(given, other):
+    with pytest.raises(BadSettings, match=f"MINIAPP_LISTEN and {other} both use port"):
+        read_settings(_env_file=None, **_APP, **given)
+    assert read_settings(_env_file=None, **given).miniapp_on is None
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        {"miniapp_listen": "127.0.0.1:8080"},  # the bot polls
+        {"miniapp_listen": "127.0.0.1:0", "ops_listen": "127.0.0.1:0"},
+        {"ops_listen": "127.0.0.2:8090"},
+        {"ops_listen": "[::]:8090"},
+    ],
+)
+def test_listeners_that_can_coexist_are_accepted(given):
+    assert read_settings(_env_file=None, **_APP, **given).miniapp_on is not None
 
 
 def test_the_secret_of_the_webhook_is_in_no_representation_and_no_log_line(monkeypatch):
