@@ -16,6 +16,7 @@ from telegram.error import InvalidToken, TelegramError
 import emq
 from codemojex.cli import echo
 from codemojex.cli.findings import Finding, Level
+from codemojex.cli.miniapp_checks import check_miniapp, main_app_findings
 from codemojex.cli.storage_checks import check_previous_database, storage_findings
 from codemojex.cli.support_checks import check_queue_version, check_support
 from codemojex.game.calendar import local_day
@@ -45,6 +46,7 @@ async def examine(settings: Settings) -> list[Finding]:
         check_previous_database,
         _queue,
         _telegram,
+        check_miniapp,
         _calendar,
     ]
     for check in checks:
@@ -213,6 +215,7 @@ async def _of_bot(bot: Bot, settings: Settings) -> list[Finding]:
         privacy_finding(bot.bot.can_read_all_group_messages),
         inline_finding(bot.bot.supports_inline_queries),
         webhook_finding(settings, await bot.get_webhook_info()),
+        *main_app_findings(settings, bot.bot.has_main_web_app),
     ]
 
 
@@ -240,11 +243,11 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
             cure = "no action is needed for polling: the bot deletes the webhook when it starts"
             return Finding("updates", Level.NOTE, f"a webhook is set, WEBHOOK_URL is not; {waiting}", cure)
         return Finding("updates", Level.OK, f"long polling; {waiting}")
-    if _real(settings) and not settings.webhook_url.startswith("https://"):
+    if settings.uses_real_telegram and not settings.webhook_url.startswith("https://"):
         cure = "use an https:// address in WEBHOOK_URL"
         return Finding("updates", Level.FAILED, "Telegram requires HTTPS for webhooks", cure)
     port = urlsplit(settings.webhook_url).port or 443
-    if _real(settings) and port not in _POSTED_TO:
+    if settings.uses_real_telegram and port not in _POSTED_TO:
         cure = "use port 443, 80, 88 or 8443 in WEBHOOK_URL"
         return Finding("updates", Level.FAILED, f"Telegram does not post to port {port}", cure)
     if info.url != settings.webhook_url:
@@ -255,11 +258,6 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
         seen = f"the last post failed: {info.last_error_message}; {waiting}"
         return Finding("updates", Level.FAILED, seen, cure)
     return Finding("updates", Level.OK, f"webhook at WEBHOOK_URL; {waiting}")
-
-
-def _real(settings: Settings) -> bool:
-    """Return whether this is Telegram's own server. A self-hosted Bot API server also accepts HTTP webhooks."""
-    return settings.telegram_api_url == "https://api.telegram.org"
 
 
 async def _env_file(_: Settings) -> list[Finding]:

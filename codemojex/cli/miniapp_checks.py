@@ -1,0 +1,162 @@
+"""Checks of `codemojex doctor`: does MINIAPP_URL serve this bot's Mini App, and does Telegram know about it?"""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+import time
+from datetime import timedelta
+from http import HTTPStatus
+
+import aiohttp
+
+from codemojex.cli.findings import Finding, Level
+from codemojex.ops.roles import read_roles
+from codemojex.process.connections import open_database
+from codemojex.settings import Settings
+from codemojex.store.errors import StoreError
+from codemojex.store.heartbeats import Role
+
+PAGE_TIMEOUT_S = STREAM_TIMEOUT_S = 5.0
+
+_WHAT = "mini app"
+_GUIDE = "see docs/operating/miniapp.md"
+_BOTFATHER = "in @BotFather, under /mybots > your bot > Bot Settings > Configure Mini App"
+_UPSTREAM_DOWN = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT)
+_PROBE_LIFETIME = timedelta(minutes=15)
+
+
+def main_app_findings(settings: Settings, registered: bool | None) -> list[Finding]:
+    """Compare MINIAPP_URL with getMe's ``has_main_web_app``. Telegram does not reveal the registered URL."""
+    what = "main mini app"
+    if settings.miniapp_url is None:
+        seen = "enabled at Telegram, but MINIAPP_URL is not set"
+        cure = f"unless another server hosts it, disable it {_BOTFATHER}"
+        return [Finding(what, Level.NOTE, seen, cure)] if registered else []
+    if registered:
+        return [Finding(what, Level.OK, "enabled; its URL in @BotFather must be MINIAPP_URL")]
+    seen = "not enabled, so groups and links cannot open the app"
+    return [Finding(what, Level.NOTE, seen, f"enable it {_BOTFATHER}, then restart any separate notifiers")]
+
+
+async def check_miniapp(settings: Settings) -> list[Finding]:
+    """Open the app as a player would: load the page, then an event stream."""
+    url = settings.miniapp_url
+    if url is None:
+        idle = settings.miniapp_listen != Settings.model_fields["miniapp_listen"].default
+        return [
+            Finding(
+                _WHAT, Level.OK, "off; MINIAPP_LISTEN has no effect without MINIAPP_URL" if idle else "off"
+            )
+        ]
+    if url.startswith("http://") and settings.uses_real_telegram:
+        return [
+            Finding(_WHAT, Level.FAILED, "Telegram requires HTTPS", "use an https:// address in MINIAPP_URL")
+        ]
+    async with aiohttp.ClientSession() as http:
+        problem = await _check_page(http, url, settings) or await _check_stream(http, url, settings)
+    return [problem or Finding(_WHAT, Level.OK, f"served at {url}")]
+
+
+async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings) -> Finding | None:
+    from codemojex.miniapp.site import TELEGRAM_WEB
+
+    try:
+        async with asyncio.timeout(PAGE_TIMEOUT_S), http.get(url, allow_redirects=False) as response:
+            status, headers = response.status, response.headers
+    except aiohttp.ClientConnectorCertificateError as error:
+        return _certificate_finding(error.certificate_error)
+    except aiohttp.ClientSSLError:
+        cure = "check that the proxy speaks HTTPS on this port and has a certificate for this host name"
+        return Finding(_WHAT, Level.FAILED, f"the TLS handshake with {url} failed", cure)
+    except aiohttp.ClientConnectorDNSError:
+        cure = "add a DNS record for it, or correct MINIAPP_URL"
+        return Finding(_WHAT, Level.FAILED, f"the host name of {url} does not resolve", cure)
+    except (aiohttp.ClientError, TimeoutError) as error:
+        cause = (
+            f"no response in {PAGE_TIMEOUT_S:g} s"
+            if isinstance(error, TimeoutError)
+            else "the connection failed"
+        )
+        return await _unreachable(
+            settings, f"{url}: {cause}", "check that the proxy is running, and the firewall"
+        )
+    if status in _UPSTREAM_DOWN:
+        cure = f"make the proxy forward to MINIAPP_LISTEN ({settings.miniapp_listen}), and restart the bot if needed"
+        return await _unreachable(settings, f"{url}: the proxy cannot reach the bot (HTTP {status})", cure)
+    if "Location" in headers:
+        seen = f"{url} redirects to {headers['Location'][:200]}"
+        return Finding(_WHAT, Level.FAILED, seen, "set MINIAPP_URL to the final address")
+    framing = [each for each in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in each]
+    if status != HTTPStatus.OK or not any(TELEGRAM_WEB in each for each in framing):
+        cure = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_GUIDE}"
+        return Finding(_WHAT, Level.FAILED, f"{url} is not the Mini App's page (HTTP {status})", cure)
+    if not all(TELEGRAM_WEB in each for each in framing):
+        seen = "the proxy adds a Content-Security-Policy that stops Telegram Web from showing the app"
+        return Finding(_WHAT, Level.FAILED, seen, "remove that header; the app sends its own")
+    return None
+
+
+def _certificate_finding(error: Exception) -> Finding:
+    cause = error.verify_message if isinstance(error, ssl.SSLCertVerificationError) else str(error)
+    cure = (
+        "Telegram's clients require an unexpired certificate for this host name from a public authority, "
+        "served with its intermediate certificates (fullchain.pem)"
+    )
+    return Finding(_WHAT, Level.FAILED, f"the certificate is not valid: {cause}", cure)
+
+
+async def _check_stream(http: aiohttp.ClientSession, url: str, settings: Settings) -> Finding | None:
+    from codemojex.local.miniapp_client import ApiError, MiniAppClient
+
+    if settings.telegram_token is None:
+        return None  # the check of Telegram reports it
+    client = MiniAppClient(http, url, _probe_init_data(settings.token()))
+    try:
+        async with asyncio.timeout(STREAM_TIMEOUT_S), client.stream() as events:
+            await anext(events)
+    except ApiError as error:
+        return _refusal_finding(error.status, error.reason)
+    except (aiohttp.ClientError, TimeoutError, StopAsyncIteration):
+        cure = f"turn off response buffering and compression in the proxy; {_GUIDE}"
+        return Finding(_WHAT, Level.FAILED, "the page loads, but its event stream delivers nothing", cure)
+    return None
+
+
+def _refusal_finding(status: int, reason: str) -> Finding:
+    if reason == "under_maintenance":
+        return Finding(_WHAT, Level.NOTE, "the page loads; play resumes when maintenance mode is off")
+    cure = {
+        "auth_missing": "make the proxy forward the Authorization header",
+        "auth_invalid": "check that the URL leads to this bot, that it has this TELEGRAM_TOKEN, and both clocks",
+        "auth_expired": "check the clocks of this machine and the database",
+    }.get(reason, f"check the bot's log, and that the proxy forwards every path below MINIAPP_URL; {_GUIDE}")
+    seen = f"the page loads, but the API answers HTTP {status} {reason}".rstrip()
+    return Finding(_WHAT, Level.FAILED, seen, cure)
+
+
+def _probe_init_data(token: str) -> str:
+    """Return launch data that is of no use if it leaks: it names the bot's own id, and is about to expire."""
+    from codemojex.local.telegram.init_data import sign
+    from codemojex.miniapp.auth import LIFETIME
+
+    bot_id = token.partition(":")[0]
+    user = {"id": int(bot_id) if bot_id.isdecimal() else 0, "first_name": "doctor"}
+    return sign(token, user, auth_date=time.time() - (LIFETIME - _PROBE_LIFETIME).total_seconds())
+
+
+async def _unreachable(settings: Settings, seen: str, cure: str) -> Finding:
+    """Report a URL that does not answer, which is expected until a bot runs."""
+    if await _bot_is_running(settings):
+        return Finding(_WHAT, Level.FAILED, seen, cure)
+    return Finding(
+        _WHAT, Level.NOTE, f"{seen}; no bot is running", "start the bot, then run this check again"
+    )
+
+
+async def _bot_is_running(settings: Settings) -> bool:
+    try:
+        async with open_database(settings) as store:
+            return any(each.role is Role.BOT and each.live for each in await store.read(read_roles))
+    except StoreError:
+        return False
