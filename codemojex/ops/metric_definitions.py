@@ -1,4 +1,4 @@
-"""The name, type, label and help text of every metric. docs/reference/metrics.md is generated from this table."""
+"""The name, type, labels and help text of every metric. docs/reference/metrics.md is generated from this table."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ class Definition:
 
     kind: Literal["counter", "gauge", "histogram"]
     help: str
-    label: str = ""
+    labels: tuple[str, ...] = ()
 
 
-def _counter(help: str, label: str = "") -> Definition:
-    return Definition("counter", help, label)
+def _counter(help: str, *labels: str) -> Definition:
+    return Definition("counter", help, labels)
 
 
-def _gauge(help: str, label: str = "") -> Definition:
-    return Definition("gauge", help, label)
+def _gauge(help: str, *labels: str) -> Definition:
+    return Definition("gauge", help, labels)
 
 
 def _histogram(help: str) -> Definition:
@@ -83,7 +83,7 @@ BOT = {
     "codemojex_webhook_failure_age_seconds": _gauge(
         "Time since Telegram last failed to post an update; absent if no post has failed."
     ),
-    "codemojex_guesses_admitted": _counter("Guesses admitted."),
+    "codemojex_guesses_admitted": _counter("Guesses admitted from chats."),
     "codemojex_bursts": _counter("Bursts sent to the queue."),
     "codemojex_guesses_enqueued": _counter(
         "Guesses sent to the queue: `enqueued`, `duplicate`, `refused`.", "verdict"
@@ -99,6 +99,26 @@ BOT = {
         "Time from a message's Telegram timestamp (in whole seconds) to its database commit."
     ),
     "codemojex_admission_seconds": _histogram("Time from a guess's arrival to its database commit."),
+}
+
+MINIAPP = {
+    "codemojex_miniapp_responses": _counter(
+        "HTTP responses. The route is an API route's method and path pattern, `static`, or `none` if the request "
+        "was rejected before routing. An event stream is counted when it ends.",
+        "route",
+        "status",
+    ),
+    "codemojex_miniapp_errors": _counter(
+        "Errors by the API's reason. Authentication failures are `auth_missing`, `auth_invalid` and `auth_expired`; "
+        "server failures are `internal_error`, `unavailable` and `server_full`. Others appear when they first occur.",
+        "reason",
+    ),
+    "codemojex_miniapp_streams": _gauge("Open event streams, about one for each connected player."),
+    "codemojex_miniapp_streams_limit": _gauge("The most event streams that this process accepts."),
+    "codemojex_miniapp_events": _counter("Snapshots pushed to event streams."),
+    "codemojex_miniapp_request_seconds": _histogram(
+        "Time taken to answer an API request, except event streams."
+    ),
 }
 
 WORKER = {
@@ -131,4 +151,4 @@ NOTIFIER = {
     "codemojex_answer_seconds": _histogram("Time from admission to delivery of the result to Telegram."),
 }
 
-DEFINITIONS = DEPLOYMENT | PROCESS | BOT | WORKER | NOTIFIER
+DEFINITIONS = DEPLOYMENT | PROCESS | BOT | MINIAPP | WORKER | NOTIFIER

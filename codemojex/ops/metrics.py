@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from itertools import accumulate
 from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 from prometheus_client.core import HistogramMetricFamily
 from prometheus_client.registry import Collector
@@ -24,6 +25,18 @@ from codemojex.outbound.notifier import NoticeCounts, Notifier
 from emq.queue import metrics
 from emq.queue.metrics import Metric, MetricKind
 
+if TYPE_CHECKING:
+    from codemojex.miniapp.server import MiniAppServer
+
+# Exported from the start, because Prometheus cannot see an increase in a series that has only just appeared.
+_MINIAPP_ERRORS = (
+    "auth_missing",
+    "auth_invalid",
+    "auth_expired",
+    "internal_error",
+    "unavailable",
+    "server_full",
+)
 _SENDS = ("unknown", "unsent", "rejected", "blocked", "moved", "vanished")
 
 
@@ -42,6 +55,8 @@ def of_process(watched: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
         yield from _of_intake(watched.bot)
         yield from _of_bursts(watched)
         yield from _of_answers(watched.bot)
+    if watched.miniapp is not None:
+        yield from _of_miniapp(watched.miniapp)
     if watched.outbound is not None:
         yield from _of_notifier(watched.outbound.notifier)
         yield from metrics.of_worker(watched.notify_queue, watched.outbound.wakeups.worker.stats)
@@ -139,6 +154,17 @@ def _of_answers(bot: BotParts) -> Iterator[Metric]:
     yield _metric("codemojex_reassured", bot.outage_notifier.told)
 
 
+def _of_miniapp(server: MiniAppServer) -> Iterator[Metric]:
+    """Yield the Mini App's metrics. Routes and reasons are constants of the code, so clients cannot add series."""
+    stats = server.stats
+    responses = {(route, str(status)): count for (route, status), count in stats.responses.items()}
+    yield _labelled("codemojex_miniapp_responses", responses)
+    yield _metric("codemojex_miniapp_errors", dict.fromkeys(_MINIAPP_ERRORS, 0) | stats.errors)
+    yield _metric("codemojex_miniapp_streams", stats.streams)
+    yield _metric("codemojex_miniapp_streams_limit", server.services.hub.capacity)
+    yield _metric("codemojex_miniapp_events", stats.events)
+
+
 def _of_notifier(notifier: Notifier) -> Iterator[Metric]:
     counts = notifier.counts
     yield _metric("codemojex_messages", _sends(counts))
@@ -175,12 +201,16 @@ def _age_s(since: datetime | None, now: datetime) -> float:
 
 def _metric(name: str, values: float | Mapping[str, float]) -> Metric:
     """Build a defined counter or gauge from one value, or from a value for each label value."""
+    by_label = values if isinstance(values, Mapping) else {"": values}
+    labels = len(DEFINITIONS[name].labels)
+    return _labelled(name, {(key,)[:labels]: value for key, value in by_label.items()})
+
+
+def _labelled(name: str, samples: Mapping[Any, float]) -> Metric:
+    """Build a defined counter or gauge from a value for each tuple of label values."""
     definition = DEFINITIONS[name]
     kind: MetricKind = "counter" if definition.kind == "counter" else "gauge"
-    by_label = values if isinstance(values, Mapping) else {"": values}
-    labels = (definition.label,) if definition.label else ()
-    samples = {(key,)[: len(labels)]: value for key, value in by_label.items()}
-    return Metric(name, kind, definition.help, labels, samples)
+    return Metric(name, kind, definition.help, definition.labels, samples)
 
 
 _LABELS = [*map(str, BOUNDS_S), "+Inf"]
@@ -198,6 +228,8 @@ class Durations(Collector):
         if bot is not None:
             yield _family("codemojex_message_age_seconds", bot.intake.message_age)
             yield _family("codemojex_admission_seconds", bot.intake.admission)
+        if self._watched.miniapp is not None:
+            yield _family("codemojex_miniapp_request_seconds", self._watched.miniapp.stats.latency)
         if outbound is not None:
             yield _family("codemojex_send_seconds", outbound.notifier.sending)
             yield _family("codemojex_answer_seconds", outbound.notifier.answering)

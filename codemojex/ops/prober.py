@@ -100,6 +100,8 @@ class Prober:
             states.insert(0, readiness.of_updates(watched.bot.entry, now))
         elif watched.outbound is not None:
             states.insert(0, readiness.of_messages(watched.outbound.notifier.away_s()))
+        if (app := watched.miniapp) is not None:
+            states.append(readiness.of_miniapp(app.stats.streams, app.services.hub.capacity))
         if watched.worker is not None:
             states.append(readiness.of_worker(list(watched.worker.stats.values()), now))
         return states

@@ -114,6 +114,14 @@ def of_messages(away_s: float) -> PartState:
     return PartState("messages", False, "silent", f"Telegram has accepted no message for {away_s:.0f} s")
 
 
+def of_miniapp(streams: int, capacity: int) -> PartState:
+    """Return the Mini App's readiness. A full one is still ready, so that the process keeps getting its webhooks."""
+    if streams >= capacity:
+        reason = f"{streams:,} event streams are open, which is the limit; new ones are refused"
+        return PartState("miniapp", True, "full", reason)
+    return PartState("miniapp", True, "serving")
+
+
 def of_indexes(server: PartState, missing: Mapping[str, bool]) -> PartState:
     """Return the database's readiness, taking missing indexes into account.
 

@@ -51,6 +51,14 @@ groups:
         annotations:
           summary: The queue server is unavailable or rejects guesses
           description: "Check the server, its memory and `maxmemory-policy`. Guesses wait in the database and are enqueued again automatically."
+      - alert: MiniAppFailing
+        expr: sum(rate(codemojex_miniapp_errors_total{reason=~"internal_error|unavailable|server_full"}[5m])) > 0.05 * sum(rate(codemojex_miniapp_responses_total[5m]))
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: More than 5% of Mini App requests fail on the server
+          description: "Check `codemojex_miniapp_errors_total` for the reason, then `/ready` and the bot's log."
       - alert: DiskFull
         expr: min by (part) (codemojex_disk_free_bytes) < 500e6
         for: 2m
@@ -211,6 +219,14 @@ groups:
         annotations:
           summary: Transactions wait more than 0.5 s to begin, on average
           description: "On SQLite, look for long writes by another process, or move to PostgreSQL. On PostgreSQL, check its load and connections."
+      - alert: MiniAppFull
+        expr: max(codemojex_miniapp_streams / codemojex_miniapp_streams_limit) > 0.8
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: A bot holds more than 80% of the Mini App's event streams that it can accept
+          description: "Add a bot. If `codemojex_miniapp_streams_limit` is below 5,000, raise the hard limit on open files."
       - alert: PartFails
         expr: sum by (part) (increase(codemojex_part_restarts_total[15m])) > 0
         for: 0m

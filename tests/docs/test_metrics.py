@@ -29,6 +29,7 @@ async def families(
 ) -> AsyncIterator[list[Metric]]:
     """The metrics of a process that runs every role."""
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify", "OPS_LISTEN": "127.0.0.1:0"}
+    names |= {"MINIAPP_URL": "https://miniapp.invalid/", "MINIAPP_LISTEN": "127.0.0.1:0"}
     deployment = Deployment(short_folder, sqlite_url, valkey_url, names)
     try:
         await deployment.start_telegram()

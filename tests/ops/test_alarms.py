@@ -145,6 +145,13 @@ async def _maintenance(scene: Scene) -> None:
     await scene.parts.store.transact(lambda tx: set_maintenance(tx, scene.game.clock()))
 
 
+def _miniapp_error(reason: str) -> Provoke:
+    def provoke(scene: Scene) -> None:
+        scene.patch.setitem(scene.parts.miniapp.stats.errors, reason, 5)
+
+    return provoke
+
+
 PROVOKED: dict[str, Provoke] = {
     "RoleDown": partial(_heartbeats, seen_s=60),
     "NobodyTakesUpdates": _set("bot.entry.standby", True),
@@ -152,6 +159,8 @@ PROVOKED: dict[str, Provoke] = {
     "DatabaseAway": _set("store", partial(open_store, GONE)),
     "QueueAway": _set("bursts._failing_since", lambda: {0: time.monotonic() - 9}),
     "DiskFull": _full,
+    "MiniAppFailing": _miniapp_error("internal_error"),
+    "MiniAppFull": _set("miniapp.services.hub.capacity", 1),
     "MessagesLate": lambda scene: scene.parts.bot.intake.message_age.add(40, times=50),
     "AnswersLate": lambda scene: scene.parts.outbound.notifier.answering.add(40, times=50),
     "UpdatesWait": _set("bot.record.pending", 5_000),
@@ -217,6 +226,10 @@ FIGURES: dict[tuple[str, ...], Provoke] = {
     ("codemojex_messages_total", "rejected"): _set("outbound.notifier.counts.rejected", 1),
     ("codemojex_messages_total", "unsent"): _set("outbound.notifier.counts.unsent", 1),
     ("codemojex_messages_total", "vanished"): _set("outbound.notifier.counts.vanished", 1),
+    **{
+        ("codemojex_miniapp_errors_total", reason): _miniapp_error(reason)
+        for reason in ("auth_missing", "auth_invalid", "auth_expired", "unavailable", "server_full")
+    },
     ("codemojex_reactions_total",): _set("outbound.notifier.counts.reactions", 1),
     ("codemojex_reassured_total",): _set("bot.outage_notifier.told", 1),
     ("codemojex_send_backoffs_total",): _set("outbound.notifier.throttle.backoffs", 1),
@@ -285,10 +298,11 @@ async def test_every_alarm_rings_when_it_should_and_every_figure_is_provoked(
     assert set(known) == set(PROVOKED)
     with codemojex_databases.fresh() as url:
         servers = Servers(codemojex_queue, f"alarms.{tmp_path.name}", url, tmp_path)
-        async with running_game(Setup(), servers) as game:
+        async with running_game(Setup(miniapp=True), servers) as game:
             # given: somebody plays, and all is well
             game.app.watched.restarts = {"notifier": 0}
             game.app.watched.bot.record.pending = 0  # Telegram may not have said so yet
+            await (await game.person("Bo")).open_app()
             before = await Scene(game, monkeypatch).scrape()
             ada = await game.person("Ada")
             await ada.says("/new")

@@ -150,3 +150,9 @@ def test_poller_stuck_in_a_commit_does_not_blame_telegram():
 
     assert (state.ready, state.state) == (False, "blocked")
     assert "Telegram" not in state.reason
+
+
+@pytest.mark.parametrize(("streams", "state"), [(9, "serving"), (10, "full")])
+def test_a_full_mini_app_says_so_and_stays_ready(streams, state):
+    found = readiness.of_miniapp(streams, capacity=10)
+    assert (found.ready, found.state, bool(found.reason)) == (True, state, state == "full")

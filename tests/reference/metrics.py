@@ -43,6 +43,9 @@ def render() -> str:
         STANDARD,
         "## Bot",
         _game_table(definitions.BOT),
+        "## Mini App",
+        "A bot exports these while `MINIAPP_URL` is set.",
+        _game_table(definitions.MINIAPP),
         "## Worker",
         _game_table(definitions.WORKER),
         "## Notifier",
@@ -57,11 +60,13 @@ def render() -> str:
 
 
 def _row(name: str, kind: str, label: str, description: str) -> tuple[str, ...]:
-    return code(f"{name}_total" if kind == "counter" else name), kind, code(label), description
+    return code(f"{name}_total" if kind == "counter" else name), kind, code(*label.split()), description
 
 
 def _game_table(metrics: Mapping[str, definitions.Definition]) -> str:
-    return table(COLUMNS, (_row(name, each.kind, each.label, each.help) for name, each in metrics.items()))
+    return table(
+        COLUMNS, (_row(name, each.kind, " ".join(each.labels), each.help) for name, each in metrics.items())
+    )
 
 
 def _emq_table(metrics: Iterable[Metric]) -> str:
