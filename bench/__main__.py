@@ -15,7 +15,7 @@ from bench.records import ROOT, Raw, Record
 from codemojex.background import runtime
 from codemojex.settings import BadSettings
 
-DEFAULT = ("load", "scenarios", "profile", "release", "queues")
+DEFAULT = ("load", "scenarios", "miniapp", "profile", "release", "queues")
 LONG = ("soak", "groups")
 
 
@@ -50,6 +50,7 @@ def _section(name: str, options: argparse.Namespace, results: Path) -> Callable[
     return {
         "load": lambda: game.load(plan),
         "scenarios": lambda: game.scenarios(plan),
+        "miniapp": lambda: game.miniapp(plan),
         "profile": lambda: game.cpu_profile(plan),
         "release": lambda: game.release(plan, options.release),
         "queues": lambda: runtime.run(lambda: comparing.compare(lineup, "make bench", results / "peers.md")),

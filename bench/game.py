@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench import profile
+from bench import first_load, profile
 from bench.databases import SQLITE, empty, kinds
 from bench.records import ROOT, Raw, git
 from codemojex.background import runtime
@@ -41,6 +41,7 @@ class Plan:
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady, overload: the rates at which two versions' latency and peak throughput are compared.
         crowd: the players who offer the overload, which is also the load of the profile.
+        app_players, app_rate, app_s: the Mini App's connected players, their guesses per second, and the window.
     """
 
     rates: tuple[int, ...] = (100, 300, 400, 500)
@@ -59,6 +60,9 @@ class Plan:
     crowd: int = 1_500
     soak_s: int = 600
     group_s: int = 300
+    app_players: int = 2_000
+    app_rate: int = 300
+    app_s: int = 40
 
 
 SMOKE = Plan(
@@ -78,6 +82,9 @@ SMOKE = Plan(
     crowd=60,
     soak_s=6,
     group_s=8,
+    app_players=40,
+    app_rate=10,
+    app_s=3,
 )
 
 
@@ -123,6 +130,12 @@ def scenarios(plan: Plan) -> Raw:
     tapping = _PRIVATE | timing | {"taps": True, "players": plan.tappers}
     variants = (capped, capped | {"notifiers": 3}, tapping, tapping | {"broadcast": plan.audience})
     return {"runs": [swarm(options) for options in variants]}
+
+
+def miniapp(plan: Plan) -> Raw:
+    """Players in the Mini App, on each database, and the size of its first load."""
+    options = {"miniapp": True, "players": plan.app_players, "rate": plan.app_rate, "seconds": plan.app_s}
+    return {"runs": [swarm(options, database) for database in kinds()], "first_load": first_load.measure()}
 
 
 def soak(plan: Plan) -> Raw:

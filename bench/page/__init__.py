@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from bench.page import cpu, production, queues, release
+from bench.page import cpu, miniapp, production, queues, release
 from bench.page.markdown import blocks
 from bench.records import Record
 
@@ -22,7 +22,8 @@ def render(records: Mapping[str, Record]) -> str:
     data = {name: record.data for name, record in records.items()}
     sections = (
         production.section(data),
-        release.section(data.get("release")),
+        miniapp.section(data.get("miniapp")),
+        release.section(data.get("release"), records["release"].commit if "release" in records else ""),
         cpu.section(data.get("profile")),
         queues.section(data.get("queues")),
     )

@@ -11,8 +11,8 @@ from bench.records import Raw
 _TITLE = "## Compared with the previous release"
 
 
-def section(data: Raw | None) -> str:
-    """Return the section, from the result of "release"."""
+def section(data: Raw | None, commit: str = "Current") -> str:
+    """Return the section, from the result of "release" and the commit at which it was measured."""
     if data is None:
         return blocks(_TITLE, missing("This", "release --release PYTHON"))
     peak = [pair for pair in data["pairs"] if pair["case"] == "peak"]
@@ -38,7 +38,7 @@ def section(data: Raw | None) -> str:
         "The same simulated players drive both versions, in private chats, groups and the daily puzzle.\n"
         f"The versions alternate in {len(peak)} pairs of {peak[0]['current']['options']['seconds']} s runs, "
         "and each ratio is computed within a pair.",
-        table(["", data["release"], "This commit", "Ratio", "Range of ratios"], rows),
+        table(["", data["release"], commit, "Ratio", "Range of ratios"], rows),
         problems(pair[version] for pair in data["pairs"] for version in ("release", "current")),
     )
 

@@ -24,7 +24,6 @@ LEVEL = Level.NORMAL
 
 _GAME_GUESSES = 8  # in a typical game; see `solver.CARELESS_SHARE`
 _UNPACED, _PACE_S = 2, 1.0  # within the default GUESSES_BURST and GUESSES_PER_SECOND
-_END_SCREEN_S = 2.0
 _MIN_ARRIVING = 20
 _FAILURES = (ApiError, aiohttp.ClientError, TimeoutError)
 
@@ -69,6 +68,7 @@ class AppPlayers(Crowd):
 
     Args:
         open_app: returns a new person's id and client.
+        end_screen_s: how long a player looks at the ending, unless the rate leaves no time for that.
 
     Attributes:
         connected: the players who hold an event stream now.
@@ -78,7 +78,12 @@ class AppPlayers(Crowd):
         timings: the durations in seconds of other steps since the ramp-up, by step.
     """
 
-    def __init__(self, open_app: Callable[[], tuple[int, MiniAppClient]], options: SwarmOptions) -> None:
+    def __init__(
+        self,
+        open_app: Callable[[], tuple[int, MiniAppClient]],
+        options: SwarmOptions,
+        end_screen_s: float = 2.0,
+    ) -> None:
         super().__init__()
         self.connected = self.delayed = 0
         self.endings: Counter[str] = Counter()
@@ -86,6 +91,7 @@ class AppPlayers(Crowd):
         self.timings: defaultdict[str, list[float]] = defaultdict(list)
         self._open_app = open_app
         self._options = options
+        self._end_screen_s = min(end_screen_s, options.count / options.rate / 2)
         self._dice = random.Random(options.seed)
         self._players: list[_Player] = []
         self._idle: deque[tuple[_Player, _Board]] = deque()
@@ -240,7 +246,7 @@ class AppPlayers(Crowd):
         began = time.time()
         await player.client.call("GET", "api/stats")
         self._time("load the stats", began)
-        await asyncio.sleep(min(_END_SCREEN_S, self._options.count / self._options.rate / 2))
+        await asyncio.sleep(self._end_screen_s)
 
     def _time(self, step: str, began: float) -> None:
         self.timings[step].append(time.time() - began)

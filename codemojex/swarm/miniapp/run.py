@@ -63,6 +63,7 @@ class AppRun(Run[AppPlayers]):
         before = await self._system.processor_s()
         self._first_at = time.time()
         seconds = await super()._send()
+        await self._offer(seconds)  # those that became due during the last pause
         self._endings = dict(self._crowd.endings)
         after = await self._system.processor_s()
         self._cpu_s = {role: after[role] - used for role, used in before.items() if role in after}

@@ -1,0 +1,23 @@
+"""The size of the Mini App's first load, as its server sends it."""
+
+from __future__ import annotations
+
+from aiohttp.test_utils import make_mocked_request
+
+from codemojex.miniapp.site import File, Site
+
+
+def measure() -> dict[str, int]:
+    """Return the number of files and their compressed bytes: every asset, and the largest language's texts.
+
+    This is an upper bound, because the page need not load every asset at once. Telegram's script is not included.
+    """
+    sizes = {path: _compressed(file) for path, file in Site("https://miniapp.invalid/").files.items()}
+    texts = [size for path, size in sizes.items() if path.startswith("texts/")]
+    loaded = [max(texts), *(size for path, size in sizes.items() if not path.startswith("texts/"))]
+    return {"files": len(loaded), "bytes": sum(loaded)}
+
+
+def _compressed(file: File) -> int:
+    response = file.response(make_mocked_request("GET", "/", {"Accept-Encoding": "gzip"}))
+    return response.content_length or 0
