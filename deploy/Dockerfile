@@ -23,7 +23,8 @@ USER 10001:10001
 WORKDIR /data
 VOLUME /data
 ENV PATH=/opt/bin:$PATH CODEMOJEX_HOME=/data OPS_LISTEN=0.0.0.0:9100 PYTHONUNBUFFERED=1
-EXPOSE 8080 9100
+# The webhook and the Mini App, both off by default; health and metrics.
+EXPOSE 8080 8090 9100
 HEALTHCHECK --start-period=60s CMD ["python3", "-c", "import urllib.request; urllib.request.urlopen('http://127.0.0.1:9100/ready', timeout=5)"]
 ENTRYPOINT ["codemojex"]
 CMD ["up"]

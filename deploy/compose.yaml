@@ -26,6 +26,7 @@ x-codemojex: &codemojex
     DATABASE_URL: postgresql+psycopg://codemojex:${POSTGRES_PASSWORD:?choose one of letters and digits}@postgres/codemojex
     REDIS_URL: redis://valkey:6379/0
     WEBHOOK_LISTEN: 0.0.0.0:8080
+    MINIAPP_LISTEN: 0.0.0.0:8090
 
 services:
   # Creates or upgrades the schema and exits. Bots and workers start after it.
@@ -56,23 +57,28 @@ services:
   bot:
     <<: *codemojex
     command: [bot]
+    ulimits: &open-files {nofile: 65536} # the Mini App holds a connection for each player
     depends_on: &after
       migrate:
         condition: service_completed_successfully
       valkey:
         condition: service_healthy
 
-  # Terminates TLS for the webhook, with an automatic certificate. To enable it, add to .env:
-  #   COMPOSE_PROFILES=webhook
+  # Terminates TLS for the webhook and the Mini App, with an automatic certificate. To enable it, add to .env the
+  # first two lines and either URL, or both:
+  #   COMPOSE_PROFILES=proxy
   #   PUBLIC_HOST=bot.example.org
   #   WEBHOOK_URL=https://bot.example.org/telegram
+  #   MINIAPP_URL=https://bot.example.org/
   proxy:
     image: caddy:2
-    profiles: [webhook]
+    profiles: [proxy, webhook]
     restart: always
-    command: [caddy, reverse-proxy, --from, "${PUBLIC_HOST:-localhost}", --to, "bot:8080"]
+    environment:
+      PUBLIC_HOST: ${PUBLIC_HOST:-localhost}
+    ulimits: *open-files
     ports: ["80:80", "443:443"]
-    volumes: ["certificates:/data"]
+    volumes: ["certificates:/data", "./Caddyfile:/etc/caddy/Caddyfile:ro"]
 
   worker:
     <<: *codemojex

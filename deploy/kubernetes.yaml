@@ -7,7 +7,7 @@
 #   kubectl port-forward service/codemojex-console 9280     # http://127.0.0.1:9280/ asks for CONSOLE_TOKEN
 #
 # Pods restart until the job has created the schema. For an upgrade with a migration, scale everything to 0, delete the
-# job, and apply the new version. kubernetes-webhook.yaml and kubernetes-backup.yaml are optional additions.
+# job, and apply the new version. The other kubernetes-*.yaml files are optional additions.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -45,8 +45,8 @@ spec:
           image: registry.example/codemojex:0.2.0
           args: [bot, --no-notifier]
           envFrom: [{secretRef: {name: codemojex}}]
-          env: [{name: WEBHOOK_LISTEN, value: "0.0.0.0:8080"}]
-          ports: [{name: ops, containerPort: 9100}, {name: webhook, containerPort: 8080}]
+          env: [{name: WEBHOOK_LISTEN, value: "0.0.0.0:8080"}, {name: MINIAPP_LISTEN, value: "0.0.0.0:8090"}]
+          ports: [{name: ops, containerPort: 9100}, {name: webhook, containerPort: 8080}, {name: miniapp, containerPort: 8090}]
           startupProbe: {httpGet: {path: /live, port: ops}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /live, port: ops}, timeoutSeconds: 5, failureThreshold: 6}
           # Not /ready: a standby is never ready, which would block a rollout.

@@ -57,6 +57,7 @@ def test_what_is_set_is_a_setting_with_a_value_that_works():
         "redis://valkey:6379/0",
         "postgres/codemojex",
     }
+    assert settings.miniapp_on is None
     assert {"valkey", "postgres"} < set(SERVICES)
 
 
@@ -72,8 +73,9 @@ def test_probes_ask_where_the_program_answers():
     for container in served:
         of_console = container["name"] == "console"
         name, number = ("console", LISTENS.rpartition(":")[2]) if of_console else ("ops", port)
-        webhook = [{"name": "webhook", "containerPort": 8080}] if container["name"] == "bot" else []
-        assert container["ports"] == [{"name": name, "containerPort": int(number)}, *webhook]
+        public = {"webhook": 8080, "miniapp": 8090} if container["name"] == "bot" else {}
+        ports = {each["name"]: each["containerPort"] for each in container["ports"]}
+        assert ports == {name: int(number), **public}
         probes = [container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
         assert {probe["path"] for probe in probes} <= (set(_FILES) if of_console else routes)
         assert {probe["port"] for probe in probes} == {name}
@@ -106,16 +108,20 @@ def test_nothing_runs_as_root_and_every_budget_has_its_pods():
     assert budgets == labels
 
 
-def test_compose_proxy_reaches_the_webhook_listener():
-    host, _, port = SERVICES["bot"]["environment"]["WEBHOOK_LISTEN"].rpartition(":")
+@pytest.mark.parametrize(("listener", "matcher"), [("WEBHOOK_LISTEN", "@webhook "), ("MINIAPP_LISTEN", "")])
+def test_compose_proxy_reaches_the_listener(listener, matcher):
+    host, _, port = SERVICES["bot"]["environment"][listener].rpartition(":")
 
     assert not is_loopback(host)
-    assert SERVICES["proxy"]["command"][-2:] == ["--to", f"bot:{port}"]
+    assert port in re.findall(r"^EXPOSE (.+)", IMAGE, re.MULTILINE)[0].split()
+    assert f"reverse_proxy {matcher}bot:{port}\n" in (DEPLOY / "Caddyfile").read_text("utf-8")
+    assert "./Caddyfile:/etc/caddy/Caddyfile:ro" in SERVICES["proxy"]["volumes"]
     assert f"data:{SETTINGS['CODEMOJEX_HOME']}" in SERVICES["bot"]["volumes"]
 
 
-def test_kubernetes_ingress_reaches_the_webhook_listener():
-    service, ingress = yaml.safe_load_all((DEPLOY / "kubernetes-webhook.yaml").read_text("utf-8"))
+@pytest.mark.parametrize("listener", ["webhook", "miniapp"])
+def test_kubernetes_ingress_reaches_the_listener(listener):
+    service, ingress = yaml.safe_load_all((DEPLOY / f"kubernetes-{listener}.yaml").read_text("utf-8"))
     (pod,) = [pod for pod in PODS if pod.get("metadata") == {"labels": service["spec"]["selector"]}]
     (bot,), (port,) = pod["spec"]["containers"], service["spec"]["ports"]
     (number,) = [each["containerPort"] for each in bot["ports"] if each["name"] == port["targetPort"]]
@@ -125,7 +131,7 @@ def test_kubernetes_ingress_reaches_the_webhook_listener():
         "name": service["metadata"]["name"],
         "port": {"name": port["name"]},
     }
-    assert {"name": "WEBHOOK_LISTEN", "value": f"0.0.0.0:{number}"} in bot["env"]
+    assert {"name": f"{listener.upper()}_LISTEN", "value": f"0.0.0.0:{number}"} in bot["env"]
 
 
 def test_image_has_a_pg_dump_as_new_as_the_example_server():
