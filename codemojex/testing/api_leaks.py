@@ -32,14 +32,14 @@ class ApiLeakScan:
     def __init__(self) -> None:
         # These only grow, because retention and forgetting delete rows that earlier responses refer to.
         self._games: dict[int, StoredGame] = {}
-        self._guesses: set[tuple[int, int, str]] = set()
+        self._guesses: dict[tuple[int, int, str], datetime] = {}
         self._finished: dict[tuple[int, int], datetime] = {}
         self._entered: dict[int, set[str]] = defaultdict(set)
 
     def refresh(self, tx: Connection) -> None:
         """Read the games and guesses. Call it after receiving the responses to check."""
         self._games |= {game.id: game for game in facts.all_games(tx)}
-        self._guesses |= facts.all_guessed(tx)
+        self._guesses |= facts.guess_times(tx)
         self._finished |= facts.daily_finish_times(tx)
 
     def check(self, received: Received) -> Iterator[Leak]:
@@ -79,8 +79,8 @@ class ApiLeakScan:
             theirs = game.kind != "private" or game.chat_id == player
             if theirs and game.opened_at <= received.at and not self._is_hidden(game, received):
                 known.add(game.secret)
-        for game_id, author, symbols in self._guesses:
-            if author == player or self._games[game_id].kind in _GROUPS:
+        for (game_id, author, symbols), at in self._guesses.items():
+            if at <= received.at and (author == player or self._games[game_id].kind in _GROUPS):
                 known.add(symbols)
         return known
 

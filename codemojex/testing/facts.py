@@ -144,10 +144,10 @@ def finishers_of(tx: Connection) -> set[tuple[int, int]]:
     return {(row.player_id, row.game_id) for row in tx.execute(query)}
 
 
-def all_guessed(tx: Connection) -> set[tuple[int, int, str]]:
-    """Return (game id, player id, symbols) for every guess."""
-    query = select(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols)
-    return {(row.game_id, row.player_id, row.symbols) for row in tx.execute(query)}
+def guess_times(tx: Connection) -> dict[tuple[int, int, str], datetime]:
+    """Map (game id, player id, symbols) of every guess to the time of its admission."""
+    query = select(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols, guesses.c.admitted_at)
+    return {(row.game_id, row.player_id, row.symbols): row.admitted_at for row in tx.execute(query)}
 
 
 def daily_finish_times(tx: Connection) -> dict[tuple[int, int], datetime]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 import aiohttp
@@ -15,6 +15,9 @@ from codemojex.testing.host import Host
 from codemojex.testing.snapshots import Board, Guess, Room
 
 __all__ = ["ApiError", "MiniApp"]
+
+ReadStored = Callable[[int | None], Awaitable[tuple[Board | None, Room | None] | None]]
+"""Returns what a stream for this game must show, or None if the player has no access."""
 
 
 class MiniApp:
@@ -29,12 +32,12 @@ class MiniApp:
         disconnected: why the server ended the event stream, like ``banned``. None while the stream is open.
     """
 
-    def __init__(self, game: Host, name: str, client: MiniAppClient) -> None:
+    def __init__(self, game: Host, name: str, client: MiniAppClient, read_stored: ReadStored) -> None:
         self.client = client
         self.session: dict[str, Any] = {}
         self.room: Room | None = None
         self.disconnected: str | None = None
-        self._game, self._name = game, name
+        self._game, self._name, self._read_stored = game, name, read_stored
         self._game_id: int | None = None
         self._board: Board | None = None
         self._awaited: set[str] = set()  # the first events of a new stream
@@ -119,7 +122,6 @@ class MiniApp:
         """Replace the private notes. ``locked`` has a symbol or None for each spot, from the left."""
         spots = [*locked, *[None] * (self.board.places - len(locked))]
         await self._act("PUT", self._path("notes"), {"crossed_out": list(crossed_out), "locked": spots})
-        await self._show(self.board.id)
 
     async def give_up(self) -> None:
         """Give up, or vote to in a shared game."""
@@ -181,26 +183,19 @@ class MiniApp:
 
     # -- inside ----------------------------------------------------------------------------------
 
-    async def catch_up(self) -> None:
-        """Wait until the stream has delivered the stored state. `Game.rest` calls this."""
+    async def lag(self) -> str | None:
+        """Describe how the app differs from the stored state, or return None. `Game.rest` waits for that."""
         while self._listener is not None and not self._listener.done():
-            self._changed.clear()
-            try:
-                room = (await self.client.call("GET", "api/session"))["room"]
-                game = self._game_id and (await self.client.call("GET", f"api/games/{self._game_id}"))["game"]
-            except ApiError:
-                return  # the player has lost access, and the server will end the stream
-            shown = (self.room, self._board and _progress(self._board))
-            stored = (room and Room(**room), game and _progress(Board(**game)))
-            if shown != stored:
-                try:
-                    await asyncio.wait_for(self._changed.wait(), 30)
-                except TimeoutError:
-                    raise AssertionError(f"{self} was not updated: it shows {shown}, not {stored}") from None
-            elif room and room["game_id"] not in (None, self._game_id) and (not game or game["ending"]):
-                await self._show(room["game_id"])
-            else:
-                return
+            stored = await self._read_stored(self._game_id)
+            if stored is None:
+                return f"{self} has lost access, but its stream is still open"
+            if (self._board, self.room) != stored:
+                return f"{self} shows {self._board, self.room}, not {stored}"
+            board, room = stored
+            if room is None or room.game_id in (None, self._game_id) or (board and not board.ending):
+                return None
+            await self._show(room.game_id)
+        return None
 
     def _path(self, rest: str) -> str:
         return f"api/games/{self.board.id}/{rest}"
@@ -240,7 +235,7 @@ class MiniApp:
             if self.room:
                 self._log(f"shows a room with {', '.join(each.name for each in self.room.members)}")
         elif name == "error":
-            self.disconnected = data.get("error", data)["reason"]
+            self.disconnected = data["reason"]
             self._log(f"is disconnected: {self.disconnected}")
         self._awaited.discard(name)
         self._changed.set()
@@ -256,11 +251,6 @@ class MiniApp:
 
     def _log(self, what: str) -> None:
         self._game.transcript.did("Mini App", self._name, what)
-
-
-def _progress(board: Board) -> dict[str, Any]:
-    """Return a board without the parts whose changes the server does not push."""
-    return board.model_dump(exclude={"notes": True, "ending": {"daily"}})
 
 
 def _summary(board: Board) -> str:

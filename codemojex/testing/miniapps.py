@@ -2,21 +2,38 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
+from functools import partial
 from http import HTTPStatus
 from typing import Any
 from urllib.parse import parse_qs
 
 import aiohttp
 
+from codemojex.game.refusals import GameRefused
 from codemojex.local.miniapp_client import MiniAppClient, Response, open_http
 from codemojex.local.telegram import Person
+from codemojex.miniapp import serializers
+from codemojex.miniapp.auth import Authenticator
+from codemojex.miniapp.errors import ApiError
+from codemojex.miniapp.push import reads
+from codemojex.miniapp.responses import dumps
+from codemojex.miniapp.server import MiniAppServer
+from codemojex.play.actions.types import language_for
 from codemojex.testing.api_leaks import ApiLeakScan
 from codemojex.testing.api_traffic import Received, RecordingClient
 from codemojex.testing.chats import Chat
 from codemojex.testing.host import Host
 from codemojex.testing.miniapp import MiniApp
 from codemojex.testing.secret_search import Leak
+from codemojex.testing.snapshots import Board, Room
+from codemojex.testing.waiting import until_none
+from codemojex.texts.language import language
+
+# The server finds a ban or an expiry only with a timer, and a new rating or name only at the next change.
+# After this long, a test stops waiting for that and makes the streams read their state again.
+_PUSH_S = 0.1
 
 
 class MiniApps:
@@ -43,10 +60,9 @@ class MiniApps:
         Raises:
             RuntimeError: the Mini App is off.
         """
-        server = self._game.app.watched.miniapp
-        if server is None or server.address is None:
-            raise RuntimeError("the Mini App is off; mark the test with @pytest.mark.game(miniapp=True)")
-        return f"http://127.0.0.1:{server.address[1]}/"
+        address = self._server().address
+        assert address is not None, "the Mini App's server has stopped"
+        return f"http://127.0.0.1:{address[1]}/"
 
     def client(self, player_id: int, init_data: str | None) -> MiniAppClient:
         """Return a client that sends any ``init_data``, or none. The leak scan treats it as ``player_id``."""
@@ -61,20 +77,21 @@ class MiniApps:
 
     async def open(self, person: Person, chat: Chat, link: str | None) -> MiniApp:
         """Launch the app from a chat and load it; see `Participant.open_app`."""
-        _ = self.url  # fail with the reason before the local Telegram does
+        self._server()  # fail with the reason before the local Telegram does
         telegram = self._game.telegram
         if link is None:
             link = chat.app_link if chat.group else f"https://t.me/{telegram.world.bot.username}?startapp"
         launch = telegram.mini_apps.from_link(person, link, chat.group)
-        app = MiniApp(self._game, person.name, self.client(person.id, launch.init_data))
+        client = self.client(person.id, launch.init_data)
+        app = MiniApp(self._game, person.name, client, partial(self._stored, launch.init_data))
         self._apps.append(app)
         await app.reload()
         return app
 
     async def catch_up(self) -> None:
         """Wait until every open app shows the stored state, and scan what they received."""
-        for app in self._apps:
-            await app.catch_up()
+        if self._apps:
+            await until_none(partial(self._lag, time.monotonic()))
         await self.scan()
 
     async def scan(self) -> None:
@@ -108,3 +125,37 @@ class MiniApps:
         finally:
             if self._http is not None:
                 await self._http.close()
+
+    async def _lag(self, since: float) -> str | None:
+        for app in self._apps:
+            if lag := await app.lag():
+                if time.monotonic() - since > _PUSH_S:
+                    self._server().services.hub.wake_all()
+                return lag
+        return None
+
+    def _server(self) -> MiniAppServer:
+        server = self._game.app.watched.miniapp
+        if server is None:
+            raise RuntimeError("the Mini App is off; mark the test with @pytest.mark.game(miniapp=True)")
+        return server
+
+    async def _stored(self, init_data: str, game_id: int | None) -> tuple[Board | None, Room | None] | None:
+        """Implement `ReadStored` without a request, which would count against the player's rate limits."""
+        services = self._server().services
+        authenticator = Authenticator(self._game.telegram.token, self._game.app.clock)
+        try:
+            launch = authenticator.authenticate(f"tma {init_data}")
+            watch = reads.Watch(await services.groups.actor(launch), game_id)
+        except (ApiError, GameRefused):
+            return None
+        [found] = await services.runner.read(lambda session: reads.snapshots(session, [watch]))
+        if isinstance(found, GameRefused):
+            return None
+        spoken, game, room = language(language_for(launch.person.language)), found.game, found.outline.room
+        return (
+            None if game is None else Board.model_validate_json(dumps(serializers.game(game, spoken))),
+            None
+            if room is None
+            else Room.model_validate_json(dumps(serializers.room(room, spoken, services.bot))),
+        )

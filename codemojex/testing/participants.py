@@ -20,6 +20,7 @@ from codemojex.testing.chats import Chat
 from codemojex.testing.host import Host
 from codemojex.testing.miniapp import MiniApp
 from codemojex.testing.miniapps import MiniApps
+from codemojex.texts.deep_links import pasted_payload
 
 
 class ParticipantHost(Host, Protocol):
@@ -175,13 +176,17 @@ class Participant:
         """Open the Mini App, which needs ``@pytest.mark.game(miniapp=True)``.
 
         Args:
-            link: a ``t.me/BOT?startapp=`` link. In a group, the default is the link on the bot's newest button.
+            link: a link to the bot. ``?startapp=`` opens the app directly; ``?start=``, as in an invitation, is
+                followed in the private chat first. In a group, the default is the link on the bot's newest button.
 
         Raises:
             CannotDo: the link does not open the app, or the group has no such button.
             ApiError: the API refused the launch.
             RuntimeError: the Mini App is off.
         """
+        if link is not None and (payload := pasted_payload(link)) is not None:
+            await self.alone.starts(payload)
+            return await self.alone.open_app()
         return await self._game.miniapps.open(self.person, self.chat, link)
 
     # -- what they see ---------------------------------------------------------------------------

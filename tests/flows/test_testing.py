@@ -14,6 +14,8 @@ from unittest import mock
 import psycopg
 import pytest
 
+from codemojex.testing.miniapp import MiniApp
+
 PAGE = Path(__file__).parents[2] / "docs" / "testing.md"
 POSTGRES = os.environ.get("CODEMOJEX_TEST_POSTGRES", "postgresql://postgres@127.0.0.1:5432/postgres")
 
@@ -53,8 +55,7 @@ def run(
 
 def example() -> str:
     """The flows on the page."""
-    (flows,) = re.findall(r"```python\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL)
-    return flows
+    return "\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL))
 
 
 @pytest.mark.usefixtures("starts_processes")
@@ -71,7 +72,7 @@ def test_the_flows_on_the_page_pass_on_each_database(tmp_path, database):
     done = run(tmp_path, example(), "--codemojex-database", database)
 
     # then
-    assert "3 passed" in done.stdout, done.stdout
+    assert "4 passed" in done.stdout, done.stdout
 
 
 FLOW = """
@@ -166,10 +167,10 @@ async def test_the_words_of_the_page_are_those_there_are(game):
     # given
     group = await game.group("Fruit", "Ada")
     ada = await game.person("Ada")
-    words = set(re.findall(r"`(?:await )?(?:(?:ada|group|game)\.)?([a-z_]+)\(", PAGE.read_text("utf-8")))
+    words = set(re.findall(r"`(?:await )?(?:(?:ada|app|group|game)\.)?([a-z_]+)\(", PAGE.read_text("utf-8")))
 
     # then
-    known = {name for thing in (game, group, ada, ada.chat, game.telegram) for name in dir(thing)}
+    known = {name for thing in (game, group, ada, ada.chat, game.telegram, MiniApp) for name in dir(thing)}
     assert len(words) > 20
     assert sorted(words - known) == []
 
