@@ -152,6 +152,7 @@ class MiniAppActivity:
     """What a run with --miniapp adds to the report.
 
     Attributes:
+        ramp_up_s: how long the players took to connect and play part of a game.
         connected, fewest_connected: the players with an event stream when the window began, and the fewest during
             it. A player briefly has none between two games.
         delayed: guesses that were due while no player was free. The wait counts toward their latency.
@@ -164,6 +165,7 @@ class MiniAppActivity:
         cpu_share: the share of one core that each role used within the window.
     """
 
+    ramp_up_s: float
     connected: int
     fewest_connected: int
     delayed: int
@@ -182,7 +184,7 @@ class MiniAppActivity:
 
     def lines(self) -> list[str]:
         found = [
-            f"Mini App: {self.connected:,} players connected, never fewer than {self.fewest_connected:,}; "
+            f"Mini App: {self.connected:,} players connected in {self.ramp_up_s:.0f} s, never fewer than {self.fewest_connected:,}; "
             f"{sum(self.endings.values()):,} games ended, {self.endings.get('cracked', 0):,} of them cracked.",
             f"{self.resends:,} requests were re-sent, {self.doubled:,} guesses were counted twice, "
             f"and {self.chat_messages:,} chat messages were sent.",

@@ -92,7 +92,7 @@ def test_the_open_file_limit_is_raised_or_explained(monkeypatch):
 
 
 def test_doubled_guesses_and_failed_requests_break_the_report():
-    clean = MiniAppActivity(5, 4, 0, 2, 0, {"cracked": 3}, {}, 0, 150.0, {"bot": 0.5})
+    clean = MiniAppActivity(1.5, 5, 4, 0, 2, 0, {"cracked": 3}, {}, 0, 150.0, {"bot": 0.5})
     assert dataclasses.replace(GOOD, miniapp=clean).broken == []
 
     report = dataclasses.replace(

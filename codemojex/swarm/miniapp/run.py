@@ -34,13 +34,13 @@ class AppRun(Run[AppPlayers]):
         super().__init__(options, AppPlayers(_opener(system, http, options), options), system, watch)
         self._arrivals = arrivals(options.rate, random.Random(options.seed))
         self._next_s = next(self._arrivals)
-        self._first_at = 0.0
+        self._first_at = self._ramp_up_s = 0.0
         self._connected = self._fewest_connected = 0
         self._endings: dict[str, int] = {}
         self._cpu_s: dict[str, float] = {}
 
     async def _prepare(self) -> None:
-        crowd = self._crowd
+        crowd, began = self._crowd, time.monotonic()
         ramp_up = asyncio.create_task(crowd.ramp_up(), name="swarm: ramp up")
         try:
             await self._until(
@@ -53,6 +53,7 @@ class AppRun(Run[AppPlayers]):
         finally:
             ramp_up.cancel()
             await asyncio.gather(ramp_up, return_exceptions=True)
+        self._ramp_up_s = round(time.monotonic() - began, 1)
         self._connected = self._fewest_connected = crowd.connected
         self._without_game = self._options.count - crowd.connected
 
@@ -87,6 +88,7 @@ class AppRun(Run[AppPlayers]):
         peak = peak_mib(system.bot.process.pid)
         report = await super()._report(seconds, used)
         activity = MiniAppActivity(
+            ramp_up_s=self._ramp_up_s,
             connected=self._connected,
             fewest_connected=self._fewest_connected,
             delayed=crowd.delayed,
