@@ -62,7 +62,7 @@ class Plan:
     group_s: int = 300
     app_players: int = 2_000
     app_rate: int = 300
-    app_s: int = 40
+    app_s: int = 30
 
 
 SMOKE = Plan(

@@ -9,6 +9,7 @@ import time
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
+from itertools import cycle, islice
 from typing import Any
 
 import aiohttp
@@ -22,8 +23,9 @@ from codemojex.swarm.options import SwarmOptions
 
 LEVEL = Level.NORMAL
 
-_GAME_GUESSES = 8  # in a typical game; see `solver.CARELESS_SHARE`
-_UNPACED, _PACE_S = 2, 1.0  # within the default GUESSES_BURST and GUESSES_PER_SECOND
+# Spans a typical game of eight guesses. Starting at 0, too few players would be near the end of a long one.
+_HEAD_STARTS = range(2, 10)
+_BURST, _PACE_S = 3, 1.0  # the default GUESSES_BURST and GUESSES_PER_SECOND
 _MIN_ARRIVING = 20
 _FAILURES = (ApiError, aiohttp.ClientError, TimeoutError)
 
@@ -52,7 +54,7 @@ class _Player:
     """A player with the app open.
 
     Attributes:
-        head_start: the guesses left to play during the ramp-up.
+        head_start: the guesses to play during the ramp-up; ``played`` counts them.
         ready: set when those are played, or the player has failed.
     """
 
@@ -60,6 +62,7 @@ class _Player:
     client: MiniAppClient
     head_start: int
     ready: asyncio.Event
+    played: int = 0
     played_daily: bool = False
 
 
@@ -126,17 +129,17 @@ class AppPlayers(Crowd):
 
     async def ramp_up(self) -> None:
         """Connect everybody, and have each play a different part of a game, so that games then end at a steady rate."""
-        numbers = iter(range(self._options.count))
+        head_starts = islice(cycle(_HEAD_STARTS), self._options.count)
 
         async def admit() -> None:
-            for number in numbers:
-                player = _Player(*self._open_app(), number % _GAME_GUESSES, asyncio.Event())
+            for head_start in head_starts:
+                player = _Player(*self._open_app(), head_start, asyncio.Event())
                 self._players.append(player)
                 self._spawn(self._visit(player))
                 await player.ready.wait()
 
-        # An arriving player guesses about twice a second.
-        await asyncio.gather(*(admit() for _ in range(max(_MIN_ARRIVING, round(self._options.rate / 2)))))
+        # An arriving player guesses about once a second.
+        await asyncio.gather(*(admit() for _ in range(max(_MIN_ARRIVING, round(self._options.rate)))))
         self._idle = deque(self._dice.sample(self._idle, len(self._idle)))
         self._ramp_retries = self.resends
         self.endings.clear()
@@ -217,7 +220,7 @@ class AppPlayers(Crowd):
             return True
         cracked = last is not None and last["exact"] == game["places"]
         if game["playing"] and not (cracked or board.symbols or board.idle):
-            await self._take_turn(player, board, len(game["guesses"]))
+            await self._take_turn(player, board)
         return False
 
     def _answer(self, board: _Board, result: Json) -> None:
@@ -228,11 +231,11 @@ class AppPlayers(Crowd):
         board.solver.learn(board.symbols, (result["exact"], result["misplaced"]))
         board.symbols, board.guess = (), None
 
-    async def _take_turn(self, player: _Player, board: _Board, played: int) -> None:
-        if not player.ready.is_set() and played >= _UNPACED:
+    async def _take_turn(self, player: _Player, board: _Board) -> None:
+        if not player.ready.is_set() and player.played >= _BURST:
             await asyncio.sleep(_PACE_S)
-        if player.head_start:
-            player.head_start -= 1
+        if player.played < player.head_start:
+            player.played += 1
             board.symbols = board.solver.choose()
             await player.client.guess(board.game_id, board.symbols)
         else:
