@@ -6,6 +6,7 @@ and the library's exceptions, which quote it, never leave this module.
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -26,6 +27,7 @@ CLOCK_SKEW = timedelta(minutes=10)
 MAX_BYTES = 8 * 1024
 """The ``Authorization`` header. Real ones are shorter than 4 KiB."""
 
+_MAX_REMEMBERED = 10_000  # launches; verifying each request again took a twelfth of the bot's CPU time
 _MAX_ID = 2**53 - 1  # Telegram's ids have at most 52 bits
 _UNSTORABLE = re.compile("[\0\ud800-\udfff]")
 
@@ -56,6 +58,7 @@ class Authenticator:
     def __init__(self, token: str, clock: Callable[[], datetime]) -> None:
         self._key = init_data_py.hash_token(token)
         self._clock = clock
+        self._launches: dict[bytes, Launch] = {}  # by the digest of their initData
 
     def authenticate(self, header: str | None) -> Launch:
         """Return the launch that an ``Authorization`` header proves.
@@ -68,19 +71,24 @@ class Authenticator:
         scheme, _, raw = (header or "").partition(" ")
         if scheme.lower() != "tma" or not raw.strip():
             raise ApiError("auth_missing", "send the header Authorization: tma INIT_DATA")
-        data = self._verified(raw.strip())
-        if data is None:
-            raise ApiError("auth_invalid", "initData is malformed, or was not signed for this bot")
-        now = self._clock()
-        if data.issued_at > now + CLOCK_SKEW:
-            raise ApiError("auth_invalid", "auth_date is in the future; check the server's clock")
-        if data.issued_at + LIFETIME < now:
+        launch = self._launch(raw.strip())
+        if launch.expires_at < self._clock():
             raise ApiError("auth_expired")
-        user = data.user
-        if user is None or user.is_bot or not 0 < user.id <= _MAX_ID:
-            raise ApiError("auth_invalid", "initData must name a user who is not a bot")
-        reachable = user.allows_write_to_pm is True
-        return Launch(_person(user), data.start_param or "", reachable, data.issued_at + LIFETIME)
+        return launch
+
+    def _launch(self, raw: str) -> Launch:
+        """Verify launch data, except for its expiry. A client sends the same data with every request."""
+        digest = hashlib.sha256(raw.encode(errors="surrogatepass")).digest()
+        if digest not in self._launches:
+            data = self._verified(raw)
+            if data is None:
+                raise ApiError("auth_invalid", "initData is malformed, or was not signed for this bot")
+            if data.issued_at > self._clock() + CLOCK_SKEW:
+                raise ApiError("auth_invalid", "auth_date is in the future; check the server's clock")
+            if len(self._launches) >= _MAX_REMEMBERED:
+                self._launches.clear()
+            self._launches[digest] = _launch_of(data)
+        return self._launches[digest]
 
     def _verified(self, raw: str) -> init_data_py.InitData | None:
         try:
@@ -90,6 +98,14 @@ class Authenticator:
             return None
         # Fields are signed as lines, so a line break would let one field swallow the next.
         return None if any("\n" in key or "\n" in value for key, value in data.pairs) else data
+
+
+def _launch_of(data: init_data_py.InitData) -> Launch:
+    user = data.user
+    if user is None or user.is_bot or not 0 < user.id <= _MAX_ID:
+        raise ApiError("auth_invalid", "initData must name a user who is not a bot")
+    reachable = user.allows_write_to_pm is True
+    return Launch(_person(user), data.start_param or "", reachable, data.issued_at + LIFETIME)
 
 
 def _person(user: init_data_py.User) -> Person:

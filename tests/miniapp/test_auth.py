@@ -65,6 +65,18 @@ def test_launch_data_is_valid_from_just_before_its_date_until_its_lifetime_ends(
     assert reason(header, -CLOCK_SKEW - second) == "auth_invalid"
 
 
+def test_launch_data_that_was_accepted_before_still_expires_and_vouches_for_nothing_else():
+    now = datetime.fromtimestamp(SIGNED_AT, UTC)
+    authenticator = Authenticator(TOKEN, lambda: now)
+    assert authenticator.authenticate(f"tma {VALID}") is authenticator.authenticate(f"tma {VALID}")
+
+    with pytest.raises(ApiError, match="auth_invalid"):
+        authenticator.authenticate(f"tma {VALID.replace('Ada', 'Eve')}")
+    now += LIFETIME + timedelta(seconds=1)
+    with pytest.raises(ApiError, match="auth_expired"):
+        authenticator.authenticate(f"tma {VALID}")
+
+
 def test_old_forged_data_is_invalid_rather_than_expired():
     assert reason(f"tma {VALID.replace('Ada', 'Eve')}", 2 * LIFETIME) == "auth_invalid"
 

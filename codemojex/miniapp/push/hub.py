@@ -30,7 +30,7 @@ CROWD = 10
 """A change that wakes more streams than this is read in the background, so that it delays nobody's own result."""
 
 _TICK_S = 0.5
-_INTERVAL_S = 0.015
+_INTERVAL_S = 0.025
 # On SQLite, the event loop waits for each batch.
 _SNAPSHOTS_AT_ONCE, _OUTLINES_AT_ONCE = 50, 200
 

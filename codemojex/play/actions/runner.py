@@ -36,7 +36,7 @@ _ACTIONS_AT_ONCE = 8  # each runs its own statements, and on SQLite the event lo
 _GUESSES_AT_ONCE = 100
 # A batch of guesses stays together through the queue, the worker and the event streams. Each of them spends about as
 # much CPU time on a batch of one as on five more guesses.
-_GUESS_INTERVAL_S = 0.025
+_GUESS_INTERVAL_S = 0.04
 
 
 class Runner:
