@@ -73,6 +73,7 @@ MADE = {
     *(f"guide-{lesson}" for lesson in Lesson),
     *(f"refused-not-coached-{where}" for where in ("daily", "link", "group")),
     *(key for reason in (*STATUSES, *REFUSALS) if ENGLISH.knows(key := f"api-{reason}".replace("_", "-"))),
+    *(key for key in variables("en") if key.startswith("app-")),  # see test_miniapp.py
     *("fillers", "other-names"),  # never said
 }
 

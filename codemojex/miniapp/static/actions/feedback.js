@@ -1,0 +1,91 @@
+/** Show the player what happened, and why something failed. */
+
+import { t } from "../i18n.js";
+import { ApiError, request } from "../net/api.js";
+import { retryBriefly } from "../net/retry.js";
+import { haptic } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { announce } from "../ui/effects.js";
+
+/** @import { ProblemKind } from "../state.js" */
+
+const TOAST_MS = 4000;
+
+/** @type {Record<string, ProblemKind>} Errors after which no request can succeed. */
+const FATAL = {
+  auth_missing: "outside",
+  auth_invalid: "expired",
+  auth_expired: "expired",
+  forgotten: "gone",
+  banned: "banned",
+  not_a_member: "not-member",
+};
+
+let toastTimer = 0;
+
+/** @param {string} text */
+export function toast(text) {
+  clearTimeout(toastTimer);
+  toastTimer = setTimeout(() => update({ toast: null }), TOAST_MS);
+  update({ toast: text });
+  announce(text);
+}
+
+/** @param {ApiError} error */
+export function isMaintenance(error) {
+  return error.reason === "under_maintenance";
+}
+
+/**
+ * Return the server's explanation, which is in the player's language, or a general one.
+ * @param {ApiError} error
+ */
+export function explain(error) {
+  return error.message || (error.transient ? t("no-connection") : t("failed"));
+}
+
+/**
+ * Show the screen for a fatal error, and return whether it was one.
+ * @param {ApiError} error
+ */
+export function reportIfFatal(error) {
+  const kind = FATAL[error.reason];
+  if (kind) update({ problem: { kind, detail: error.message }, sheet: null });
+  return kind !== undefined;
+}
+
+/** @param {unknown} error Anything but an `ApiError` is a bug, and is thrown again. */
+export function report(error) {
+  if (!(error instanceof ApiError)) throw error;
+  if (reportIfFatal(error)) return;
+  haptic("error");
+  toast(explain(error));
+}
+
+/**
+ * Run a command that the player waits for, and report its failure. A second tap in the meantime is ignored.
+ * @param {() => Promise<unknown>} run
+ */
+export async function command(run) {
+  if (state.busy) return;
+  update({ busy: true });
+  try {
+    await run();
+  } catch (error) {
+    report(error);
+  } finally {
+    update({ busy: false });
+  }
+}
+
+/**
+ * Send a request on behalf of a waiting player.
+ * @template T
+ * @param {string} method
+ * @param {string} path
+ * @param {object} [body]
+ * @returns {Promise<T>}
+ */
+export function call(method, path, body) {
+  return retryBriefly(() => request(method, path, body));
+}

@@ -1,0 +1,94 @@
+/** Start, switch and end games. */
+
+import { isolate, symbolName, t } from "../i18n.js";
+import { haptic } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { call, command, toast } from "./feedback.js";
+import { open, receive, refreshSession } from "./sync.js";
+
+/** @import { GameOptions } from "../state.js" */
+/** @import { Game } from "../types.js" */
+
+/**
+ * Open the game that a request returns.
+ * @param {string} method
+ * @param {string} path
+ * @param {object} [body]
+ * @returns {Promise<{ game: Game | null, status?: string }>}
+ */
+export async function enter(method, path, body) {
+  const response = await call(method, path, body);
+  if (response.game) {
+    open(response.game);
+    refreshSession(false);
+  }
+  if (response.status === "still_playing") toast(t("finish-first"));
+  return response;
+}
+
+/** Resume the player's game, or start one at their last level. */
+export const play = () => command(() => enter("POST", "api/games", {}));
+
+export const playDaily = () => command(() => enter("POST", "api/daily"));
+
+export const playInGroup = () => command(() => enter("POST", "api/games", { group: true }));
+
+/** @param {number} id */
+export const resume = (id) => command(() => enter("GET", `api/games/${id}`));
+
+export function chooseLevel() {
+  const { game, session } = state;
+  const current = game && game.kind !== "daily" ? game : session;
+  update({ sheet: "levels", options: { level: current?.level, mode: current?.mode } });
+}
+
+/**
+ * Start a game with the chosen options. If a solo game is in the way, ask whether to give it up.
+ * @param {GameOptions} options
+ */
+export function playWith(options) {
+  const group = state.game?.kind === "group";
+  return command(async () => {
+    update({ options });
+    const { game } = await enter("POST", "api/games", { ...options, ...(group && { group }) });
+    if (!game || (game.level === options.level && game.mode === options.mode)) return;
+    if (game.kind === "solo" || game.kind === "challenge") update({ sheet: "replace" });
+    else toast(t("finish-first"));
+  });
+}
+
+export function replaceGame() {
+  return command(async () => {
+    await call("POST", `api/games/${state.game?.id}/give-up`);
+    await enter("POST", "api/games", state.options);
+  });
+}
+
+/** @param {Game} game */
+export function rematch({ id, rival }) {
+  return command(async () => {
+    const { status } = await enter("POST", `api/games/${id}/rematch`);
+    if (status === "pending") toast(t("rematch-pending", { name: isolate(rival?.name ?? "") }));
+  });
+}
+
+/** @param {Game} game */
+export function giveUp({ id }) {
+  return command(async () => {
+    update({ sheet: null });
+    receive((await call("POST", `api/games/${id}/give-up`)).game);
+  });
+}
+
+/** @param {Game} game */
+export function takeHint({ id, hints }) {
+  return command(async () => {
+    update({ sheet: null });
+    /** @type {{ game: Game }} */
+    const { game } = await call("PUT", `api/games/${id}/hints/${hints.length + 1}`);
+    const symbol = game.hints.find((each) => !hints.includes(each)) ?? "";
+    receive(game);
+    haptic("success");
+    toast(t("hint-given", { symbol, name: symbolName(symbol) }));
+  });
+}

@@ -1,0 +1,131 @@
+/** Submit guesses. Each keeps one Idempotency-Key through retries and reloads, so it counts exactly once. */
+
+import { t } from "../i18n.js";
+import { completed, draftFrom, emptyDraft } from "../logic/draft.js";
+import { findGuess, ownGuesses, scored } from "../logic/snapshots.js";
+import { request } from "../net/api.js";
+import { backOff, retry } from "../net/retry.js";
+import { load, save } from "../platform/storage.js";
+import { haptic } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { shake } from "../ui/effects.js";
+import { refuse } from "./compose.js";
+import { isMaintenance, report } from "./feedback.js";
+import { setDraft } from "./notebook.js";
+import { receive } from "./sync.js";
+
+/** @import { Outgoing } from "../logic/snapshots.js" */
+/** @import { Game } from "../types.js" */
+
+const DOUBLE_TAP_MS = 600;
+const STREAM_PATIENCE_MS = 3000;
+
+let submittedAt = Number.NEGATIVE_INFINITY;
+
+/**
+ * Whether the player has a guess left, counting those in flight.
+ * @param {Game} game
+ */
+export function canGuess(game) {
+  return game.playing && ownGuesses(game, state.outbox).length < game.limit;
+}
+
+/**
+ * Whether a guess may not have reached the server yet. The next one has to wait, which keeps them in order.
+ * @param {Game} game
+ */
+export function isSending(game) {
+  return state.outbox.some(
+    (each) => each.gameId === game.id && !each.accepted && !findGuess(game.guesses, each.symbols),
+  );
+}
+
+export function submit() {
+  const { game } = state;
+  if (!game || !canGuess(game)) return;
+  const symbols = completed(state.draft);
+  const earlier = symbols && findGuess(ownGuesses(game, state.outbox), symbols);
+  if (!symbols || earlier) {
+    if (performance.now() - submittedAt < DOUBLE_TAP_MS) return;
+    return refuse(earlier ? t("already-tried", { number: earlier.number }) : t("draft-incomplete"));
+  }
+  if (isSending(game)) return refuse(t("still-sending"));
+
+  submittedAt = performance.now();
+  const guess = { gameId: game.id, key: randomKey(), symbols, accepted: false };
+  haptic("light");
+  setOutbox([...state.outbox, guess]);
+  setDraft(emptyDraft(state.notes.locked));
+  update({ noting: false, toast: null });
+  deliver(guess);
+}
+
+/** Re-send the guesses that an earlier visit got no answer for. */
+export function resumeSendingGuesses() {
+  update({ outbox: load("outbox", []) });
+  for (const guess of state.outbox) deliver(guess);
+}
+
+/** @param {Outgoing} guess */
+async function deliver(guess) {
+  const { gameId, key, symbols } = guess;
+  const send = () => request("POST", `api/games/${gameId}/guesses`, { symbols }, { "Idempotency-Key": key });
+  try {
+    await retry(send, (error) => {
+      if (isMaintenance(error)) update({ connection: "maintenance" });
+      else if (error.reason === "unreachable") update({ connection: "offline" });
+      return true;
+    });
+    update({ connection: "online" });
+    setOutbox(state.outbox.map((each) => (each.key === key ? { ...each, accepted: true } : each)));
+    awaitResult(guess);
+  } catch (error) {
+    discard(guess);
+    update({ connection: "online" });
+    if (state.game?.id !== gameId) return;
+    setDraft(draftFrom(symbols, state.notes.locked));
+    shake(".slots");
+    report(error);
+  }
+}
+
+/**
+ * Poll for the result if the stream is slow to bring it, as it is behind a proxy that buffers responses.
+ * @param {Outgoing} guess
+ */
+async function awaitResult(guess) {
+  const waiting = () =>
+    state.game?.id === guess.gameId &&
+    !state.problem &&
+    !state.game.ending &&
+    !findGuess(scored(state.game), guess.symbols);
+  for (let attempt = 1; waiting(); attempt++) {
+    await backOff(attempt, STREAM_PATIENCE_MS);
+    if (waiting())
+      await request("GET", `api/games/${guess.gameId}`).then(
+        ({ game }) => receive(game),
+        () => {},
+      );
+  }
+  discard(guess);
+}
+
+/** @param {Outgoing} guess */
+function discard({ key }) {
+  setOutbox(state.outbox.filter((each) => each.key !== key));
+}
+
+/** @param {Outgoing[]} outbox */
+function setOutbox(outbox) {
+  update({ outbox });
+  save(
+    "outbox",
+    outbox.filter(({ accepted }) => !accepted),
+  );
+}
+
+function randomKey() {
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) =>
+    byte.toString(16).padStart(2, "0"),
+  ).join("");
+}

@@ -1,0 +1,112 @@
+/** Load the session and the messages, then go straight to a game. */
+
+import { setStrings } from "../i18n.js";
+import { ApiError, commonHeaders, request } from "../net/api.js";
+import { retry } from "../net/retry.js";
+import { load, selectPlayer } from "../platform/storage.js";
+import { clientLanguage, initData } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
+import { enter } from "./games.js";
+import { resumeSendingGuesses } from "./guesses.js";
+import { resumeSavingNotes } from "./notebook.js";
+import { enterRoom, showRoom } from "./room.js";
+import { connect, open } from "./sync.js";
+
+/** @import { Session, Strings } from "../types.js" */
+
+let requested = "";
+let loading = Promise.resolve();
+
+export async function launch() {
+  if (!initData) {
+    await loadStrings(clientLanguage);
+    return update({ problem: { kind: "outside" } });
+  }
+  try {
+    /** @type {Session} */
+    const session = await retry(() => request("GET", "api/session"), showOutage);
+    await loadStrings(session.language);
+    commonHeaders["Accept-Language"] = session.language;
+    selectPlayer(session.player.id);
+    update({ session, room: session.room, tips: session.learning && load("tips", true) });
+    resumeSavingNotes();
+    resumeSendingGuesses();
+    await retry(() => openFirstScreen(session), showOutage);
+    update({ problem: null });
+    if (!state.game) connect();
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    await loadStrings(requested || clientLanguage);
+    if (reportIfFatal(error)) return;
+    const badLink = state.session?.launch || error.reason === "no_such_group";
+    update({ problem: { kind: badLink ? "link" : "gone", detail: explain(error) } });
+  }
+}
+
+/** @param {Session} session */
+async function openFirstScreen({ launch: link, game, room, group }) {
+  if (await reopenAfterReload()) return;
+  if (link?.kind === "challenge")
+    await enter("POST", `api/challenges/${encodeURIComponent(link.code ?? "")}`);
+  else if (link?.kind === "room") await enterRoom(link.code ?? "");
+  else if (link?.kind === "daily") await enter("POST", "api/daily");
+  else if (game) open(game);
+  // A new game would start the clock for other people too, so it takes a tap.
+  else if (group) update({ screen: "group" });
+  else if (room) showRoom();
+  else await enter("POST", "api/games", {});
+}
+
+/** A reload returns to the same game, even if it has just ended, and does not follow the launch link again. */
+async function reopenAfterReload() {
+  const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
+    performance.getEntriesByType("navigation")
+  );
+  const reloaded = navigation?.type === "reload" ? load("game", 0) : 0;
+  const unanswered = state.session?.game || state.session?.launch ? 0 : state.outbox[0]?.gameId;
+  const id = reloaded || unanswered;
+  if (!id) return false;
+  try {
+    const { game } = await request("GET", `api/games/${id}`);
+    if (game.ending?.reason === "replaced") return false;
+    open(game);
+    return true;
+  } catch (error) {
+    if (error instanceof ApiError && !error.transient) return false;
+    throw error;
+  }
+}
+
+/**
+ * Explain the wait while the launch keeps retrying.
+ * @param {ApiError} error
+ * @param {number} failures
+ */
+function showOutage(error, failures) {
+  if (isMaintenance(error) || failures > 1) {
+    loadStrings(requested || clientLanguage).then(() => {
+      if (state.screen !== "loading") return;
+      update({ problem: { kind: isMaintenance(error) ? "maintenance" : "unreachable" } });
+    });
+  }
+  return true;
+}
+
+/**
+ * Load the messages of a language, or the English ones if there are none. Loads finish in the order requested.
+ * @param {string} language
+ */
+function loadStrings(language) {
+  if (language === requested) return loading;
+  requested = language;
+  loading = loading.then(async () => {
+    /** @type {Strings} */
+    const strings = await retry(() => request("GET", `texts/${language}.json`)).catch(() =>
+      retry(() => request("GET", "texts/en.json")),
+    );
+    setStrings(strings);
+    document.documentElement.lang = strings.language;
+  });
+  return loading;
+}

@@ -1,0 +1,68 @@
+/** Keep the draft on this device and the notes on the server, without making the player wait for either. */
+
+import { draftFrom } from "../logic/draft.js";
+import { fitNotes } from "../logic/notes.js";
+import { ApiError, request } from "../net/api.js";
+import { retry } from "../net/retry.js";
+import { load, save } from "../platform/storage.js";
+import { state, update } from "../state.js";
+
+/** @import { Draft, Slots } from "../logic/draft.js" */
+/** @import { Game, Notes } from "../types.js" */
+
+const SAVE_DELAY_MS = 500;
+
+/** @type {Map<number, Notes>} Notes that the server has not confirmed, by game. */
+const unsaved = new Map();
+let saving = false;
+
+/**
+ * Load the draft and notes of a game that is being opened.
+ * @param {Game} game
+ */
+export function openNotebook(game) {
+  const stored = load("draft", { gameId: 0, slots: /** @type {Slots} */ ([]) });
+  const notes = fitNotes(unsaved.get(game.id) ?? game.notes, game);
+  const slots = stored.gameId === game.id ? stored.slots : [];
+  const known = slots.map((symbol) => (symbol && game.keys.includes(symbol) ? symbol : null));
+  update({ notes, draft: draftFrom(known, notes.locked), noting: false });
+}
+
+/** @param {Draft} draft */
+export function setDraft(draft) {
+  update({ draft });
+  save("draft", { gameId: state.game?.id, slots: draft.slots });
+}
+
+/** @param {Notes} notes */
+export function setNotes(notes) {
+  if (!state.game) return;
+  update({ notes });
+  unsaved.set(state.game.id, notes);
+  save("notes", [...unsaved]);
+  setTimeout(saveNotes, SAVE_DELAY_MS);
+}
+
+/** Save the notes that an earlier visit could not. */
+export function resumeSavingNotes() {
+  for (const [gameId, notes] of load("notes", /** @type {[number, Notes][]} */ ([])))
+    unsaved.set(gameId, notes);
+  saveNotes();
+}
+
+/** Send one request at a time, so that older notes cannot overwrite newer ones. */
+async function saveNotes() {
+  if (saving) return;
+  saving = true;
+  while (unsaved.size > 0) {
+    for (const [gameId, notes] of [...unsaved]) {
+      await retry(() => request("PUT", `api/games/${gameId}/notes`, notes)).catch((error) => {
+        // The notes of a game that has ended are refused, and no longer matter.
+        if (!(error instanceof ApiError)) throw error;
+      });
+      if (unsaved.get(gameId) === notes) unsaved.delete(gameId);
+      save("notes", [...unsaved]);
+    }
+  }
+  saving = false;
+}

@@ -1,0 +1,53 @@
+/** The friends' room. */
+
+import { t } from "../i18n.js";
+import { share } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { call, command, toast } from "./feedback.js";
+import { enter } from "./games.js";
+import { connect } from "./sync.js";
+
+/** @import { Room } from "../types.js" */
+
+export function showRoom() {
+  update({ screen: "room", sheet: null, toast: null, options: { level: state.session?.level } });
+}
+
+export const createRoom = () => command(async () => update({ room: (await call("PUT", "api/room")).room }));
+
+/**
+ * Join a room, and its race if one is on.
+ * @param {string} code
+ */
+export async function enterRoom(code) {
+  /** @type {{ room: Room }} */
+  const { room } = await call("POST", `api/rooms/${encodeURIComponent(code)}/members`);
+  update({ room });
+  if (room.game_id === null) showRoom();
+  else await enter("GET", `api/games/${room.game_id}`);
+}
+
+/** @param {string} typed A room code, or an invitation link. */
+export function joinRoom(typed) {
+  const code = /[a-z\d]+$/i.exec(typed.trim())?.[0];
+  if (code) command(() => enterRoom(code));
+  else toast(t("room-code-needed"));
+}
+
+export const startRace = () => command(() => enter("POST", "api/room/games", { level: state.options.level }));
+
+/** @param {Room} room */
+export const invite = ({ link }) => share({ link, text: t("room-invitation") });
+
+export function leaveRoom() {
+  return command(async () => {
+    // Stop following the room's game first, because a former member may not see it.
+    if (state.game?.kind === "room") {
+      update({ game: null });
+      connect();
+    }
+    await call("DELETE", "api/room");
+    update({ room: null, sheet: null });
+    await enter("POST", "api/games", {});
+  });
+}

@@ -1,0 +1,138 @@
+/** Keep the open game, the room and the session in step with the server. */
+
+import { isolate, t } from "../i18n.js";
+import { furthest, scored } from "../logic/snapshots.js";
+import { request } from "../net/api.js";
+import { openStream } from "../net/stream.js";
+import { save } from "../platform/storage.js";
+import { haptic } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { announce, reducedMotion } from "../ui/effects.js";
+import { describeGuess } from "../wording.js";
+import { loadReview, loadStats } from "./ending.js";
+import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
+import { openNotebook } from "./notebook.js";
+
+/** @import { Game, Room, Session } from "../types.js" */
+
+const FINAL_ROW_MS = 1200; // how long the last result stays on the board before the ending replaces it
+
+let closeStream = () => {};
+let latestRefresh = 0;
+
+/**
+ * Show a game.
+ * @param {Game} game
+ */
+export function open(game) {
+  update({ sheet: null, problem: null, toast: null });
+  if (game.id === state.game?.id) {
+    receive(game);
+  } else {
+    update({ game, stats: null, review: null, reminder: null, celebrating: false, onlyMine: false });
+    save("game", game.id);
+    openNotebook(game);
+    connect();
+    if (game.ending) loadEnding(game);
+  }
+  update({ screen: state.game?.ending ? "ending" : "board" });
+}
+
+/** Replace the stream with a new one for the open game. */
+export function connect() {
+  closeStream();
+  closeStream = openStream(state.game ? `api/events?game=${state.game.id}` : "api/events", {
+    onEvent(name, data) {
+      update({ connection: "online" });
+      if (name === "game") receive(/** @type {Game} */ (data));
+      if (name === "room") receiveRoom(/** @type {Room | null} */ (data));
+    },
+    onError(error) {
+      if (reportIfFatal(error)) return closeStream();
+      if (error.transient) return update({ connection: isMaintenance(error) ? "maintenance" : "offline" });
+      update({ game: null, sheet: null, problem: { kind: "gone", detail: explain(error) } });
+    },
+  });
+}
+
+/**
+ * Apply a snapshot of the open game; others are ignored.
+ * @param {Game} snapshot
+ */
+export function receive(snapshot) {
+  const before = state.game;
+  if (before?.id !== snapshot.id) return;
+  const game = furthest(before, snapshot);
+  update({ game });
+
+  const known = new Set(scored(before).map(({ id }) => id));
+  const results = scored(game).filter(({ id }) => !known.has(id));
+  for (const guess of results) {
+    announce(
+      `${describeGuess(guess, game)} ${game.ending ? "" : t("guesses-left", { n: game.limit - guess.number })}`,
+    );
+  }
+  if (game.ending && !before.ending) finish(game, results.length > 0);
+  else if (results.length > 0) haptic("light");
+}
+
+/**
+ * @param {Game} game
+ * @param {boolean} showFinalRow
+ */
+function finish(game, showFinalRow) {
+  const won = Boolean(game.ending?.won);
+  if (game.ending?.reason !== "replaced") haptic(won ? "success" : "warning");
+  if (state.sheet === "hint" || state.sheet === "give-up" || state.sheet === "menu") update({ sheet: null });
+  loadEnding(game);
+  refreshSession(game.ending?.reason === "replaced");
+  setTimeout(
+    () => {
+      if (state.game?.id === game.id && state.screen === "board")
+        update({ screen: "ending", celebrating: won, tips: false });
+    },
+    showFinalRow && !reducedMotion.matches ? FINAL_ROW_MS : 0,
+  );
+}
+
+/** @param {Game} game */
+function loadEnding(game) {
+  loadStats();
+  if (game.ending?.can_review) loadReview();
+}
+
+/** @param {Room | null} room */
+function receiveRoom(room) {
+  const before = state.room;
+  update({ room });
+  if (!room || room.code !== before?.code) return;
+  for (const { name } of room.members) {
+    if (!before.members.some((each) => each.name === name))
+      announce(t("room-joined", { name: isolate(name) }));
+  }
+  if (room.game_id === null || room.game_id === before.game_id || room.game_id === state.game?.id) return;
+  announce(t("race-started"));
+  // A player who is in the middle of another game gets a banner instead.
+  if (state.screen === "room" || state.game?.kind === "room") {
+    request("GET", `api/games/${room.game_id}`).then(
+      ({ game }) => open(game),
+      () => {},
+    );
+  }
+}
+
+/**
+ * Read the session again. A failure is ignored, because the stream reports it.
+ * @param {boolean} follow Whether to switch to a game that has been started in chat since the last read.
+ */
+export async function refreshSession(follow) {
+  const refresh = ++latestRefresh;
+  const viewing = state.game?.id;
+  /** @type {Session | null} */
+  const session = await request("GET", "api/session").catch(() => null);
+  if (!session || refresh !== latestRefresh) return;
+  const { game } = session;
+  const started = game && !game.ending && game.id !== state.session?.game?.id && game.id !== viewing;
+  update({ session });
+  if (follow && started && viewing === state.game?.id && !state.busy) open(game);
+}

@@ -1,0 +1,46 @@
+/** The player's private notes. An emoji is never both crossed out and locked. */
+
+/** @import { Game, Notes } from "../types.js" */
+
+/**
+ * Return notes with one `locked` entry for each spot, and only this game's emojis.
+ * @param {Notes} notes
+ * @param {Pick<Game, "keys" | "places">} game
+ * @returns {Notes}
+ */
+export function fitNotes(notes, { keys, places }) {
+  const locked = Array.from({ length: places }, (_, index) => {
+    const symbol = notes.locked[index];
+    return symbol && keys.includes(symbol) && notes.locked.indexOf(symbol) === index ? symbol : null;
+  });
+  return {
+    locked,
+    crossed_out: keys.filter((key) => notes.crossed_out.includes(key) && !locked.includes(key)),
+  };
+}
+
+/**
+ * @param {Notes} notes
+ * @param {string} symbol
+ * @returns {Notes}
+ */
+export function toggleCrossedOut(notes, symbol) {
+  const others = notes.crossed_out.filter((each) => each !== symbol);
+  return {
+    crossed_out: notes.crossed_out.includes(symbol) ? others : [...others, symbol],
+    locked: notes.locked.map((each) => (each === symbol ? null : each)),
+  };
+}
+
+/**
+ * @param {Notes} notes
+ * @param {number} index
+ * @param {string} symbol The emoji that is in that spot.
+ * @returns {Notes}
+ */
+export function toggleLock(notes, index, symbol) {
+  return {
+    crossed_out: notes.crossed_out.filter((each) => each !== symbol),
+    locked: notes.locked.map((each, at) => (at !== index ? each : each ? null : symbol)),
+  };
+}

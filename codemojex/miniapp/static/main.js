@@ -1,0 +1,39 @@
+/** The entry point: connects the state to the DOM and to Telegram, then launches. */
+
+import { launch } from "./actions/launch.js";
+import { canGoBack, goBack } from "./actions/navigation.js";
+import { connect, refreshSession } from "./actions/sync.js";
+import { followAppearance } from "./platform/appearance.js";
+import { onResume } from "./platform/lifecycle.js";
+import { onBack, ready, showBack } from "./platform/telegram.js";
+import { onUpdate, state, update } from "./state.js";
+import { handleShortcut } from "./ui/shortcuts.js";
+import { render } from "./views/render.js";
+
+const IDLE_REFRESH_MS = 15_000;
+
+const running = () => state.screen !== "loading" && !state.problem && !document.hidden;
+
+onUpdate(() => {
+  render();
+  showBack(canGoBack());
+});
+onBack(goBack);
+document.addEventListener("keydown", handleShortcut);
+
+// The stream follows one game. A game that was started in chat is found by reading the session again.
+onResume(() => {
+  if (!running()) return;
+  connect();
+  refreshSession(true);
+});
+window.addEventListener("focus", () => running() && refreshSession(true));
+setInterval(() => running() && state.screen !== "board" && refreshSession(true), IDLE_REFRESH_MS);
+
+// Countdowns.
+setInterval(() => running() && (state.game?.closes_at || state.game?.ending?.daily) && update({}), 1000);
+
+window.addEventListener("resize", () => update({}));
+followAppearance();
+ready();
+launch();

@@ -1,0 +1,79 @@
+/** Requests to the game's HTTP API. */
+
+import { initData } from "../platform/telegram.js";
+
+const TIMEOUT_MS = 10_000;
+
+/** Sent with every API request. */
+export const commonHeaders = { Authorization: `tma ${initData}`, "Accept-Language": "" };
+
+export class ApiError extends Error {
+  /**
+   * @param {{ reason?: string, message?: string }} error The API's error object; empty if there was none.
+   * @param {number} status 0 if no response arrived.
+   * @param {number} retryAfterMs
+   */
+  constructor({ reason = "unreachable", message = "" } = {}, status = 0, retryAfterMs = 0) {
+    super(message);
+    this.reason = reason;
+    this.retryAfterMs = retryAfterMs;
+    /** Whether the request should be sent again. */
+    this.transient = status === 0 || status === 408 || status === 429 || status >= 500;
+  }
+}
+
+/**
+ * Convert a failed response, which may come from a proxy and have any body.
+ * @param {Response} response
+ */
+export async function errorFrom(response) {
+  const body = await response.json().catch(() => null);
+  return new ApiError(body?.error, response.status, Number(response.headers.get("Retry-After")) * 1000 || 0);
+}
+
+let clockOffsetMs = 0;
+
+/**
+ * Return the milliseconds until a time by the server's clock, because the phone's clock may be wrong.
+ * @param {string} time
+ */
+export function msUntil(time) {
+  return Date.parse(time) - Date.now() - clockOffsetMs;
+}
+
+/**
+ * Send one request and return its JSON body, or null if it has none.
+ * @template T
+ * @param {string} method
+ * @param {string} path
+ * @param {object} [body]
+ * @param {Record<string, string>} [headers]
+ * @returns {Promise<T>}
+ * @throws {ApiError}
+ */
+export async function request(method, path, body, headers = {}) {
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS);
+  const authenticated = path.startsWith("api/");
+  try {
+    const response = await fetch(path, {
+      method,
+      headers: {
+        ...(authenticated && commonHeaders),
+        ...(body && { "Content-Type": "application/json" }),
+        ...headers,
+      },
+      body: body ? JSON.stringify(body) : null,
+      signal: timeout.signal,
+    });
+    if (!response.ok) throw await errorFrom(response);
+    const offsetMs = Date.parse(response.headers.get("Date") ?? "") - Date.now();
+    // The header is rounded to seconds, so a small offset is noise.
+    if (authenticated) clockOffsetMs = Math.abs(offsetMs) > 3000 ? offsetMs : 0;
+    return JSON.parse((await response.text()) || "null");
+  } catch (error) {
+    throw error instanceof ApiError ? error : new ApiError();
+  } finally {
+    clearTimeout(timer);
+  }
+}

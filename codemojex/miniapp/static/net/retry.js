@@ -1,0 +1,54 @@
+/** Retries with exponential backoff. Every write of the API is safe to send again. */
+
+import { onResume } from "../platform/lifecycle.js";
+import { ApiError } from "./api.js";
+
+const FIRST_DELAY_MS = 400;
+const MAX_DELAY_MS = 8000;
+
+/**
+ * Wait before the next attempt. The wait ends early when the player or the network comes back.
+ * @param {number} failures The number of failures in a row, from 1.
+ * @param {number} atLeastMs
+ * @returns {Promise<void>}
+ */
+export function backOff(failures, atLeastMs = 0) {
+  const jittered = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** (failures - 1)) * (0.5 + Math.random() / 2);
+  return new Promise((resolve) => {
+    const timer = setTimeout(finish, Math.max(jittered, atLeastMs));
+    const removeListener = onResume(finish);
+    function finish() {
+      clearTimeout(timer);
+      removeListener();
+      resolve();
+    }
+  });
+}
+
+/**
+ * Call `send` until it succeeds or fails with a final error.
+ * @template T
+ * @param {() => Promise<T>} send
+ * @param {(error: ApiError, failures: number) => boolean} shouldRetry Asked after each transient error.
+ * @returns {Promise<T>}
+ */
+export async function retry(send, shouldRetry = () => true) {
+  for (let failures = 1; ; failures++) {
+    try {
+      return await send();
+    } catch (error) {
+      if (!(error instanceof ApiError && error.transient && shouldRetry(error, failures))) throw error;
+      await backOff(failures, error.retryAfterMs);
+    }
+  }
+}
+
+/**
+ * Retry for as long as a player can be expected to wait.
+ * @template T
+ * @param {() => Promise<T>} send
+ */
+export function retryBriefly(send) {
+  const deadline = Date.now() + 4000;
+  return retry(send, (error, failures) => failures < 4 && Date.now() + error.retryAfterMs < deadline);
+}

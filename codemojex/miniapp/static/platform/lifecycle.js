@@ -1,0 +1,23 @@
+/** Detect that the player or the network has come back. */
+
+import { onActivated } from "./telegram.js";
+
+/** @type {Set<() => void>} */
+const listeners = new Set();
+
+function resume() {
+  if (!document.hidden) for (const listener of [...listeners]) listener();
+}
+
+document.addEventListener("visibilitychange", resume);
+window.addEventListener("online", resume);
+onActivated(resume);
+
+/**
+ * @param {() => void} listener
+ * @returns {() => void} Removes the listener.
+ */
+export function onResume(listener) {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}

@@ -1,0 +1,34 @@
+/** Per-player `localStorage`. Telegram Web frames the page, so storage may be blocked; the game works without it. */
+
+let prefix = "codemojex";
+
+/** @param {number} playerId */
+export function selectPlayer(playerId) {
+  prefix = `codemojex:${playerId}`;
+}
+
+/**
+ * @template T
+ * @param {string} name
+ * @param {T} fallback
+ * @returns {T}
+ */
+export function load(name, fallback) {
+  try {
+    return JSON.parse(localStorage.getItem(`${prefix}:${name}`) ?? "null") ?? fallback;
+  } catch {
+    return fallback;
+  }
+}
+
+/**
+ * @param {string} name
+ * @param {unknown} value
+ */
+export function save(name, value) {
+  try {
+    localStorage.setItem(`${prefix}:${name}`, JSON.stringify(value));
+  } catch {
+    // Blocked or full: the value lasts only until the page is closed.
+  }
+}

@@ -1,0 +1,134 @@
+/** Telegram's WebApp API, guarded by version. If its script did not load, the launch data comes from the URL. */
+
+/** @typedef {Window["Telegram"]["WebApp"]} WebApp */
+
+/** @type {WebApp | undefined} */
+const app = window.Telegram?.WebApp;
+const fragment = new URLSearchParams(location.hash.slice(1));
+
+/** The signed launch data; empty outside Telegram. */
+export const initData = app?.initData || fragment.get("tgWebAppData") || "";
+
+/** @type {{ language_code?: string, allows_write_to_pm?: boolean }} Unverified, so it only selects a language and skips a prompt. */
+const user = parseObject(new URLSearchParams(initData).get("user"));
+
+export const clientLanguage = (user.language_code ?? navigator.language).slice(0, 2).toLowerCase();
+
+/**
+ * Return the API if the client supports a version of it.
+ * @param {string} version
+ */
+function since(version) {
+  return initData && app?.isVersionAtLeast(version) ? app : undefined;
+}
+
+/** @param {string | null} json */
+function parseObject(json) {
+  try {
+    return Object(JSON.parse(json ?? "{}"));
+  } catch {
+    return {};
+  }
+}
+
+export function ready() {
+  app?.ready();
+  app?.expand();
+  since("7.7")?.disableVerticalSwipes();
+}
+
+export const canClose = since("6.0") !== undefined;
+
+export function close() {
+  app?.close();
+}
+
+/** @returns {WebApp["themeParams"]} */
+export function themeParams() {
+  return app?.themeParams ?? parseObject(fragment.get("tgWebAppThemeParams"));
+}
+
+/** Paint Telegram's frame in the page's background colour. */
+export function matchFrame() {
+  since("6.1")?.setHeaderColor("bg_color");
+  since("6.1")?.setBackgroundColor("bg_color");
+  since("7.10")?.setBottomBarColor("bg_color");
+}
+
+/** Return the height that excludes transient changes, and the margins that the device and Telegram cover. */
+export function viewport() {
+  /** @param {"top" | "right" | "bottom" | "left"} side */
+  const inset = (side) => (app?.safeAreaInset?.[side] ?? 0) + (app?.contentSafeAreaInset?.[side] ?? 0);
+  return {
+    height: since("6.0")?.viewportStableHeight,
+    insets: { top: inset("top"), right: inset("right"), bottom: inset("bottom"), left: inset("left") },
+  };
+}
+
+/** @param {() => void} listener */
+export function onAppearanceChange(listener) {
+  app?.onEvent("themeChanged", listener);
+  app?.onEvent("viewportChanged", listener);
+  app?.onEvent("safeAreaChanged", listener);
+  app?.onEvent("contentSafeAreaChanged", listener);
+}
+
+/** @param {() => void} listener Runs when the player returns to a minimized app. */
+export function onActivated(listener) {
+  app?.onEvent("activated", listener);
+}
+
+/** @param {() => void} listener */
+export function onBack(listener) {
+  since("6.1")?.BackButton.onClick(listener);
+}
+
+let backVisible = false;
+
+/** @param {boolean} visible */
+export function showBack(visible) {
+  if (visible !== backVisible) since("6.1")?.BackButton[visible ? "show" : "hide"]();
+  backVisible = visible;
+}
+
+/** @param {"selection" | "light" | "medium" | "success" | "warning" | "error"} kind */
+export function haptic(kind) {
+  const feedback = since("6.1")?.HapticFeedback;
+  if (kind === "selection") feedback?.selectionChanged();
+  else if (kind === "light" || kind === "medium") feedback?.impactOccurred(kind);
+  else feedback?.notificationOccurred(kind);
+}
+
+/**
+ * Open Telegram's chat picker, with a prepared message if the client supports that and with a link otherwise.
+ * @param {{ text: string, link: string, prepared_id?: string | null }} message
+ */
+export function share({ text, link, prepared_id: preparedId }) {
+  const sharing = since("8.0");
+  if (preparedId && sharing) {
+    try {
+      sharing.shareMessage(preparedId, () => {});
+      return;
+    } catch {
+      // The script throws if the client never answered an earlier call.
+    }
+  }
+  // Telegram for iOS shows the "+" that URLSearchParams writes for a space.
+  const url = `https://t.me/share/url?url=${encodeURIComponent(link)}&text=${encodeURIComponent(text)}`;
+  if (app) app.openTelegramLink(url);
+  else window.open(url, "_blank", "noopener");
+}
+
+/**
+ * Ask for permission to message the player, unless the bot has it.
+ * @returns {Promise<boolean>}
+ */
+export async function requestWriteAccess() {
+  const asking = since("6.9");
+  if (!user.allows_write_to_pm && asking) {
+    user.allows_write_to_pm = await new Promise((resolve) => asking.requestWriteAccess(resolve)).catch(
+      () => false,
+    );
+  }
+  return Boolean(user.allows_write_to_pm);
+}

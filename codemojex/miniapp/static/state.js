@@ -1,0 +1,62 @@
+/** The page's state. Actions change it with `update`, and views are functions of it. */
+
+/** @import { Draft } from "./logic/draft.js" */
+/** @import { Outgoing } from "./logic/snapshots.js" */
+/** @import { Game, Notes, Review, Room, Session, Stats } from "./types.js" */
+
+/** @typedef {"games" | "levels" | "menu" | "help" | "stats" | "hint" | "give-up" | "replace" | "leave"} Sheet */
+/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "link" | "gone" | "unreachable"} ProblemKind */
+/** @typedef {{ level?: string, mode?: string }} GameOptions */
+
+const initial = {
+  session: /** @type {Session | null} */ (null),
+  room: /** @type {Room | null} */ (null),
+  game: /** @type {Game | null} */ (null),
+  stats: /** @type {Stats | "failed" | null} */ (null),
+  review: /** @type {Review | "failed" | null} */ (null),
+  /** Overrides the snapshot's setting once the player has changed it. */
+  reminder: /** @type {boolean | null} */ (null),
+
+  draft: /** @type {Draft} */ ({ slots: [], selected: null }),
+  notes: /** @type {Notes} */ ({ crossed_out: [], locked: [] }),
+  outbox: /** @type {Outgoing[]} */ ([]),
+  /** Whether taps make notes instead of composing. */
+  noting: false,
+  /** Whether a group's feed is reduced to the player's own guesses. */
+  onlyMine: false,
+  tips: false,
+
+  screen: /** @type {"loading" | "board" | "ending" | "room" | "group"} */ ("loading"),
+  sheet: /** @type {Sheet | null} */ (null),
+  /** Replaces the screen. */
+  problem: /** @type {{ kind: ProblemKind, detail?: string } | null} */ (null),
+  toast: /** @type {string | null} */ (null),
+  /** What the player has picked for the next game. */
+  options: /** @type {GameOptions} */ ({}),
+  connection: /** @type {"online" | "offline" | "maintenance"} */ ("online"),
+  /** Whether a command is waiting for the server. */
+  busy: false,
+  celebrating: false,
+};
+
+/** @type {Readonly<typeof initial>} */
+export const state = initial;
+
+let render = () => {};
+let scheduled = false;
+
+/** @param {() => void} listener Runs once after each batch of updates. */
+export function onUpdate(listener) {
+  render = listener;
+}
+
+/** @param {Partial<typeof initial>} changes */
+export function update(changes) {
+  Object.assign(initial, changes);
+  if (scheduled) return;
+  scheduled = true;
+  queueMicrotask(() => {
+    scheduled = false;
+    render();
+  });
+}

@@ -1,0 +1,117 @@
+/** The API's response types, as documented in docs/miniapp-api.md. Only the type checker loads this file. */
+
+/**
+ * A field is null if the mode hides it or the guess is not scored yet.
+ * @typedef {{ exact: number | null, misplaced: number | null, points: number | null }} Score
+ */
+
+/** @typedef {Score & { id: string, number: number, symbols: string[], pending: boolean, late: boolean }} Guess */
+/** @typedef {Score & { name: string, you: boolean, symbols: string[] }} FeedEntry */
+/** @typedef {Score & { name: string, you: boolean, guesses: number, rank: number | null }} Player */
+/** @typedef {{ crossed_out: string[], locked: (string | null)[] }} Notes */
+
+/**
+ * @typedef {object} Game
+ * @property {number} id
+ * @property {"solo" | "daily" | "challenge" | "room" | "group"} kind
+ * @property {string} level
+ * @property {string} mode
+ * @property {(keyof Score)[]} reveals
+ * @property {number} places
+ * @property {string[]} keys
+ * @property {number} limit
+ * @property {string} fingerprint
+ * @property {string | null} day
+ * @property {string | null} closes_at
+ * @property {boolean} playing
+ * @property {Guess[]} guesses
+ * @property {FeedEntry[]} feed
+ * @property {Player[]} players
+ * @property {string[]} hints
+ * @property {number} hints_left
+ * @property {Notes} notes
+ * @property {{ votes: number, needed: number, voted: boolean } | null} vote
+ * @property {{ name: string, cracked: boolean | null, guesses: number | null } | null} rival
+ * @property {Ending | null} ending
+ */
+
+/**
+ * @typedef {object} Ending
+ * @property {"cracked" | "gave_up" | "clock" | "out_of_guesses" | "day_over" | "moved" | "replaced"} reason
+ * @property {boolean} won
+ * @property {string | null} winner
+ * @property {string[]} secret
+ * @property {{ value: number, change: number } | null} rating
+ * @property {DailyResult | null} daily
+ * @property {Duel | null} duel
+ * @property {boolean} can_review
+ * @property {boolean} can_share
+ * @property {boolean} can_rematch
+ */
+
+/**
+ * @typedef {object} DailyResult
+ * @property {number} streak
+ * @property {number} best_streak
+ * @property {number} players
+ * @property {number | null} rank
+ * @property {string | null} next_at
+ * @property {boolean} reminder
+ */
+
+/** @typedef {{ cracked: boolean, guesses: number, hints: number }} DuelSide */
+/** @typedef {{ mine: DuelSide, theirs: DuelSide, score: { wins: number, losses: number, draws: number } }} Duel */
+
+/**
+ * @typedef {object} Room
+ * @property {string} code
+ * @property {string} link
+ * @property {boolean} owner
+ * @property {{ name: string, you: boolean }[]} members
+ * @property {number | null} game_id
+ */
+
+/**
+ * @typedef {object} Session
+ * @property {{ id: number, name: string }} player
+ * @property {string} language
+ * @property {boolean} learning
+ * @property {Game | null} game
+ * @property {Room | null} room
+ * @property {{ title: string } | null} group
+ * @property {{ day: string, state: "new" | "playing" | "finished" }} daily
+ * @property {{ name: string, places: number, keys: number }[]} levels
+ * @property {string[]} modes
+ * @property {string} level
+ * @property {string} mode
+ * @property {{ kind: "challenge" | "room" | "daily" | "group", code: string | null } | null} launch
+ */
+
+/**
+ * @typedef {object} Review
+ * @property {string} lesson
+ * @property {number | null} skill
+ * @property {number} luck
+ * @property {{ symbols: string[], before: number, after: number, comment: string }[]} guesses
+ */
+
+/**
+ * @typedef {object} Stats
+ * @property {number} games
+ * @property {number} cracked
+ * @property {number | null} rating
+ * @property {number} streak
+ * @property {number} best_streak
+ * @property {{ guesses: number, games: number }[]} distribution
+ */
+
+/**
+ * @typedef {object} Strings
+ * @property {string} language
+ * @property {Record<string, string | Record<string, string>>} messages
+ * @property {Record<string, string>} symbols
+ * @property {Record<string, string>} levels
+ * @property {Record<string, string>} modes
+ */
+
+export {};

@@ -1,0 +1,35 @@
+/** One line about something that needs the player's attention elsewhere. */
+
+import { giveUp, resume } from "../actions/games.js";
+import { t } from "../i18n.js";
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { button } from "./controls.js";
+
+export function banner() {
+  const { game, room, screen, session } = state;
+  if (!game || screen === "room") return null;
+  const race = room?.game_id;
+  if (race && race !== game.id && game.kind !== "group")
+    return view(t("race-started"), t("race-join"), () => resume(race));
+  if (game.vote && game.vote.votes > 0 && !game.ending) {
+    const { votes, needed, voted } = game.vote;
+    return view(t("vote", { votes, needed }), !voted && game.guesses.length > 0 && t("give-up"), () =>
+      giveUp(game),
+    );
+  }
+  const other = session?.game;
+  if (screen === "ending" && other && other.id !== game.id && !other.ending) {
+    return view(t("other-game"), t("continue"), () => resume(other.id));
+  }
+  return null;
+}
+
+/**
+ * @param {string} text
+ * @param {string | false} label
+ * @param {() => void} onclick
+ */
+function view(text, label, onclick) {
+  return h("div.banner", {}, h("p", {}, text), label && button("quiet", label, onclick));
+}

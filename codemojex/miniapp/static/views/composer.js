@@ -1,0 +1,124 @@
+/** The spots of the next guess, the emoji keys and the toolbar. */
+
+import {
+  clear,
+  crossOut,
+  erase,
+  lock,
+  slotLabel,
+  swapSlots,
+  tapKey,
+  tapSlot,
+  toggleNoting,
+} from "../actions/compose.js";
+import { isSending, submit } from "../actions/guesses.js";
+import { showSheet } from "../actions/navigation.js";
+import { symbolName, t } from "../i18n.js";
+import { completed } from "../logic/draft.js";
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { gestures } from "../ui/gestures.js";
+import { icon } from "../ui/icons.js";
+import { keyLetter } from "../ui/shortcuts.js";
+import { emoji } from "./controls.js";
+
+/** @import { Game } from "../types.js" */
+
+/**
+ * @param {Game} game
+ * @param {boolean} active False once the last guess has been submitted.
+ */
+export function composer(game, active) {
+  const columns = game.keys.length % 6 === 0 ? 6 : 4;
+  return h(
+    "div.composer",
+    { class: [state.noting && "noting", !active && "inactive"], "data-keys": game.keys.length },
+    h("div.slots", { role: "group", "aria-label": t("draft") }, state.draft.slots.map(slot)),
+    h(
+      "div.keys",
+      { role: "group", "aria-label": t("keys"), vars: { columns } },
+      game.keys.map((symbol, index) => key(symbol, index, game)),
+    ),
+    toolbar(game, active),
+  );
+}
+
+/**
+ * @param {string | null} symbol
+ * @param {number} index
+ */
+function slot(symbol, index) {
+  const { selected, slots } = state.draft;
+  const locked = Boolean(state.notes.locked[index]);
+  const next = !state.noting && selected === null && slots.indexOf(null) === index;
+  return h(
+    "button.slot",
+    {
+      class: [symbol && "filled", locked && "locked", next && "next"],
+      "aria-label": slotLabel(index),
+      "aria-pressed": selected === index,
+      ...gestures({
+        tap: () => tapSlot(index),
+        hold: symbol ? () => lock(index) : undefined,
+        drop: symbol && !locked ? (target) => swapSlots(index, target) : null,
+      }),
+    },
+    symbol && emoji(symbol),
+    locked && h("span.badge", {}, icon("lock")),
+    symbol && selected === index && h("span.badge", {}, icon("close")),
+  );
+}
+
+/**
+ * @param {string} symbol
+ * @param {number} index
+ * @param {Game} game
+ */
+function key(symbol, index, game) {
+  const name = symbolName(symbol);
+  const crossedOut = state.notes.crossed_out.includes(symbol);
+  const hinted = game.hints.includes(symbol);
+  return h(
+    "button.key",
+    {
+      class: crossedOut && "crossed-out",
+      "aria-label": hinted ? t("key-hinted", { name }) : crossedOut ? t("key-crossed-out", { name }) : name,
+      "aria-pressed": state.draft.slots.includes(symbol),
+      "aria-keyshortcuts": keyLetter(index),
+      ...gestures({ tap: () => tapKey(symbol), hold: () => crossOut(symbol) }),
+    },
+    emoji(symbol),
+    hinted && h("span.badge.hinted", {}, icon("bulb")),
+  );
+}
+
+/**
+ * @param {Game} game
+ * @param {boolean} active
+ */
+function toolbar(game, active) {
+  const ready = active && completed(state.draft) !== null && !isSending(game);
+  return h(
+    "div.toolbar",
+    {},
+    h(
+      "button.tool",
+      { id: "hint", "aria-haspopup": "dialog", onclick: () => showSheet("hint") },
+      icon("bulb"),
+      t("hint"),
+    ),
+    h(
+      "button.tool",
+      { id: "notes", "aria-pressed": state.noting, ...gestures({ tap: toggleNoting }) },
+      icon("pencil"),
+      t("notes"),
+    ),
+    // Not `disabled`: it keeps the focus after a guess, and a tap explains what is missing.
+    h(
+      "button.button.primary",
+      { id: "submit", "aria-disabled": !ready, ...gestures({ tap: submit }) },
+      t("submit"),
+    ),
+    h("button.tool", { id: "erase", ...gestures({ tap: erase, hold: clear }) }, icon("erase"), t("erase")),
+  );
+}

@@ -1,0 +1,89 @@
+/** Small views that several screens use. */
+
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { icon } from "../ui/icons.js";
+
+/** @import { Child } from "../ui/dom.js" */
+/** @import { IconName } from "../ui/icons.js" */
+
+/**
+ * @param {"primary" | "secondary" | "quiet" | "danger"} style
+ * @param {string} label
+ * @param {() => unknown} onclick
+ * @param {IconName} [iconName]
+ */
+export function button(style, label, onclick, iconName) {
+  return h(
+    `button.button.${style}`,
+    { onclick: () => void onclick() },
+    iconName && icon(iconName),
+    h("span", {}, label),
+  );
+}
+
+/**
+ * @param {IconName} name
+ * @param {string} label
+ * @param {() => void} onclick
+ */
+export function iconButton(name, label, onclick) {
+  return h("button.icon-button", { "aria-label": label, title: label, onclick }, icon(name));
+}
+
+/**
+ * An emoji that only decorates the text beside it.
+ * @param {string} symbol
+ */
+export const emoji = (symbol) => h("span.emoji", { key: symbol, "aria-hidden": true }, symbol);
+
+/**
+ * The heading of a screen, which receives the focus when the screen appears.
+ * @param {string} text
+ */
+export const screenTitle = (text) => h("h1", { id: "screen-title", tabindex: -1 }, text);
+
+/** @param {string} text */
+export const spoken = (text) => h("span.visually-hidden", {}, text);
+
+/**
+ * A row of a menu.
+ * @param {{ symbol: string, title: string, detail?: string | false, current?: boolean, onclick: () => void }} item
+ */
+export function menuItem({ symbol, title, detail, current, onclick }) {
+  return h(
+    "button.item",
+    { onclick, "aria-current": current || null },
+    emoji(symbol),
+    h("span.item-text", {}, h("b", {}, title), detail && h("small", {}, detail)),
+    icon("next"),
+  );
+}
+
+/**
+ * A set of toggle buttons of which one is pressed.
+ * @param {string} label
+ * @param {{ value: string, label: string }[]} choices
+ * @param {string | undefined} chosen
+ * @param {(value: string) => void} choose
+ */
+export function segmented(label, choices, chosen, choose) {
+  return h(
+    "div.segmented",
+    { role: "group", "aria-label": label },
+    choices.map((each) =>
+      h("button", { "aria-pressed": each.value === chosen, onclick: () => choose(each.value) }, each.label),
+    ),
+  );
+}
+
+/**
+ * @param {string} title
+ * @param {(Child | Child[])[]} children
+ */
+export const card = (title, ...children) =>
+  h("section.card", { key: title }, h("h2", {}, title), ...children);
+
+/** The live region announces the same text. */
+export const toastView = () =>
+  state.toast && h("p.toast", { key: state.toast, "aria-hidden": true }, state.toast);

@@ -1,0 +1,136 @@
+/** The screen after a game: the code, what the game changed, the review, and what to play next. */
+
+import { shareResult } from "../actions/ending.js";
+import { chooseLevel, play, playDaily, playInGroup, playWith, rematch } from "../actions/games.js";
+import { showRoom } from "../actions/room.js";
+import { symbolNames, t } from "../i18n.js";
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { reducedMotion } from "../ui/effects.js";
+import { headline } from "../wording.js";
+import { button, card, emoji, menuItem, screenTitle } from "./controls.js";
+import { dailyCard } from "./daily.js";
+import { duelCard } from "./duel.js";
+import { finalHistory } from "./history.js";
+import { standings } from "./players.js";
+import { reviewCard } from "./review.js";
+import { statsView } from "./stats.js";
+
+/** @import { Ending, Game } from "../types.js" */
+
+const CONFETTI_PIECES = 28;
+
+/**
+ * @param {Game} game
+ * @param {Ending} result
+ */
+export function ending(game, result) {
+  return [
+    h(
+      "div.scroll",
+      {},
+      hero(game, result),
+      duelCard(game, result),
+      standings(game),
+      result.daily && dailyCard(result.daily),
+      result.can_review && reviewCard(game),
+      card(t("stats"), statsView(result.won && game.kind !== "group" ? game.guesses.length : null)),
+      !result.can_review &&
+        game.guesses.length + game.feed.length > 0 &&
+        card(t("guesses"), finalHistory(game)),
+      moreGames(game),
+    ),
+    actions(game, result),
+    state.celebrating && !reducedMotion.matches && confetti(result.secret),
+  ];
+}
+
+/**
+ * @param {Game} game
+ * @param {Ending} result
+ */
+function hero(game, result) {
+  const { emoji: symbol, title } = headline(game, result);
+  const { secret, rating, daily } = result;
+  const change = rating?.change ?? 0;
+  return h(
+    "div.hero",
+    { class: result.won && "won" },
+    emoji(symbol),
+    screenTitle(title),
+    !result.won && h("p.muted", { "aria-hidden": true }, t("code-was")),
+    h(
+      "div.secret",
+      { role: "img", "aria-label": t("code-is", { names: symbolNames(secret) }) },
+      secret.map((each, index) => h("span.tile", { vars: { index } }, emoji(each))),
+    ),
+    h(
+      "p.chips",
+      {},
+      rating &&
+        h(
+          "span.chip",
+          {},
+          `${t("rating")} `,
+          h("b", {}, `${rating.value} `),
+          change !== 0 &&
+            h(change > 0 ? "b.up" : "b.down", {}, `${change > 0 ? "+" : "−"}${Math.abs(change)}`),
+        ),
+      daily &&
+        daily.streak > 0 &&
+        h("span.chip", {}, emoji("🔥"), h("b", {}, t("streak-days", { n: daily.streak }))),
+    ),
+  );
+}
+
+/** @param {Game} game */
+function moreGames(game) {
+  return h(
+    "div.menu",
+    {},
+    game.kind !== "daily" &&
+      state.session?.daily.state !== "finished" &&
+      menuItem({ symbol: "📅", title: t("daily"), detail: t("daily-new"), onclick: playDaily }),
+    menuItem({ symbol: "👥", title: t("friends"), detail: t("friends-about"), onclick: showRoom }),
+  );
+}
+
+/**
+ * @param {Game} game
+ * @param {Ending} result
+ */
+function actions(game, result) {
+  const again = () => {
+    if (game.kind === "group") playInGroup();
+    else if (game.kind === "solo" && !state.session?.game) playWith({ level: game.level, mode: game.mode });
+    else play();
+  };
+  const challenge = game.kind === "solo" && !game.rival;
+  const share = () => shareResult(game);
+  const buttons = [
+    result.can_rematch && { label: t("rematch"), onclick: () => rematch(game) },
+    game.kind === "daily" && result.can_share && { label: t("share"), onclick: share },
+    { label: game.kind === "daily" ? t("play-more") : t("play-again"), onclick: again },
+    game.kind !== "daily" &&
+      result.can_share && { label: challenge ? t("challenge") : t("share"), onclick: share },
+    !(result.can_rematch && result.can_share) && { label: t("change-level"), onclick: chooseLevel },
+  ].filter((each) => each !== false);
+  return h(
+    "div.actions",
+    {},
+    buttons.map(({ label, onclick }, index) => button(index ? "secondary" : "primary", label, onclick)),
+  );
+}
+
+/** @param {string[]} symbols */
+function confetti(symbols) {
+  // Multiples of irrational numbers scatter evenly, and stay the same from one render to the next.
+  const pieces = Array.from({ length: CONFETTI_PIECES }, (_, index) =>
+    h(
+      "span.emoji",
+      { vars: { x: (index * 0.618034) % 1, y: (index * Math.SQRT2) % 1 } },
+      symbols[index % symbols.length],
+    ),
+  );
+  return h("div.confetti", { "aria-hidden": true }, pieces);
+}

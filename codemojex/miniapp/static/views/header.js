@@ -1,0 +1,65 @@
+/** The top bar: the current game, guesses left, the timer and the connection. */
+
+import { canGoBack, goBack, showSheet } from "../actions/navigation.js";
+import { formatDay, formatDuration, t } from "../i18n.js";
+import { ownGuesses } from "../logic/snapshots.js";
+import { msUntil } from "../net/api.js";
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { icon } from "../ui/icons.js";
+import { gameTitle } from "../wording.js";
+import { iconButton, spoken } from "./controls.js";
+
+/** @import { Game } from "../types.js" */
+
+const SHOW_TIMER_MS = 60 * 60_000;
+const URGENT_MS = 60_000;
+
+export function header() {
+  const game = state.screen === "board" || state.screen === "ending" ? state.game : null;
+  const title = game ? gameTitle(game) : state.screen === "group" ? t("group") : t("friends");
+  return h(
+    "header",
+    {},
+    state.screen === "room" && state.game && canGoBack() && iconButton("back", t("back"), goBack),
+    h(
+      "button.switcher",
+      { id: "switcher", "aria-haspopup": "dialog", onclick: () => showSheet("games") },
+      h(
+        "span.switcher-title",
+        {},
+        h("b", {}, title),
+        icon("down"),
+        state.session?.daily.state === "new" && h("span.dot"),
+      ),
+      h("span.status", {}, state.connection === "online" ? game && status(game) : connection()),
+      spoken(t("games")),
+    ),
+    game && timer(game),
+    iconButton("chart", t("stats"), () => showSheet("stats")),
+    iconButton("menu", t("menu"), () => showSheet("menu")),
+  );
+}
+
+/** @param {Game} game */
+function status(game) {
+  if (game.ending) return game.day ? formatDay(game.day) : t("finished");
+  return t("guesses-left", { n: Math.max(0, game.limit - ownGuesses(game, state.outbox).length) });
+}
+
+function connection() {
+  return h("span.connection", {}, state.connection === "maintenance" ? t("maintenance") : t("reconnecting"));
+}
+
+/** @param {Game} game */
+function timer({ closes_at: closesAt, ending, kind }) {
+  if (!closesAt || ending) return null;
+  const ms = msUntil(closesAt);
+  if (kind === "daily" && ms > SHOW_TIMER_MS) return null;
+  return h(
+    "span.timer",
+    { role: "timer", class: ms < URGENT_MS && "urgent" },
+    spoken(t("time-left")),
+    formatDuration(ms),
+  );
+}

@@ -1,0 +1,57 @@
+/** How to play, with a worked example. */
+
+import { symbolNames, t } from "../i18n.js";
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { emoji, spoken } from "./controls.js";
+import { mark } from "./score.js";
+
+const CODE = ["🍎", "🍌", "🍇", "🍓"];
+const GUESS = ["🍎", "🍇", "🍒", "🍓"];
+
+export function help() {
+  const reveals = state.game?.reveals ?? ["misplaced"];
+  return [
+    h("p", {}, t("help-goal")),
+    reveals.includes("misplaced")
+      ? example()
+      : h("p", {}, reveals.includes("points") ? t("help-points") : t("help-blind")),
+    h("h3", {}, t("help-moves")),
+    h(
+      "ul.bullets",
+      {},
+      [t("help-swap"), t("help-reuse"), t("help-notes")].map((text) => h("li", {}, text)),
+    ),
+    h("div.keyboard-only", {}, h("h3", {}, t("help-keyboard")), h("p", {}, t("help-shortcuts"))),
+  ];
+}
+
+function example() {
+  return h(
+    "div.card.example",
+    {},
+    row(t("help-code"), CODE),
+    row(t("help-guess"), GUESS),
+    h("p.explained", {}, mark("exact", 2), t("help-exact")),
+    h("p.explained", {}, mark("misplaced", 1), t("help-misplaced")),
+    h("p.muted.small", {}, t("help-counts")),
+  );
+}
+
+/**
+ * @param {string} label
+ * @param {string[]} symbols
+ */
+function row(label, symbols) {
+  return h(
+    "p.example-row",
+    {},
+    h("span.muted", {}, label),
+    h(
+      "span.tiles",
+      {},
+      symbols.map((symbol) => h("span.tile", {}, emoji(symbol))),
+    ),
+    spoken(symbolNames(symbols)),
+  );
+}

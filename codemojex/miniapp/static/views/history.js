@@ -1,0 +1,147 @@
+/** Past guesses with their results, and an outline for each guess that is left. */
+
+import { startFrom } from "../actions/compose.js";
+import { isolate, symbolNames, t } from "../i18n.js";
+import { findGuess, ownGuesses } from "../logic/snapshots.js";
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { gestures } from "../ui/gestures.js";
+import { describeGuess, describeScore } from "../wording.js";
+import { spoken } from "./controls.js";
+import { legend, score } from "./score.js";
+
+/** @import { Game, Score } from "../types.js" */
+/** @typedef {Score & { symbols: string[], pending?: boolean, key: string, label: string, number?: number, name?: string }} Row */
+
+const MAX_OUTLINES = 14;
+
+/** @param {Game} game */
+export function history(game) {
+  const rows = rowsOf(game);
+  const used = ownGuesses(game, state.outbox).length;
+  const outlines = Array.from({ length: Math.min(game.limit - used, MAX_OUTLINES) }, (_, index) =>
+    h(
+      "div.row.outline",
+      { key: used + index },
+      h("span.number", {}, game.kind !== "group" && used + index + 1),
+      h(
+        "span.tiles",
+        {},
+        Array.from({ length: game.places }, () => h("span.tile")),
+      ),
+      h("span.score"),
+    ),
+  );
+  return h(
+    "section.history",
+    { "aria-label": t("guesses"), vars: { places: game.places, rows: Math.min(game.limit, MAX_OUTLINES) } },
+    legend(game),
+    h(
+      "ol.rows",
+      {},
+      rows.map((row) => rowView(row, game, true)),
+    ),
+    h("div.outlines", { "aria-hidden": true }, outlines),
+    h("span.visually-hidden", { id: "row-action", "aria-hidden": true }, t("start-from")),
+  );
+}
+
+/**
+ * The guesses of a finished game.
+ * @param {Game} game
+ */
+export function finalHistory(game) {
+  return h(
+    "ol.rows",
+    { vars: { places: game.places } },
+    rowsOf(game).map((row) => rowView(row, game, false)),
+  );
+}
+
+/** @param {Element} element */
+export function scrollToNewest(element) {
+  element.scrollTop = element.scrollHeight;
+}
+
+/**
+ * @param {Game} game
+ * @returns {Row[]}
+ */
+function rowsOf(game) {
+  const own = ownGuesses(game, state.outbox).map((guess) => ({
+    ...guess,
+    key: guess.symbols.join(),
+    label: describeGuess(guess, game),
+  }));
+  if (game.kind !== "group" || state.onlyMine) return own;
+  const feed = game.feed.map((entry, index) => {
+    const name = entry.you ? t("you") : isolate(entry.name);
+    const label = t("feed-guess", {
+      name,
+      names: symbolNames(entry.symbols),
+      result: describeScore(entry, game),
+    });
+    // Two players can have the same name and make the same guess.
+    const twins = game.feed
+      .slice(0, index)
+      .filter((each) => each.symbols.join() === entry.symbols.join()).length;
+    return { ...entry, name, label, key: `${entry.symbols.join()}${twins || ""}` };
+  });
+  const inFlight = own.filter(
+    (guess) =>
+      guess.pending &&
+      !findGuess(
+        game.feed.filter(({ you }) => you),
+        guess.symbols,
+      ),
+  );
+  return [
+    ...feed,
+    ...inFlight.map((guess) => ({
+      ...guess,
+      key: `${guess.key} pending`,
+      number: undefined,
+      name: t("you"),
+    })),
+  ];
+}
+
+/**
+ * @param {Row} row
+ * @param {Game} game
+ * @param {boolean} live Whether it shows the notes and can be copied into the draft.
+ */
+function rowView(row, game, live) {
+  const { crossed_out: crossedOut, locked } = state.notes;
+  const tiles = row.symbols.map((symbol, index) =>
+    h(
+      "span.tile",
+      {
+        class: live && [crossedOut.includes(symbol) && "crossed-out", locked[index] === symbol && "locked"],
+        vars: { index },
+      },
+      h("span.emoji", {}, symbol),
+    ),
+  );
+  const classes = [
+    row.pending && "pending",
+    row.symbols.join() === game.ending?.secret.join() && "cracked",
+    row.name && "named",
+  ];
+  const cells = [
+    h(row.name ? "span.name" : "span.number", { "aria-hidden": true }, row.name ?? row.number),
+    h("span.tiles", { "aria-hidden": true }, tiles),
+    score(row, game),
+    spoken(row.label),
+  ];
+  const action = {
+    "aria-describedby": "row-action",
+    title: t("start-from"),
+    ...gestures({ tap: () => startFrom(row.symbols) }),
+  };
+  return h(
+    "li",
+    { key: row.key },
+    live ? h("button.row", { class: classes, ...action }, cells) : h("div.row", { class: classes }, cells),
+  );
+}

@@ -1,0 +1,114 @@
+/** The screens before a shared game: the friends' room, and a group that has not played yet. */
+
+import { playInGroup, resume } from "../actions/games.js";
+import { showSheet } from "../actions/navigation.js";
+import { createRoom, invite, joinRoom, startRace } from "../actions/room.js";
+import { isolate, levelName, t } from "../i18n.js";
+import { state, update } from "../state.js";
+import { h } from "../ui/dom.js";
+import { button, card, emoji, screenTitle, segmented } from "./controls.js";
+
+/** @import { Room } from "../types.js" */
+
+export function groupLobby() {
+  return [
+    h(
+      "div.notice",
+      {},
+      emoji("💬"),
+      screenTitle(isolate(state.session?.group?.title ?? "")),
+      h("p.muted", {}, t("group-about")),
+    ),
+    h("div.actions", {}, button("primary", t("start"), playInGroup)),
+  ];
+}
+
+export function roomLobby() {
+  return state.room ? inRoom(state.room) : withoutRoom();
+}
+
+function withoutRoom() {
+  return [
+    h(
+      "div.scroll",
+      {},
+      h("div.hero", {}, emoji("🏁"), screenTitle(t("friends-about")), h("p.muted", {}, t("room-about"))),
+      button("primary", t("room-create"), createRoom),
+      joinForm(),
+    ),
+  ];
+}
+
+function joinForm() {
+  /** @param {SubmitEvent} event */
+  function onsubmit(event) {
+    event.preventDefault();
+    joinRoom(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("code")));
+  }
+  return card(
+    t("room-have-code"),
+    h(
+      "form.join",
+      { onsubmit },
+      h("input", {
+        name: "code",
+        "aria-label": t("room-code"),
+        placeholder: t("room-code"),
+        maxlength: 100,
+        autocomplete: "off",
+        autocapitalize: "characters",
+        spellcheck: false,
+        enterkeyhint: "go",
+      }),
+      h("button.button.secondary", { type: "submit" }, t("room-join")),
+    ),
+  );
+}
+
+/** @param {Room} room */
+function inRoom(room) {
+  const race = room.game_id;
+  const alone = room.members.length < 2;
+  const levels = (state.session?.levels ?? []).map(({ name }) => ({ value: name, label: levelName(name) }));
+  return [
+    h(
+      "div.scroll",
+      {},
+      h("div.hero", {}, h("p.muted", {}, t("room-code")), h("div.room-code", {}, screenTitle(room.code))),
+      card(
+        t("players"),
+        h("ul.members", {}, room.members.map(member)),
+        alone && h("p.muted.small", {}, t("room-alone")),
+      ),
+      race === null &&
+        card(
+          t("level"),
+          segmented(t("level"), levels, state.options.level, (level) => update({ options: { level } })),
+        ),
+      alone && joinForm(),
+      button("quiet", t("room-leave"), () => showSheet("leave")),
+    ),
+    h(
+      "div.actions.pair",
+      {},
+      button(alone ? "primary" : "secondary", t("room-invite"), () => invite(room), "share"),
+      race === null
+        ? button(alone ? "secondary" : "primary", t("start"), startRace)
+        : button("primary", t("race-join"), () => resume(race)),
+    ),
+  ];
+}
+
+/** @param {Room["members"][number]} person */
+function member({ name, you }) {
+  const characters = [...name];
+  const hue = characters.reduce((sum, character) => sum + (character.codePointAt(0) ?? 0) * 47, 0) % 360;
+  const initial = characters.find((character) => /[\p{L}\p{N}]/u.test(character)) ?? "?";
+  return h(
+    "li",
+    {},
+    h("span.avatar", { "aria-hidden": true, vars: { hue } }, initial.toUpperCase()),
+    h("b", {}, isolate(name)),
+    you && h("small.muted", {}, t("you")),
+  );
+}

@@ -1,0 +1,49 @@
+/** A result: the counts inside a green circle and an orange diamond, or the points. */
+
+import { t } from "../i18n.js";
+import { h } from "../ui/dom.js";
+import { maxPoints } from "../wording.js";
+
+/** @import { Game, Score } from "../types.js" */
+
+/**
+ * @param {"exact" | "misplaced"} kind
+ * @param {number | null} count Null for the bare shape.
+ */
+export function mark(kind, count) {
+  return h(`span.mark.${kind}`, { class: count === 0 && "none" }, count);
+}
+
+/**
+ * The caller provides the same result in words.
+ * @param {Score & { pending?: boolean, late?: boolean }} result
+ * @param {Game} game
+ */
+export function score({ exact, misplaced, points, pending, late }, game) {
+  /** @param {string} kind @param {import("../ui/dom.js").Child[]} children */
+  const view = (kind, ...children) => h(`span.score.${kind}`, { key: kind, "aria-hidden": true }, children);
+  if (pending) return view("dots", h("i"), h("i"), h("i"));
+  if (late) return view("note", t("result-late"));
+  if (exact !== null && misplaced !== null)
+    return view("marks", mark("exact", exact), mark("misplaced", misplaced));
+  if (points !== null)
+    return view("points", h("b", {}, points), h("span.meter", { vars: { share: points / maxPoints(game) } }));
+  return view("note", "?");
+}
+
+/** @param {Game} game */
+export function legend(game) {
+  if (!game.reveals.includes("misplaced")) {
+    return h(
+      "p.legend",
+      {},
+      game.reveals.includes("points") ? t("legend-points", { most: maxPoints(game) }) : t("legend-blind"),
+    );
+  }
+  return h(
+    "p.legend",
+    {},
+    h("span", {}, mark("exact", null), t("right-spot")),
+    h("span", {}, mark("misplaced", null), t("wrong-spot")),
+  );
+}

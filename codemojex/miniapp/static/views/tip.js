@@ -1,0 +1,40 @@
+/** One tip at a time above the spots: how notes work, or the next lesson of a first game. */
+
+import { hideTips } from "../actions/compose.js";
+import { t } from "../i18n.js";
+import { completed } from "../logic/draft.js";
+import { scored } from "../logic/snapshots.js";
+import { state } from "../state.js";
+import { h } from "../ui/dom.js";
+import { iconButton } from "./controls.js";
+
+/** @import { Game } from "../types.js" */
+
+/** @param {Game} game */
+export function tip(game) {
+  const text = state.noting ? t("notes-how") : state.tips && game.playing && lesson(game);
+  return h(
+    "div.tip-area",
+    { "aria-live": "polite" },
+    text &&
+      h("div.tip", {}, h("p", {}, text), !state.noting && iconButton("close", t("hide-tips"), hideTips)),
+  );
+}
+
+/** @param {Game} game */
+function lesson(game) {
+  const [first, ...later] = scored(game);
+  if (!first) return completed(state.draft) ? t("tip-submit") : t("tip-begin", { n: game.places });
+  switch (later.length) {
+    case 0:
+      if (first.exact !== null && first.misplaced !== null)
+        return t("tip-marks", { exact: first.exact, misplaced: first.misplaced });
+      return first.points === null ? t("help-blind") : t("help-points");
+    case 1:
+      return t("tip-reuse");
+    case 2:
+      return t("tip-notes");
+    default:
+      return null;
+  }
+}

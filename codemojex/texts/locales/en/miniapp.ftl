@@ -1,0 +1,271 @@
+### The Mini App. These messages are plain text, not HTML. The page formats them itself, so a message may contain
+### only text and variables, optionally inside one selector on $n.
+
+## The top bar and menus
+
+app-title-solo = { $level } level
+app-title-challenge = Challenge
+app-title-room = Race · { $level }
+app-title-group = Group · { $level }
+app-guesses-left =
+    { $n ->
+        [0] No guesses left
+        [one] { $n } guess left
+       *[other] { $n } guesses left
+    }
+app-finished = Game over
+app-time-left = Time left:
+app-reconnecting = Reconnecting…
+app-games = Choose a game
+app-menu = Menu
+app-back = Back
+app-close = Close
+app-loading = Loading…
+app-load-again = Couldn't load this. Try again
+app-solo = Solo
+app-solo-about = Play at your own pace
+app-solo-in-room = Leave your room to play solo
+app-daily = Daily puzzle
+app-daily-new = The same code for everyone
+app-daily-playing = Pick up where you left off
+app-daily-finished = Done for today. See your result
+app-friends = Play with friends
+app-friends-about = Race to crack the same code
+app-group = Group game
+app-group-about = Everyone works on the same code and sees every guess. The first to crack it wins.
+app-change-level = Change level
+app-level = Level
+app-level-size = { $places } out of { $keys } emojis
+app-mode = Mode
+app-mode-pegs = See how many emojis are right.
+app-mode-classic = See only a score.
+app-mode-blind = See no results until the end.
+app-fingerprint = Code fingerprint
+app-fingerprint-about = The code was fixed before your first guess. To check, send /verify to the bot after the game.
+
+## The board
+
+app-guesses = Guesses
+app-guess = Guess { $number }: { $names }. { $result }.
+app-feed-guess = { $name }: { $names }. { $result }.
+app-start-from = Start from this guess
+app-result-marks = { $exact } in the right spot, { $misplaced } in the wrong spot
+app-result-points = { $points } of { $most } points
+app-result-pending = Checking
+app-result-late = Too late
+app-result-hidden = Result hidden
+app-right-spot = right spot
+app-wrong-spot = wrong spot
+app-legend-points = The closer you are, the nearer to { $most }
+app-legend-blind = Results stay hidden until the end
+app-waiting = You're out of guesses. You'll see the code when the game ends.
+app-draft = Your guess
+app-draft-ready = Ready to submit: { $names }
+app-draft-full = Every spot is filled. Tap a spot to replace it.
+app-draft-incomplete = Fill every spot first.
+app-already-tried = You already tried that on guess { $number }.
+app-still-sending = Still sending your last guess…
+app-slot = Spot { $spot }: { $name }
+app-slot-empty = Spot { $spot }: empty
+app-slot-locked = Spot { $spot }: { $name }, locked
+app-keys = Emojis
+app-key-crossed-out = { $name }, crossed out
+app-key-restored = { $name }, no longer crossed out
+app-key-hinted = { $name }, in the code
+app-submit = Submit
+app-erase = Delete
+app-notes = Notes
+app-notes-how = Tap an emoji to cross it out, or a spot to lock it. Tap Notes again when you're done.
+app-is-locked = That one is locked. Hold its spot to unlock it.
+app-lock-empty = Put an emoji in that spot first.
+
+## Tips in a first game
+
+app-tip-begin = I've hidden a code of { $n } different emojis. Tap any { $n } to make your first guess.
+app-tip-submit = Looks good! Tap Submit to see how close you are.
+app-tip-marks = { $exact } in the right spot, { $misplaced } in the wrong spot. But which ones? Keep guessing to find out.
+app-tip-reuse = Tap an earlier guess to start from it, then drag emojis to swap them.
+app-tip-notes = Ruled an emoji out? Hold it to cross it out. Sure of a spot? Hold it to lock it.
+app-hide-tips = Hide tips
+
+## How to play
+
+app-help = How to play
+app-help-goal = Crack the secret code in as few guesses as you can. Order matters, and no emoji repeats.
+app-help-code = Code
+app-help-guess = Guess
+app-help-exact = 🍎 and 🍓 are in the right spot.
+app-help-misplaced = 🍇 is in the code, but in the wrong spot.
+app-help-counts = In a game you see only how many, not which ones.
+app-help-points = An emoji scores 100 in the right spot, and 20 less for each spot it's off.
+app-help-blind = In blind mode, you see no results until the game ends.
+app-help-moves = Handy moves
+app-help-swap = Drag an emoji, or tap two spots, to swap. Tap a spot twice to empty it.
+app-help-reuse = Tap an earlier guess to start from it.
+app-help-notes = Hold an emoji to cross it out, or a spot to lock it for your next guesses. The Notes button does the same with a tap. Only you see your notes.
+app-help-keyboard = Keyboard
+app-help-shortcuts = Letters or digits pick emojis, and with Shift they cross them out. Enter submits, Backspace deletes, and ↑ copies your last guess.
+
+## Hints and giving up
+
+app-hint = Hint
+app-hint-about = A hint reveals one emoji in the code, but not its spot. It costs points and counts as a guess toward your rating.
+app-hints-left =
+    { $n ->
+        [0] No hints left in this game.
+        [one] { $n } hint left.
+       *[other] { $n } hints left.
+    }
+app-hint-take = Reveal an emoji
+app-hint-given = { $symbol } ({ $name }) is in the code.
+app-give-up = Give up
+app-give-up-title = Give up?
+app-give-up-text = You'll see the code, and the game will count as a loss.
+app-give-up-vote = This is a vote. The game ends when most of the players agree.
+app-vote = Votes to give up: { $votes } of { $needed }
+app-keep-playing = Keep playing
+app-replace-title = Start over?
+app-replace-text = You have a game in progress. Giving it up counts as a loss.
+app-replace-confirm = Give up and start over
+app-finish-first = Finish this game first.
+
+## Other players
+
+app-you = You
+app-players = Players
+app-players-none = No one else has guessed yet
+app-only-mine = Only mine
+app-guess-count =
+    { $n ->
+        [one] { $n } guess
+       *[other] { $n } guesses
+    }
+app-best-result = Best: { $result }
+app-rival-cracked =
+    { $n ->
+        [one] { $name } cracked it in { $n } guess
+       *[other] { $name } cracked it in { $n } guesses
+    }
+app-rival-missed = { $name } couldn't crack it. Can you?
+app-rival-next = { $name } gets this code after you
+
+## The friends' room
+
+app-room-about = Everyone gets the same code. You see each other's progress live, but not the guesses.
+app-room-create = Create a room
+app-room-have-code = Got a room code?
+app-room-code = Room code
+app-room-code-needed = Enter the room code that your friend gave you.
+app-room-join = Join
+app-room-invite = Invite
+app-room-invitation = Race me to crack a secret emoji code!
+app-room-alone = Invite your friends. They'll appear here as they join.
+app-room-joined = { $name } joined the room.
+app-room-summary =
+    { $n ->
+        [one] Room { $code } · { $n } player
+       *[other] Room { $code } · { $n } players
+    }
+app-room-leave = Leave room
+app-leave-title = Leave the room?
+app-leave-text = You'll go back to playing solo. You can rejoin with the room code.
+app-leave-cancel = Stay
+app-start = Start game
+app-race-started = The race is on in your room!
+app-race-join = Join the race
+
+## After a game
+
+app-ended-won =
+    { $n ->
+        [1] First guess. Incredible!
+       *[other] Cracked in { $n } guesses!
+    }
+app-ended-winner = { $name } cracked it first
+app-ended-gave-up = Better luck next time
+app-ended-clock = Time's up
+app-ended-out-of-guesses = Out of guesses
+app-ended-day-over = This puzzle has ended
+app-ended-other = This game has ended
+app-code-was = The code was
+app-code-is = The code: { $names }
+app-rating = Rating
+app-streak-days = { $n }-day streak
+app-play = Play
+app-play-again = Play again
+app-play-more = Keep playing
+app-share = Share
+app-challenge = Challenge a friend
+app-other-game = You have a game in progress.
+app-continue = Continue
+app-rematch = Rematch
+app-rematch-pending = { $name } hasn't played your last challenge yet.
+app-duel-won = You beat { $name }!
+app-duel-lost = { $name } wins this round
+app-duel-tied = You tied with { $name }!
+app-duel-waiting = Now it's over to { $name }. I'll let you know who wins.
+app-duel-score = Running score:
+app-duel-missed = not cracked
+app-duel-hints =
+    { $n ->
+        [one] + { $n } hint
+       *[other] + { $n } hints
+    }
+app-duel-ties =
+    { $n ->
+        [one] { $n } tie
+       *[other] { $n } ties
+    }
+app-daily-rank = #{ $rank }
+app-daily-of =
+    { $n ->
+        [1] first to finish
+       *[other] of { $players } players
+    }
+app-daily-players =
+    { $n ->
+        [one] player has finished
+       *[other] players have finished
+    }
+app-daily-next = until the next puzzle
+app-daily-play-new = Play today's puzzle
+app-remind = Remind me daily
+app-reminder-needs-access = To get reminders, allow the bot to message you.
+app-review = Review
+app-review-loading = The coach is looking at your game…
+app-review-details = Guess by guess
+app-review-codes = Possible codes: { $before } → { $after }
+app-review-about = Skill is how close you came to the best guesses. Luck is how helpful your results were; 50 is average.
+app-skill = Skill
+app-luck = Luck
+app-stats = Stats
+app-stats-played = Played
+app-stats-cracked = Cracked
+app-stats-streak = Streak, best { $best }
+app-stats-distribution = Guesses per win
+app-stats-empty = Crack a code to start your chart.
+app-game-count =
+    { $n ->
+        [one] { $n } game
+       *[other] { $n } games
+    }
+
+## Screens that replace the game
+
+app-outside-title = Open this in Telegram
+app-outside-text = Codemojex runs inside Telegram. Open your chat with the bot and tap its menu button.
+app-expired-title = Your session has expired
+app-expired-text = Close the game and open it again. Your progress is saved.
+app-banned-title = You've been banned
+app-banned-text = You can still export or delete your data: send /privacy to the bot.
+app-maintenance = Down for maintenance
+app-maintenance-text = Back soon! Your game is safe, and it will open here as soon as I'm ready.
+app-not-member-title = Members only
+app-not-member-text = This game belongs to a group that you're not in. To play your own, open the game from your chat with the bot.
+app-link-title = This link doesn't work
+app-gone-title = Can't open this game
+app-unreachable-title = Can't reach the game
+app-unreachable-text = Check your connection. I'll keep trying.
+app-try-again = Try again
+app-no-connection = No connection. Please try again.
+app-failed = That didn't work. Please try again.

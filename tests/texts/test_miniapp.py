@@ -1,0 +1,64 @@
+"""The Mini App's messages: their export, and their use by the page."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from codemojex.game.keyboards import THEMES, Level
+from codemojex.game.modes import Mode
+from codemojex.locales import LANGUAGES
+from codemojex.miniapp.site import STATIC
+from codemojex.texts.catalog import Catalog, CatalogError
+from codemojex.texts.language import language
+from codemojex.texts.miniapp import PREFIX, Message, export, strings
+
+MODULES = {path.relative_to(STATIC).as_posix(): path.read_text("utf-8") for path in STATIC.rglob("*.js")}
+SOURCE = "\n".join(MODULES.values())
+
+
+def exported(source: str) -> Message:
+    return export(Catalog("ru", {"test.ftl": f"app-test = {source}"}).entries["app-test"])
+
+
+def test_the_page_uses_exactly_the_messages_that_exist() -> None:
+    assert set(re.findall(r'\bt\(\s*"([^"]+)"', SOURCE)) == set(strings("en")["messages"])
+
+
+def test_the_page_computes_no_message_keys() -> None:
+    assert re.findall(r'(?<!function )\bt\(\s*[^"\s].*', SOURCE) == []
+
+
+def test_the_page_preloads_every_module() -> None:
+    page = (STATIC / "index.html").read_text("utf-8")
+    assert set(re.findall(r'"static/([^"]+\.js)"', page)) == MODULES.keys() - {"types.js"}
+
+
+@pytest.mark.parametrize("code", LANGUAGES)
+def test_exported_messages_match_what_fluent_formats(code: str) -> None:
+    for key, message in strings(code)["messages"].items():
+        template = message if isinstance(message, str) else message["other"]
+        values = dict.fromkeys(re.findall(r"\{(\w+)\}", template), "X") | {"n": 25}
+        assert template.format_map(values) == language(code).catalog.format(PREFIX + key, values)
+
+
+@pytest.mark.parametrize("code", LANGUAGES)
+def test_every_emoji_level_and_mode_has_a_name(code: str) -> None:
+    found = strings(code)
+    assert found["symbols"].keys() == {symbol.char for theme in THEMES.values() for symbol in theme.symbols}
+    assert (list(found["levels"]), list(found["modes"])) == (list(Level), list(Mode))
+
+
+def test_the_default_variant_is_exported_as_other() -> None:
+    source = "{ $n ->\n [0] нет\n [one] { $n } игра\n *[many] { $n } игр\n }"
+    assert exported(source) == {"0": "нет", "one": "{n} игра", "other": "{n} игр"}
+
+
+@pytest.mark.parametrize(
+    "source",
+    ["{ NUMBER($n) }", "{ -term }", "{ $kind ->\n *[a] A\n }", "A { $n ->\n *[other] B\n }", "\n .title = A"],
+)
+def test_syntax_that_the_page_cannot_format_is_rejected(source: str) -> None:
+    with pytest.raises(CatalogError, match="app-test must contain only text and variables"):
+        exported(source)
