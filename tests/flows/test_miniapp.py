@@ -1,0 +1,307 @@
+"""Whole games in the Mini App, alone and mixed with the chat."""
+
+from __future__ import annotations
+
+import json
+from datetime import UTC, datetime
+
+import pytest
+
+from codemojex.local.telegram import CannotDo
+from codemojex.testing.miniapp import ApiError
+from tests.flows.test_privacy import LEFT
+from tests.miniapp.scenes import assert_served, every_route
+
+pytestmark = pytest.mark.game(
+    miniapp=True, secret=None, dice=7, usual="", at=datetime(2026, 12, 1, 12, tzinfo=UTC)
+)
+
+
+def swapped(code):
+    """Return the code with its first two symbols swapped."""
+    return code[1] + code[0] + code[2:]
+
+
+def rotated(code, by=1):
+    return code[by:] + code[:by]
+
+
+def sent_to(game, player):
+    """Return the Bot API methods called for a player's private chat, whether or not they succeeded."""
+    return [each.method for each in game.telegram.requests if each.chat_id == player.id]
+
+
+async def test_a_first_game_by_a_player_who_never_started_the_bot(game):
+    ada = await game.person("Ada")
+    app = await ada.open_app()
+    assert (app.session["learning"], app.session["game"]) == (True, None)
+    assert await game.mentions(ada.id) == []
+
+    await app.new_game()
+    await app.guess(swapped(app.secret))
+    assert (app.board.level, app.last.exact, app.last.misplaced, app.last.points) == ("first", 2, 2, None)
+    await app.hint()
+    assert app.board.hints in set(app.secret)
+    await app.guess(app.secret)
+
+    assert (app.board.ending.won, app.board.ending.secret, app.board.playing) == (True, app.secret, False)
+    assert len((await app.review())["guesses"]) == 2
+    assert (await app.share())["challenge"]
+    assert (await app.stats())["cracked"] == 1
+    await app.new_game("easy")
+    await app.guess(rotated(app.secret))
+    await app.give_up()
+    assert (app.board.level, app.board.ending.reason) == ("easy", "gave_up")
+    await game.pass_time(hours=1)
+    assert sent_to(game, ada) == []
+
+
+async def test_the_daily_ranks_app_and_chat_players_together_and_keeps_a_streak(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.starts()
+    before = sent_to(game, ada)
+    app = await ada.open_app()
+    await app.daily()
+    await bo.says("/daily")
+    await bo.guesses(app.secret)
+    assert app.board.ending is None
+
+    await app.guess(swapped(app.secret), app.secret)
+
+    result = app.board.ending.daily
+    assert (result["streak"], result["players"], result["rank"]) == (1, 2, 2)
+    await app.reload()
+    assert app.session["daily"] == {"day": "2026-12-01", "state": "finished"}
+
+    await game.pass_time(days=1)
+    await app.daily()
+    await app.guess(app.secret)
+    assert app.board.ending.daily["streak"] == 2
+    assert sent_to(game, ada) == before
+
+
+async def test_a_duel_and_its_rematch_between_the_app_and_the_chat(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.says("/new")
+    await ada.guesses(swapped(ada.chat.secret), ada.chat.secret)
+    first = await ada.open_app()
+    shared = await first.client.call("POST", f"api/games/{ada.chat.played.id}/share")
+
+    app = await bo.open_app(shared["link"].replace("?start=", "?startapp="))
+    assert (app.board.kind, app.board.rival["name"], app.secret) == ("challenge", "Ada", ada.chat.secret)
+    await app.guess(app.secret)
+
+    assert app.board.ending.duel["score"] == {"wins": 1, "losses": 0, "draws": 0}
+    assert "Bo" in ada.last
+
+    # Bo plays a new code first, and Ada answers it in the app
+    duel = app.board.id
+    assert await app.rematch() == "started"
+    await app.guess(swapped(app.secret), app.secret)
+    [rematch] = (each for row in ada.chat.messages[-1].keyboard for each in row if "callback_data" in each)
+    await ada.presses(rematch["text"])
+    await first.reload()
+    assert first.secret == app.secret
+    assert duel not in (first.board.id, app.board.id)
+    await first.guess(first.secret)
+
+    assert first.board.ending.duel["score"] == {"wins": 1, "losses": 1, "draws": 0}
+    assert sent_to(game, bo) == []  # he never started the bot
+
+
+async def test_a_room_of_three_mixes_the_app_and_the_chat(game):
+    ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
+    await ada.starts()
+    host = await ada.open_app()
+    guest = await bo.open_app(await host.invite())
+    await cy.says(f"/join {host.room.code}")
+    assert [each.name for each in host.room.members] == ["Ada", "Bo", "Cy"]
+
+    await host.start_room_game("easy")
+    code = host.secret
+    assert guest.board.id == host.board.id
+    before = sent_to(game, ada)
+    await host.guess(rotated(code))
+    assert sent_to(game, ada) == before
+    await cy.guesses(swapped(code))
+
+    standings = [(each.name, each.guesses, each.exact) for each in guest.board.players if each.guesses]
+    assert standings == [("Cy", 1, 3), ("Ada", 1, 0)]
+    assert (guest.board.guesses, guest.board.feed) == ([], [])
+
+    before = sent_to(game, bo)
+    await guest.guess(code)
+
+    assert (guest.board.ending.won, host.board.ending.won, host.board.ending.winner) == (True, False, "Bo")
+    assert ada.saw(code)
+    assert cy.saw(code)
+    assert "sendMessage" not in sent_to(game, bo)[len(before) :]
+
+
+async def test_a_group_game_shows_app_and_chat_guesses_on_both_boards(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new easy")
+    code = group.secret
+    app = await group.bo.open_app()
+    assert (app.session["group"], app.board.id) == ({"title": "Fruit"}, group.played.id)
+    messages = len(group.messages)
+
+    await app.guess(rotated(code))
+    assert rotated(code) in await group.board()
+    assert len(group.messages) == messages
+    await group.ada.guesses(swapped(code))
+    assert [(each.name, each.symbols) for each in app.board.feed] == [
+        ("Bo", rotated(code)),
+        ("Ada", swapped(code)),
+    ]
+    await app.hint()
+    await app.guess(code)
+
+    assert group.winner == "Bo"
+    assert group.saw("Bo cracked the code")
+    await app.new_game()
+    assert (app.board.id, group.played.open) == (group.played.id, True)
+    assert sent_to(game, group.bo) == []
+
+
+async def test_a_game_moves_from_the_chat_to_the_app_and_back(game):
+    ada = await game.person("Ada")
+    await ada.says("/new easy", "/hint")
+    code = ada.chat.secret
+    await ada.guesses(rotated(code))
+    before = sent_to(game, ada)
+
+    app = await ada.open_app()
+    assert (app.last.symbols, len(app.board.hints)) == (rotated(code), 1)
+    with pytest.raises(ApiError, match="already_tried"):
+        await app.guess(rotated(code))
+    await app.guess(rotated(code, 2))
+    await app.hint()
+    await app.close()
+    assert sent_to(game, ada) == before
+
+    await ada.guesses(swapped(code))
+    assert all(guess in ada.last for guess in (rotated(code), rotated(code, 2), swapped(code)))
+    await ada.guesses(code)
+    [finish] = await game.finishes(ada.chat.played)
+    assert (finish.won, finish.guesses, finish.hints) == (True, 4, 2)
+
+
+async def test_a_game_moves_from_the_app_to_the_chat_and_back_with_its_notes(game):
+    ada = await game.person("Ada")
+    app = await ada.open_app()
+    await app.new_game("easy")
+    code = app.secret
+    absent = [key for key in app.board.keys if key not in code]
+    await app.guess(rotated(code))
+    await app.note(crossed_out=absent, locked=[code[0]])
+    await app.close()
+
+    await ada.says("/board")
+    assert rotated(code) in ada.last
+    await ada.composes(swapped(code))
+    before = sent_to(game, ada)
+
+    app = await ada.open_app()
+    assert [each.symbols for each in app.board.guesses] == [rotated(code), swapped(code)]
+    assert app.board.notes == {"crossed_out": absent, "locked": [code[0], None, None, None, None]}
+    await app.guess(code)
+    assert app.board.ending.won
+    # The board in the chat only loses its buttons
+    assert (sent_to(game, ada), ada.chat.buttons) == ([*before, "editMessageText"], [])
+
+
+async def test_no_route_sends_a_chat_message_to_the_player_who_calls_it(game):
+    await (await game.person("Ada")).starts()
+    ada, listed = await every_route(game)
+    app = await ada.open_app()
+    await app.close()
+
+    for request in listed:
+        await assert_served(game, request, app.client)
+        assert sent_to(game, ada) == ["sendMessage"], request  # the reply to /start
+
+
+async def test_a_timeout_reaches_both_the_app_and_the_chat(game):
+    ada = await game.person("Ada")
+    await ada.says("/new 15")
+    app = await ada.open_app()
+    await app.guess(swapped(app.secret))
+
+    await game.pass_time(minutes=16)
+
+    assert app.board.ending.reason == "clock"
+    assert "Time's up" in ada.last
+
+
+async def test_export_includes_what_was_done_in_the_app(game):
+    ada = await game.person("Ada")
+    app = await ada.open_app()
+    await app.new_game("easy")
+    await app.guess(swapped(app.secret))
+    await app.note(crossed_out=app.board.keys[::-2][:3])
+
+    await ada.says("/privacy export")
+
+    stored = json.loads(game.document(ada.chat.messages[-1]))
+    text = json.dumps(stored, ensure_ascii=False)
+    assert swapped(app.secret) in text
+    assert "".join(app.board.notes["crossed_out"]) in text
+    assert app.secret not in text
+
+
+async def test_forget_removes_app_data_and_an_open_page_does_not_restore_it(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    app = await ada.open_app()
+    friend = await bo.open_app(await app.invite())
+    await app.start_room_game()
+    played = app.board.id
+    await app.guess(swapped(app.secret))
+    await app.note(crossed_out=app.board.keys[0])
+
+    await ada.says("/privacy forget yes")
+
+    assert app.disconnected
+    assert "Ada" not in friend.board.model_dump_json() + friend.room.model_dump_json()
+    # What a page does without being asked: reconnect, reload, and resend its last requests
+    notes = {"crossed_out": [app.board.keys[1]], "locked": [None] * app.board.places}
+    resent = [
+        await app.client.send("GET", f"api/events?game={played}"),
+        await app.client.send("GET", f"api/games/{played}"),
+        await app.client.send("PUT", f"api/games/{played}/notes", notes),
+        await app.client.send("PUT", f"api/games/{played}/hints/1"),
+        await app.client.send(
+            "POST", f"api/games/{played}/guesses", {"symbols": list(app.secret)}, {"Idempotency-Key": "k" * 8}
+        ),
+    ]
+    await app.reload()
+    assert {each.status for each in resent} <= {403, 404}
+    assert (app.session["game"], app.room, (await app.stats())["games"]) == (None, None, 0)
+    assert set(await game.mentions(ada.id)) <= LEFT
+
+
+async def test_init_data_expires_by_the_clock_of_the_test(game):
+    ada = await game.person("Ada")
+    app = await ada.open_app()
+    await app.new_game()
+
+    await game.pass_time(days=3)
+
+    assert app.disconnected == "auth_expired"
+    with pytest.raises(ApiError, match="auth_expired"):
+        await app.hint()
+    assert "Mini App | Ada is refused: 401 auth_expired" in str(game.transcript)
+    assert (await ada.open_app()).board.id == app.board.id
+
+
+@pytest.mark.game(miniapp=False)
+async def test_without_the_option_there_is_no_listener_and_no_button(game):
+    group = await game.group("Fruit", "Ada")
+    await group.ada.says("/new")
+
+    assert game.app.watched.miniapp is None
+    with pytest.raises(CannotDo, match="no message in Fruit links to the Mini App"):
+        _ = group.app_link
+    for ada in (group.ada, group.ada.alone):
+        with pytest.raises(RuntimeError, match="miniapp=True"):
+            await ada.open_app()
