@@ -184,7 +184,8 @@ class MiniAppActivity:
 
     def lines(self) -> list[str]:
         found = [
-            f"Mini App: {self.connected:,} players connected in {self.ramp_up_s:.0f} s, never fewer than {self.fewest_connected:,}; "
+            f"Mini App: {self.connected:,} players connected in {self.ramp_up_s:.0f} s, "
+            f"never fewer than {self.fewest_connected:,}; "
             f"{sum(self.endings.values()):,} games ended, {self.endings.get('cracked', 0):,} of them cracked.",
             f"{self.resends:,} requests were re-sent, {self.doubled:,} guesses were counted twice, "
             f"and {self.chat_messages:,} chat messages were sent.",

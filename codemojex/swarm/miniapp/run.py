@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import gc
 import random
 import time
 from collections.abc import Callable
@@ -63,7 +64,11 @@ class AppRun(Run[AppPlayers]):
     async def _send(self) -> float:
         before = await self._system.processor_s()
         self._first_at = time.time()
-        seconds = await super()._send()
+        gc.disable()  # with thousands of streams, a collection pauses the players for 100 ms and frees nothing
+        try:
+            seconds = await super()._send()
+        finally:
+            gc.enable()
         await self._offer(seconds)  # those that became due during the last pause
         self._endings = dict(self._crowd.endings)
         after = await self._system.processor_s()
