@@ -14,6 +14,7 @@ from datetime import datetime
 
 from sqlalchemy import Connection, bindparam, delete, exists, insert, select, union, update
 
+from codemojex.store import changes
 from codemojex.store.locks import lock_games
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, votes
@@ -59,6 +60,7 @@ def take_back(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
     if not left:
         return
     lock_games(tx, left, now)
+    changes.note(tx, changes.player(player_id), *map(changes.game, left))
     theirs = delete(pseudonyms).where(pseudonyms.c.mark == mark)
     for game_id, nobody in (tx.execute(theirs.returning(pseudonyms.c.game_id, pseudonyms.c.player_id))).all():
         for table in _SPENT:

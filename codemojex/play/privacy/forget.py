@@ -208,6 +208,7 @@ def forget(
     plan_each_call(tx)
     lock_player(tx, player.id)
     told = _finish(tx, player, now, mint, tz)
+    _note_shown_name(tx, player.id)
     nobody = pseudonyms.pseudonym()
     tx.execute(players.insert().values(id=nobody, first_name="", created_at=now, seen_at=now))
     pseudonyms.keep(tx, player.id, nobody, mark)
@@ -226,6 +227,18 @@ def forget(
     tx.execute(delete(players).where(players.c.id == player.id))
     changes.note(tx, changes.player(player.id))
     return ForgottenPlayer([ref for ref in told if ref.chat_id != player.id])
+
+
+def _note_shown_name(tx: Connection, player_id: int) -> None:
+    """Have live views refreshed that show a player's name: their room, their games, and their challenges."""
+    rooms_joined = select(members.c.room_id).where(
+        members.c.player_id == player_id, members.c.left_at.is_(None)
+    )
+    played = select(guesses.c.game_id).where(guesses.c.player_id == player_id)
+    accepted = select(games.c.id).join(challenges, challenges.c.id == games.c.challenge_id)
+    accepted = accepted.where(challenges.c.player_id == player_id, games.c.challenge_id.is_not(None))
+    changes.note(tx, *map(changes.room, tx.scalars(rooms_joined)))
+    changes.note(tx, *map(changes.game, tx.scalars(played.union(accepted))))
 
 
 SOME = 100  # so few that nobody notices the wait for it
@@ -294,6 +307,7 @@ def _forget_games(tx: Connection, player: Player, these: Sequence[int], now: dat
     """Have a pseudonym stand for a person in games that are over."""
     nobody = pseudonyms.pseudonym()
     tx.execute(players.insert().values(id=nobody, first_name="", created_at=now, seen_at=now))
+    changes.note(tx, *map(changes.game, these))
     places = [(game_id, player.id) for game_id in these]
     about = {"games": these, "places": places, "player": player.id, "nobody": nobody}
     if tx.dialect.name == "postgresql":

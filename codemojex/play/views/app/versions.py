@@ -81,6 +81,10 @@ _SHARED = (
             for table in (hints, votes)
         )
     )
+    # A forgotten player's guesses pass to a pseudonym, which changes this sum.
+    .add_columns(
+        select(func.sum(guesses.c.player_id % 2**31)).where(guesses.c.game_id == games.c.id).scalar_subquery()
+    )
     .add_columns(select(func.sum(members.c.player_id % 2**31)).where(*_PRESENT).scalar_subquery())
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(listed(games.c.id, "games"), rooms.c.kind.not_in([RoomKind.PRIVATE, RoomKind.DAILY]))

@@ -9,13 +9,13 @@ from datetime import timedelta
 import emq
 from codemojex.game.notes import Notes
 from codemojex.play import coaching
-from codemojex.play.actions.app import games, reviews, views
+from codemojex.play.actions.app import games, reviews, rooms, views
 from codemojex.play.people import players
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
 from codemojex.play.upkeep import retention, sweep
 from codemojex.play.upkeep.audit import audit
-from codemojex.store import backups, revision, schema
+from codemojex.store import backups, changes, revision, schema
 from codemojex.store.engine import open_store
 from tests.play.actions.app.app import ADA, BO, REVIEW, App, in_group
 from tests.play.actions.front_end import new_runner
@@ -101,3 +101,23 @@ async def test_app_data_survives_a_copy_and_its_games_survive_a_downgrade(
     assert await app.see(ADA, daily) == before
     assert await app.store.read(lambda tx: coaching.waiting(tx, 9)) == []  # it would have gone to Bo's chat
     await app.store.aclose()
+
+
+async def test_forgetting_a_player_refreshes_the_views_that_show_their_name(app):
+    await app.guess(ADA, solo := await app.solo(), SECRET)
+    code = (await app.run(ADA, games.share, solo)).challenge_code
+    duel, group = (await app.run(BO, games.accept, code)).game.game.id, await app.group()
+    await app.guess(in_group(ADA), group, FAR)
+    room = await app.run(ADA, rooms.enter)
+    watched, topics = [(in_group(BO), group)], set()
+    before = await app.batch(views.versions, watched)
+
+    def forget_ada(tx):
+        changes.collect(tx, topics)
+        forget.forget(tx, players.known_player(tx, ADA.id), "mark", T0, emq.mint)
+
+    await app.store.transact(forget_ada)
+
+    assert topics >= {changes.room(room.id), changes.game(group), changes.game(duel)}
+    assert await app.batch(views.versions, watched) != before
+    assert (await app.see(BO, duel)).rival is None
