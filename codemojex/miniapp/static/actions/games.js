@@ -47,7 +47,7 @@ export function chooseLevel() {
  * @param {GameOptions} options
  */
 export function playWith(options) {
-  const group = state.game?.kind === "group";
+  const group = state.screen === "group" || (state.screen !== "room" && state.game?.kind === "group");
   return command(async () => {
     update({ options });
     const { game } = await enter("POST", "api/games", { ...options, ...(group && { group }) });

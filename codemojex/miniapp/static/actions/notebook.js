@@ -14,6 +14,8 @@ const SAVE_DELAY_MS = 500;
 
 /** @type {Map<number, Notes>} Notes that the server has not confirmed, by game. */
 const unsaved = new Map();
+/** @type {Map<number, Notes>} Notes edited on this device, which may be newer than those in a snapshot. */
+const edited = new Map();
 let saving = false;
 
 /**
@@ -22,7 +24,7 @@ let saving = false;
  */
 export function openNotebook(game) {
   const stored = load("draft", { gameId: 0, slots: /** @type {Slots} */ ([]) });
-  const notes = fitNotes(unsaved.get(game.id) ?? game.notes, game);
+  const notes = fitNotes(edited.get(game.id) ?? game.notes, game);
   const slots = stored.gameId === game.id ? stored.slots : [];
   const known = slots.map((symbol) => (symbol && game.keys.includes(symbol) ? symbol : null));
   update({ notes, draft: draftFrom(known, notes.locked), noting: false });
@@ -38,6 +40,7 @@ export function setDraft(draft) {
 export function setNotes(notes) {
   if (!state.game) return;
   update({ notes });
+  edited.set(state.game.id, notes);
   unsaved.set(state.game.id, notes);
   save("notes", [...unsaved]);
   setTimeout(saveNotes, SAVE_DELAY_MS);
@@ -45,8 +48,10 @@ export function setNotes(notes) {
 
 /** Save the notes that an earlier visit could not. */
 export function resumeSavingNotes() {
-  for (const [gameId, notes] of load("notes", /** @type {[number, Notes][]} */ ([])))
+  for (const [gameId, notes] of load("notes", /** @type {[number, Notes][]} */ ([]))) {
+    edited.set(gameId, notes);
     unsaved.set(gameId, notes);
+  }
   saveNotes();
 }
 
@@ -57,7 +62,7 @@ async function saveNotes() {
   while (unsaved.size > 0) {
     for (const [gameId, notes] of [...unsaved]) {
       await retry(() => request("PUT", `api/games/${gameId}/notes`, notes)).catch((error) => {
-        // The notes of a game that has ended are refused, and no longer matter.
+        // A refusal means that the player has lost access to the game, so its notes no longer matter.
         if (!(error instanceof ApiError)) throw error;
       });
       if (unsaved.get(gameId) === notes) unsaved.delete(gameId);

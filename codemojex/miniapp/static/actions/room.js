@@ -10,7 +10,13 @@ import { connect } from "./sync.js";
 /** @import { Room } from "../types.js" */
 
 export function showRoom() {
-  update({ screen: "room", sheet: null, toast: null, options: { level: state.session?.level } });
+  update({
+    screen: "room",
+    sheet: null,
+    toast: null,
+    celebrating: false,
+    options: { level: state.session?.level },
+  });
 }
 
 export const createRoom = () => command(async () => update({ room: (await call("PUT", "api/room")).room }));
@@ -30,8 +36,9 @@ export async function enterRoom(code) {
 /** @param {string} typed A room code, or an invitation link. */
 export function joinRoom(typed) {
   const code = /[a-z\d]+$/i.exec(typed.trim())?.[0];
-  if (code) command(() => enterRoom(code));
-  else toast(t("room-code-needed"));
+  if (!code) return toast(t("room-code-needed"));
+  forgetRace();
+  command(() => enterRoom(code));
 }
 
 export const startRace = () => command(() => enter("POST", "api/room/games", { level: state.options.level }));
@@ -41,13 +48,16 @@ export const invite = ({ link }) => share({ link, text: t("room-invitation") });
 
 export function leaveRoom() {
   return command(async () => {
-    // Stop following the room's game first, because a former member may not see it.
-    if (state.game?.kind === "room") {
-      update({ game: null });
-      connect();
-    }
+    forgetRace();
     await call("DELETE", "api/room");
     update({ room: null, sheet: null });
     await enter("POST", "api/games", {});
   });
+}
+
+/** Stop following the room's game before leaving the room, because a former member may not see it. */
+function forgetRace() {
+  if (state.game?.kind !== "room") return;
+  update({ game: null, screen: "room" });
+  connect();
 }

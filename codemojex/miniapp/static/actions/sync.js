@@ -82,16 +82,20 @@ export function receive(snapshot) {
  */
 function finish(game, showFinalRow) {
   const won = Boolean(game.ending?.won);
-  if (game.ending?.reason !== "replaced") haptic(won ? "success" : "warning");
+  const replaced = game.ending?.reason === "replaced" || state.sheet === "replace";
+  if (!replaced) haptic(won ? "success" : "warning");
   if (state.sheet === "hint" || state.sheet === "give-up" || state.sheet === "menu") update({ sheet: null });
   loadEnding(game);
-  refreshSession(game.ending?.reason === "replaced");
+  refreshSession(replaced);
+
+  // The pause also keeps a double tap on Submit off the ending's buttons, and lets a replacement arrive first.
+  const pauseMs = reducedMotion.matches ? FINAL_ROW_MS / 3 : FINAL_ROW_MS;
   setTimeout(
     () => {
-      if (state.game?.id === game.id && state.screen === "board")
-        update({ screen: "ending", celebrating: won, tips: false });
+      if (state.game?.id !== game.id || state.screen !== "board") return;
+      update({ screen: "ending", celebrating: won, tips: state.tips && game.guesses.length === 0 });
     },
-    showFinalRow && !reducedMotion.matches ? FINAL_ROW_MS : 0,
+    showFinalRow || replaced ? pauseMs : 0,
   );
 }
 

@@ -31,17 +31,19 @@ export function palette(theme, prefersDark) {
   const raised = mix(background, shade, dark ? 0.22 : 0.13);
   const text = readable(parse(theme.text_color) ?? fallback.text, raised, ink);
   const onButton = contrast(button, WHITE) < 2 ? BLACK : WHITE;
+  const surface = mix(background, shade, dark ? 0.11 : 0.06);
+  const tint = mix(background, button, dark ? 0.2 : 0.11);
   const colors = {
     background,
-    surface: mix(background, shade, dark ? 0.11 : 0.06),
+    surface,
     raised,
     line: mix(background, shade, dark ? 0.36 : 0.26),
-    tint: mix(background, button, dark ? 0.2 : 0.11),
+    tint,
     text,
     muted: readable(mix(background, text, 0.5), raised, ink),
-    accent: readable(button, raised, ink),
-    danger: readable([229, 57, 53], raised, ink),
-    success: readable([34, 170, 85], raised, ink),
+    accent: readable(readable(button, surface, ink), tint, ink),
+    danger: readable([229, 57, 53], surface, ink),
+    success: readable([34, 170, 85], surface, ink),
     button: readable(button, onButton, onButton === WHITE ? BLACK : WHITE),
     "on-button": onButton,
   };

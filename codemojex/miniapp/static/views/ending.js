@@ -3,7 +3,7 @@
 import { shareResult } from "../actions/ending.js";
 import { chooseLevel, play, playDaily, playInGroup, playWith, rematch } from "../actions/games.js";
 import { showRoom } from "../actions/room.js";
-import { symbolNames, t } from "../i18n.js";
+import { levelName, symbolNames, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { reducedMotion } from "../ui/effects.js";
@@ -85,12 +85,27 @@ function hero(game, result) {
 
 /** @param {Game} game */
 function moreGames(game) {
+  const levels = state.session?.levels ?? [];
+  const next =
+    game.kind === "solo" &&
+    game.ending?.won &&
+    levels[levels.findIndex(({ name }) => name === game.level) + 1];
   return h(
     "div.menu",
     {},
+    next &&
+      menuItem({
+        symbol: "🪜",
+        title: t("next-level", { level: levelName(next.name) }),
+        detail: t("level-size", { places: next.places, keys: next.keys }),
+        onclick: () => playWith({ level: next.name, mode: game.mode }),
+      }),
     game.kind !== "daily" &&
       state.session?.daily.state !== "finished" &&
       menuItem({ symbol: "📅", title: t("daily"), detail: t("daily-new"), onclick: playDaily }),
+    game.ending?.can_rematch &&
+      game.ending.can_share &&
+      menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
     menuItem({ symbol: "👥", title: t("friends"), detail: t("friends-about"), onclick: showRoom }),
   );
 }

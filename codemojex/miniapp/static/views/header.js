@@ -1,6 +1,6 @@
 /** The top bar: the current game, guesses left, the timer and the connection. */
 
-import { canGoBack, goBack, showSheet } from "../actions/navigation.js";
+import { goBack, showSheet } from "../actions/navigation.js";
 import { formatDay, formatDuration, t } from "../i18n.js";
 import { ownGuesses } from "../logic/snapshots.js";
 import { msUntil } from "../net/api.js";
@@ -21,7 +21,7 @@ export function header() {
   return h(
     "header",
     {},
-    state.screen === "room" && state.game && canGoBack() && iconButton("back", t("back"), goBack),
+    state.screen === "room" && state.game && iconButton("back", t("back"), goBack),
     h(
       "button.switcher",
       { id: "switcher", "aria-haspopup": "dialog", onclick: () => showSheet("games") },

@@ -7,8 +7,8 @@ import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { gestures } from "../ui/gestures.js";
 import { describeGuess, describeScore } from "../wording.js";
-import { spoken } from "./controls.js";
-import { legend, score } from "./score.js";
+import { emoji, spoken } from "./controls.js";
+import { legend, mark, score } from "./score.js";
 
 /** @import { Game, Score } from "../types.js" */
 /** @typedef {Score & { symbols: string[], pending?: boolean, key: string, label: string, number?: number, name?: string }} Row */
@@ -20,17 +20,7 @@ export function history(game) {
   const rows = rowsOf(game);
   const used = ownGuesses(game, state.outbox).length;
   const outlines = Array.from({ length: Math.min(game.limit - used, MAX_OUTLINES) }, (_, index) =>
-    h(
-      "div.row.outline",
-      { key: used + index },
-      h("span.number", {}, game.kind !== "group" && used + index + 1),
-      h(
-        "span.tiles",
-        {},
-        Array.from({ length: game.places }, () => h("span.tile")),
-      ),
-      h("span.score"),
-    ),
+    outline(game, used + index + 1, index === 0 && !game.ending),
   );
   return h(
     "section.history",
@@ -45,6 +35,26 @@ export function history(game) {
     h("span.visually-hidden", { id: "row-action", "aria-hidden": true }, t("start-from")),
   );
 }
+
+/**
+ * @param {Game} game
+ * @param {number} number
+ * @param {boolean} current Whether it mirrors the draft, which lines that up with the earlier guesses.
+ */
+function outline(game, number, current) {
+  const tiles = state.draft.slots.map((symbol) => h("span.tile", {}, current && symbol && emoji(symbol)));
+  const marks = game.reveals.includes("misplaced") ? [mark("exact", null), mark("misplaced", null)] : [];
+  return h(
+    "div.row.outline",
+    { key: number, class: [current && "current", showsFeed(game) && "named"] },
+    !showsFeed(game) && h("span.number", {}, number),
+    h("span.tiles", {}, tiles),
+    h("span.score", {}, marks),
+  );
+}
+
+/** @param {Game} game */
+const showsFeed = (game) => game.kind === "group" && !state.onlyMine;
 
 /**
  * The guesses of a finished game.
@@ -73,7 +83,7 @@ function rowsOf(game) {
     key: guess.symbols.join(),
     label: describeGuess(guess, game),
   }));
-  if (game.kind !== "group" || state.onlyMine) return own;
+  if (!showsFeed(game)) return own;
   const feed = game.feed.map((entry, index) => {
     const name = entry.you ? t("you") : isolate(entry.name);
     const label = t("feed-guess", {

@@ -20,7 +20,11 @@ export function statsView(highlight) {
       figure(formatNumber(stats.games), t("stats-played")),
       figure(stats.games ? `${Math.round((100 * stats.cracked) / stats.games)}%` : "–", t("stats-cracked")),
       figure(String(stats.rating ?? "–"), t("rating")),
-      figure(String(stats.streak), t("stats-streak", { best: stats.best_streak })),
+      figure(
+        String(stats.streak),
+        t("stats-streak"),
+        stats.best_streak > stats.streak && t("stats-best", { best: stats.best_streak }),
+      ),
     ),
     h("h3", {}, t("stats-distribution")),
     distribution(stats.distribution, highlight),
@@ -29,9 +33,16 @@ export function statsView(highlight) {
 
 /**
  * @param {string} value
- * @param {string} label
+ * @param {(string | false)[]} labels
  */
-export const figure = (value, label) => h("p.figure", {}, h("b", {}, value), " ", h("small", {}, label));
+export function figure(value, ...labels) {
+  return h(
+    "p.figure",
+    {},
+    h("b", {}, value),
+    labels.map((label) => label && h("small", {}, ` ${label}`)),
+  );
+}
 
 /**
  * @param {Stats["distribution"]} counts
@@ -48,7 +59,7 @@ function distribution(counts, highlight) {
     const n = games.get(guesses) ?? 0;
     return h(
       "li",
-      { class: guesses === highlight && n > 0 && "current" },
+      { class: guesses === highlight && n > 0 && "latest" },
       h("span.number", { "aria-hidden": true }, guesses),
       h("span.bar", { "aria-hidden": true, vars: { share: n / most } }, n),
       spoken(`${t("guess-count", { n: guesses })}: ${t("game-count", { n })}`),

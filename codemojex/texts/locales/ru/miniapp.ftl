@@ -3,7 +3,7 @@
 
 ## Верхняя панель и меню
 
-app-title-solo = { $level } уровень
+app-title-solo = Уровень: { $level }
 app-title-challenge = Вызов
 app-title-room = Гонка · { $level }
 app-title-group = Группа · { $level }
@@ -207,6 +207,7 @@ app-streak-days =
 app-play = Играть
 app-play-again = Играть ещё
 app-play-more = Играть дальше
+app-next-level = Следующий: { $level }
 app-share = Поделиться
 app-challenge = Бросить вызов
 app-other-game = У тебя есть начатая игра.
@@ -258,7 +259,8 @@ app-luck = Удача
 app-stats = Статистика
 app-stats-played = Сыграно
 app-stats-cracked = Побед
-app-stats-streak = Серия, рекорд { $best }
+app-stats-streak = Серия
+app-stats-best = рекорд: { $best }
 app-stats-distribution = Попыток до победы
 app-stats-empty = Разгадай код, и здесь появится график.
 app-game-count =
