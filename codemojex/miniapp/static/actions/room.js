@@ -10,9 +10,11 @@ import { connect } from "./sync.js";
 /** @import { Room } from "../types.js" */
 
 export function showRoom() {
+  if (state.problem) connect();
   update({
     screen: "room",
     sheet: null,
+    problem: null,
     toast: null,
     celebrating: false,
     options: { level: state.session?.level },

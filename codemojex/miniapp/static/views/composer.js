@@ -33,7 +33,11 @@ export function composer(game, active) {
   return h(
     "div.composer",
     { class: [state.noting && "noting", !active && "inactive"], "data-keys": game.keys.length },
-    h("div.slots", { role: "group", "aria-label": t("draft") }, state.draft.slots.map(slot)),
+    h(
+      "div.slots",
+      { role: "group", "aria-label": t("draft"), vars: { places: game.places } },
+      state.draft.slots.map(slot),
+    ),
     h(
       "div.keys",
       { role: "group", "aria-label": t("keys"), vars: { columns } },

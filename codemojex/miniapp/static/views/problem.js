@@ -1,6 +1,7 @@
 /** Screens for when the game cannot be shown. Each says what to do next. */
 
 import { play } from "../actions/games.js";
+import { showRoom } from "../actions/room.js";
 import { t } from "../i18n.js";
 import { canClose, close } from "../platform/telegram.js";
 import { state } from "../state.js";
@@ -39,6 +40,7 @@ export function problem({ kind, detail = "" }) {
 function action(kind) {
   if (kind === "unreachable" || kind === "maintenance")
     return button("primary", t("try-again"), () => location.reload());
-  if ((kind === "link" || kind === "gone") && state.session) return button("primary", t("play"), play);
+  if ((kind === "link" || kind === "gone") && state.session)
+    return button("primary", t("play"), state.room ? showRoom : play);
   return canClose && button("primary", t("close"), close);
 }

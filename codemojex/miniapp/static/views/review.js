@@ -19,7 +19,7 @@ export function reviewCard(game) {
   const { review } = state;
   if (review === null) return card(t("review"), h("p.muted.placeholder", {}, t("review-loading")));
   if (review === "failed") return card(t("review"), button("quiet", t("load-again"), loadReview));
-  const [lesson, ...rest] = review.lesson.split("\n");
+  const [lesson, ...rest] = unbroken(review.lesson).split("\n");
   return card(
     t("review"),
     h("p.lesson", {}, h("b", {}, lesson), rest.length > 0 && h("span.muted", {}, ` ${rest.join(" ")}`)),
@@ -81,7 +81,15 @@ function step({ symbols, before, after, comment }, number, game) {
         t("guess", { number, names: symbolNames(symbols), result: guess ? describeScore(guess, game) : "" }),
       ),
     ),
-    h("p.small", {}, comment),
+    h("p.small", {}, unbroken(comment)),
     h("p.muted.small", {}, t("review-codes", { before: formatNumber(before), after: formatNumber(after) })),
   );
+}
+
+/**
+ * Keep a row of emojis on one line, by putting word joiners between them.
+ * @param {string} text
+ */
+function unbroken(text) {
+  return text.replace(/\p{Extended_Pictographic}(?=\p{Extended_Pictographic})/gu, "$&\u2060");
 }

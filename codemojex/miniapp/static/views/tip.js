@@ -27,6 +27,7 @@ function lesson(game) {
   if (!first) return completed(state.draft) ? t("tip-submit") : t("tip-begin", { n: game.places });
   switch (later.length) {
     case 0:
+      if (first.exact === 0 && first.misplaced === 0) return t("tip-none");
       if (first.exact !== null && first.misplaced !== null)
         return t("tip-marks", { exact: first.exact, misplaced: first.misplaced });
       return first.points === null ? t("help-blind") : t("help-points");

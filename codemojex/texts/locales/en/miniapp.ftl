@@ -56,7 +56,7 @@ app-result-late = Too late
 app-result-hidden = Result hidden
 app-right-spot = right spot
 app-wrong-spot = wrong spot
-app-legend-points = The closer you are, the nearer to { $most }
+app-legend-points = Score { $most } to crack the code
 app-legend-blind = Results stay hidden until the end
 app-waiting = You're out of guesses. You'll see the code when the game ends.
 app-draft = Your guess
@@ -84,6 +84,7 @@ app-lock-empty = Put an emoji in that spot first.
 app-tip-begin = I've hidden a code of { $n } different emojis. Tap any { $n } to make your first guess.
 app-tip-submit = Looks good! Tap Submit to see how close you are.
 app-tip-marks = { $exact } in the right spot, { $misplaced } in the wrong spot. But which ones? Keep guessing to find out.
+app-tip-none = None of those is in the code. That narrows it down a lot!
 app-tip-reuse = Tap an earlier guess to start from it, then drag emojis to swap them.
 app-tip-notes = Ruled an emoji out? Hold it to cross it out. Sure of a spot? Hold it to lock it.
 app-hide-tips = Hide tips
@@ -190,10 +191,14 @@ app-ended-other = This game has ended
 app-code-was = The code was
 app-code-is = The code: { $names }
 app-rating = Rating
-app-streak-days = { $n }-day streak
+app-streak-days =
+    { $n ->
+        [1] Day 1 of your streak
+       *[other] { $n }-day streak
+    }
 app-play = Play
 app-play-again = Play again
-app-play-more = Keep playing
+app-play-more = Play another
 app-next-level = Next level: { $level }
 app-share = Share
 app-challenge = Challenge a friend
