@@ -123,6 +123,10 @@ def swarm(
         bool,
         typer.Option("--miniapp", help="Players use the Mini App's API instead of chats. Implies --limits."),
     ] = False,
+    reviews: Annotated[
+        float,
+        typer.Option(help="With --miniapp: the share of endings, 0 to 1, at which a review is requested."),
+    ] = 0.0,
     broadcast: Annotated[
         int,
         typer.Option(metavar="N", help="Run a broadcast to the players and N idle people during the test."),
@@ -221,6 +225,7 @@ def swarm(
         supergroups=supergroups,
         python=python,
         miniapp=miniapp,
+        reviews=reviews,
     )
     load = "one tap a second each" if taps else f"{rate:g} guesses per second"
     with LiveTable(Console(stderr=True), f"{options.count} players, {load}") as watch:

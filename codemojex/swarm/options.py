@@ -93,6 +93,7 @@ class SwarmOptions:
         supergroups: use supergroups instead of basic groups.
         python: the Python of another installation, whose processes run for the whole test.
         miniapp: players use the Mini App's API instead of chats. Rate limits are then always on.
+        reviews: the share of the Mini App's endings at which the player asks for the coach's review.
     """
 
     rate: float = 50.0
@@ -123,6 +124,7 @@ class SwarmOptions:
     supergroups: bool = False
     python: str | None = None
     miniapp: bool = False
+    reviews: float = 0.0
 
     def __post_init__(self) -> None:
         for name, value in (
@@ -144,9 +146,12 @@ class SwarmOptions:
         _check_range("--global-limit", self.global_limit, 0)
         _check_range("--settle", self.settle_s, 0)
         _check_range("--broadcast", self.broadcast, 0, MAX_PLAYERS)
+        _check_range("--reviews", self.reviews, 0, 1)
         _check_range("--chatter", self.chatter, 0)
         if self.miniapp:
             self._check_miniapp()
+        elif self.reviews:
+            raise BadSettings("--reviews requires --miniapp")
         if self.chatter and not self.shares.group:
             raise BadSettings("--chatter requires --groups above 0")
         if self.python is not None and self.renew_s:

@@ -163,6 +163,7 @@ class MiniAppActivity:
         chat_messages: the bot's messages, edits and pins, including during the ramp-up.
         bot_peak_mib: the bot's highest resident memory; None except on Linux.
         cpu_share: the share of one core that each role used within the window.
+        reviews, reviews_shown: the reviews requested, and those that were ready within one request.
     """
 
     ramp_up_s: float
@@ -176,6 +177,8 @@ class MiniAppActivity:
     chat_messages: int
     bot_peak_mib: float | None
     cpu_share: Mapping[str, float]
+    reviews: int = 0
+    reviews_shown: int = 0
 
     @property
     def broken(self) -> list[str]:
@@ -190,6 +193,8 @@ class MiniAppActivity:
             f"{self.resends:,} requests were re-sent, {self.doubled:,} guesses were counted twice, "
             f"and {self.chat_messages:,} chat messages were sent.",
         ]
+        if self.reviews:
+            found.append(f"{self.reviews_shown:,} of {self.reviews:,} reviews were ready within one request.")
         if self.delayed:
             found.append(f"{self.delayed:,} guesses waited for a free player; their latency includes that.")
         if self.bot_peak_mib is not None:

@@ -109,7 +109,7 @@ async def test_a_guess_that_waits_for_a_player_is_timed_from_when_it_was_due(gam
     # given: one player, and more guesses due than one game allows, all of them a minute ago
     ada = await game.person("Ada")
     client = (await ada.open_app()).client
-    options = SwarmOptions(miniapp=True, shares=SOLO, players=1, rate=0.5)
+    options = SwarmOptions(miniapp=True, shares=SOLO, players=1, rate=0.5, reviews=1)
     players = AppPlayers(lambda: (ada.id, client), options, end_screen_s=0)
     following = asyncio.create_task(players.follow())
     try:
@@ -129,6 +129,7 @@ async def test_a_guess_that_waits_for_a_player_is_timed_from_when_it_was_due(gam
     assert min(players.latencies) > 60
     assert len({game_id for _, game_id, _ in players.guesses}) > 1
     assert players.timings["load the stats"]
+    assert players.reviews == players.endings.total() > 0
 
 
 @pytest.mark.usefixtures("starts_processes")

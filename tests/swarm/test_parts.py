@@ -80,6 +80,8 @@ def test_everything_else_is_refused(name, url):
         {"older": "python"},
         {"latency_ms": float("nan")},
         {"global_limit": -1},
+        {"reviews": 0.5},
+        {"reviews": 2, "miniapp": True, "shares": Shares(1, 0, 0)},
         {"chatter": 1, "shares": Shares(1, 0, 0)},
         {"taps": True, "telegram": "http://127.0.0.1:1"},
         {"python": "python", "renew_s": 1},

@@ -77,6 +77,7 @@ class AppPlayers(Crowd):
         connected: the players who hold an event stream now.
         delayed: the guesses that were due while no player was free. The wait counts toward their latency.
         endings: the games that ended since the ramp-up, by reason.
+        reviews: the reviews requested since the ramp-up.
         failures: the requests that were refused or timed out, by cause.
         timings: the durations in seconds of other steps since the ramp-up, by step.
     """
@@ -88,7 +89,7 @@ class AppPlayers(Crowd):
         end_screen_s: float = 2.0,
     ) -> None:
         super().__init__()
-        self.connected = self.delayed = 0
+        self.connected = self.delayed = self.reviews = 0
         self.endings: Counter[str] = Counter()
         self.failures: Counter[str] = Counter()
         self.timings: defaultdict[str, list[float]] = defaultdict(list)
@@ -194,7 +195,7 @@ class AppPlayers(Crowd):
                 while not await self._show(player, board, game):
                     game = await anext(games)
                 board.idle = False
-                await self._end_screen(player, game["ending"])
+                await self._end_screen(player, game)
             finally:
                 board.idle = False
                 self.connected -= 1
@@ -244,12 +245,27 @@ class AppPlayers(Crowd):
             self._idle.append((player, board))
             self._dispatch()
 
-    async def _end_screen(self, player: _Player, ending: Json) -> None:
-        self.endings[ending["reason"]] += 1
+    async def _end_screen(self, player: _Player, game: Json) -> None:
+        self.endings[game["ending"]["reason"]] += 1
+        wanted = player.ready.is_set() and self._dice.random() < self._options.reviews
+        if wanted and game["ending"]["can_review"]:
+            self.reviews += 1
+            self._spawn(self._review(player, game["id"]))
         began = time.time()
         await player.client.call("GET", "api/stats")
         self._time("load the stats", began)
         await asyncio.sleep(self._end_screen_s)
+
+    async def _review(self, player: _Player, game_id: int) -> None:
+        """Ask for the review once. The player is in the next game before a second request would be due."""
+        began = time.time()
+        try:
+            response = await player.client.call("POST", f"api/games/{game_id}/review")
+        except _FAILURES as error:
+            self.failures[_cause(error)] += 1
+        else:
+            if response["review"] is not None:
+                self._time("load the review", began)
 
     def _time(self, step: str, began: float) -> None:
         self.timings[step].append(time.time() - began)

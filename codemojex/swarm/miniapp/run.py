@@ -100,6 +100,8 @@ class AppRun(Run[AppPlayers]):
             resends=crowd.resends,
             doubled=await system.monitor.doubled(),
             endings=self._endings,
+            reviews=crowd.reviews,
+            reviews_shown=len(crowd.timings.get("load the review", ())),
             failures=dict(crowd.failures),
             chat_messages=limited_calls(system.telegram.responses),
             bot_peak_mib=peak,
