@@ -82,7 +82,7 @@ def last_board(game, group):
     return [each for each in game.telegram.groups[group.id].messages if each.callback_data("✅")][-1]
 
 
-@served_at("http://game.example/")
+@served_at("http://localhost:8090/")
 async def test_a_plain_http_address_gets_no_buttons(game):
     ada = await game.person("Ada")
     await ada.starts()
