@@ -105,3 +105,24 @@ async def test_a_call_that_is_given_up_is_not_served() -> None:
     # then
     await asyncio.gather(*asks, return_exceptions=True)
     assert served == [0, 2]
+
+
+async def test_an_interval_delays_neither_the_first_batch_nor_a_full_one(monkeypatch) -> None:
+    batches: list[list[int]] = []
+
+    async def serve(items: Sequence[int]) -> Sequence[int]:
+        batches.append(list(items))
+        return items
+
+    batcher = Batcher(serve, most=2, interval_s=3_600)
+
+    await batcher.ask(1)
+    await asyncio.gather(batcher.ask(2), batcher.ask(3))
+    early = asyncio.create_task(batcher.ask(4))
+    await asyncio.wait([early], timeout=0.01)
+
+    assert (batches, batcher.waiting) == ([[1], [2, 3]], 1)
+    monkeypatch.setattr("codemojex.background.batcher._LAST_BATCH_S", 0)
+    await batcher.close()
+    await asyncio.wait([early])
+    assert early.cancelled()

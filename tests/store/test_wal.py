@@ -80,6 +80,16 @@ async def test_a_durable_transaction_that_writes_nothing_still_syncs(store, monk
     assert len(synced) == 1
 
 
+async def test_a_durable_read_syncs_after_it_has_read(store, monkeypatch):
+    """It may have seen a commit whose writer is still waiting for the disk."""
+    steps = []
+    monkeypatch.setattr(wal, "_fsync", lambda _: steps.append("sync"))
+
+    await store.read(lambda tx: steps.append("read"), durable=True)
+
+    assert steps == ["read", "sync"]
+
+
 async def test_a_slow_sync_delays_only_its_own_transaction(store, monkeypatch):
     syncing, finish = threading.Event(), threading.Event()
     monkeypatch.setattr(wal, "_fsync", lambda _: (syncing.set(), finish.wait(30)))

@@ -54,7 +54,7 @@ class Stream:
     async def wait(self, timeout_s: float) -> bool:
         """Wait for a wake-up, and return False if there was none in time."""
         await rest(self._woken, timeout_s)
-        if self._woken.is_set():
+        if self._woken.is_set() and not self._urgent.is_set():
             await rest(self._urgent, self._read_at + BACKGROUND_GAP_S - time.monotonic())
         return self._woken.is_set()
 

@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
-from codemojex.game.refusals import NoGame
+from codemojex.game.refusals import NoGame, NotYourGame
 from codemojex.play.actions import batching, games, guesses
 from codemojex.play.actions.action import action
+from codemojex.play.actions.app.guesses import AppGuess
 from codemojex.play.actions.batching import SharedTransactions
 from codemojex.play.context import Actor, Context
 from codemojex.play.people.players import Person
 from codemojex.store import schema
 from codemojex.store.errors import StoreDown, StoreLocked
 from tests.play.actions.front_end import ADA, BO, GUESS, HARD, Dispatched, new_runner
-from tests.play.makers import rows
+from tests.play.makers import NEAR, rows
 
 CY = Actor.in_private(Person(103, "Cy"))
 
@@ -62,6 +64,23 @@ async def test_an_action_that_crashes_fails_alone_and_writes_nothing(runner, sto
 
     assert [type(each) for each in results] == [games.Started, RuntimeError, games.Started]
     assert sorted(game.opened_by for game in await rows(store, schema.games)) == [ADA.id, CY.id]
+
+
+async def test_concurrent_guesses_share_a_transaction_and_a_refusal_affects_only_its_own(runner, dispatched):
+    ada, bo = [(await runner.run(who, games.start, HARD)).game.id for who in (ADA, BO)]
+    before = runner.store.counts.begun
+
+    first, again, foreign, other = await asyncio.gather(
+        runner.submit(AppGuess(ADA, ada, "key", tuple(NEAR))),
+        runner.submit(AppGuess(ADA, ada, "key", tuple(NEAR))),
+        runner.submit(AppGuess(CY, ada, "key", tuple(NEAR))),
+        runner.submit(AppGuess(BO, bo, "key", tuple(NEAR))),
+        return_exceptions=True,
+    )
+
+    assert runner.store.counts.begun == before + 1
+    assert (again, type(foreign)) == (replace(first, duplicate=True), NotYourGame)
+    assert [job.id for job in dispatched.guesses] == [first.id, other.id]
 
 
 async def test_a_request_cancelled_after_its_commit_still_has_its_guess_enqueued(

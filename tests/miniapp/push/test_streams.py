@@ -16,6 +16,7 @@ from sqlalchemy import delete, update
 from codemojex.local.miniapp_client import ApiError, MiniAppClient, StreamEvent
 from codemojex.miniapp import auth, groups
 from codemojex.miniapp.push import hub, reads
+from codemojex.miniapp.push import stream as stream_state
 from codemojex.miniapp.push.limits import STREAMS_PER_PLAYER
 from codemojex.miniapp.routes import events
 from codemojex.play.people import access
@@ -79,6 +80,10 @@ async def watch(api: Api):
 
 def client(api: Api, who: Participant, start_param: str | None = None) -> MiniAppClient:
     return MiniAppClient(api.http, api.url, api.init_data(who, start_param), retry_s=0)
+
+
+def group_link(game, group) -> str:
+    return "g_" + group_links.token(game.telegram.token.encode(), group.id)
 
 
 async def start(api: Api, who: Participant, path: str = "api/games") -> int:
@@ -155,6 +160,24 @@ async def test_a_daily_guess_or_hint_wakes_only_its_player(game, api, watch):
     assert topics == {changes.player(ada.id)}
 
 
+async def test_a_crowd_is_refreshed_in_the_background_and_the_guesser_at_once(game, api, watch, monkeypatch):
+    club = await game.group("Club", "Ada", "Bo")
+    await club.ada.says("/new")
+    link, game_id = group_link(game, club), (await game.played())[0].id
+    guesser, spectator = await watch(club.ada, game_id, link), await watch(club.bo, game_id, link)
+    monkeypatch.setattr(hub, "CROWD", 1)
+    monkeypatch.setattr(stream_state, "BACKGROUND_GAP_S", 3_600)
+    before = api.server.stats.events
+
+    for count, guess in enumerate((MISS, OTHER_MISS), 1):
+        await client(api, club.ada, link).guess(game_id, guess)
+        await guesser.shows("game", scored(count))
+    assert api.server.stats.events == before + 2
+
+    api.server.services.hub.wake([changes.player(club.bo.id)])
+    assert len((await spectator.shows("game"))["feed"]) == 2
+
+
 async def test_a_score_that_a_crash_takes_back_is_shown_the_same_again(game, api, watch):
     """The worker does not wait for the disk, so a player may see a score that a power failure then undoes."""
     ada = await game.person("Ada")
@@ -211,7 +234,7 @@ async def test_a_stream_ends_when_its_player_loses_access(game, api, watch, monk
     runner, store = api.server.services.runner, game.app.store
     await club.ada.says("/new")
     await start(api, bo)
-    member = await watch(ada, None, "g_" + group_links.token(game.telegram.token.encode(), club.id))
+    member = await watch(ada, None, group_link(game, club))
     forgotten, banned, private = await watch(bo), await watch(cy), await watch(ada)
 
     await bo.says("/privacy forget yes")
