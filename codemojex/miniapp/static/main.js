@@ -5,7 +5,7 @@ import { canGoBack, goBack } from "./actions/navigation.js";
 import { connect, refreshSession } from "./actions/sync.js";
 import { followAppearance } from "./platform/appearance.js";
 import { onResume } from "./platform/lifecycle.js";
-import { onBack, ready, showBack } from "./platform/telegram.js";
+import { onBack, onScriptLoad, ready, showBack } from "./platform/telegram.js";
 import { onUpdate, state, update } from "./state.js";
 import { handleShortcut } from "./ui/shortcuts.js";
 import { render } from "./views/render.js";
@@ -18,7 +18,6 @@ onUpdate(() => {
   render();
   showBack(canGoBack());
 });
-onBack(goBack);
 document.addEventListener("keydown", handleShortcut);
 
 // The stream follows one game. A game that was started in chat is found by reading the session again.
@@ -33,7 +32,11 @@ setInterval(() => running() && state.screen !== "board" && refreshSession(true),
 // Countdowns.
 setInterval(() => running() && (state.game?.closes_at || state.game?.ending?.daily) && update({}), 1000);
 
-window.addEventListener("resize", () => update({}));
+new ResizeObserver(() => update({})).observe(/** @type {Element} */ (document.querySelector("#app")));
 followAppearance();
-ready();
+onScriptLoad(() => {
+  ready();
+  onBack(goBack);
+  update({});
+});
 launch();

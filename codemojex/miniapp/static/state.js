@@ -13,7 +13,7 @@ const initial = {
   room: /** @type {Room | null} */ (null),
   game: /** @type {Game | null} */ (null),
   stats: /** @type {Stats | "failed" | null} */ (null),
-  review: /** @type {Review | "failed" | null} */ (null),
+  review: /** @type {Review | "loading" | "failed" | null} */ (null),
   /** Overrides the snapshot's setting once the player has changed it. */
   reminder: /** @type {boolean | null} */ (null),
 

@@ -3,6 +3,7 @@
 import { t } from "../i18n.js";
 import { requestWriteAccess, share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
+import { announce } from "../ui/effects.js";
 import { call, command, toast } from "./feedback.js";
 
 /** @import { Game, Review } from "../types.js" */
@@ -16,7 +17,7 @@ export async function loadStats() {
 
 export async function loadReview() {
   const id = state.game?.id;
-  update({ review: null });
+  update({ review: "loading" });
   /** @type {Review | "failed" | null} */
   let review = null;
   for (let sent = 0; !review && sent < REVIEW_REQUESTS && state.game?.id === id; sent++) {
@@ -25,7 +26,9 @@ export async function loadReview() {
       () => "failed",
     );
   }
-  if (state.game?.id === id) update({ review: review ?? "failed" });
+  if (state.game?.id !== id) return;
+  update({ review: review ?? "failed" });
+  if (review) announce(review === "failed" ? t("load-again") : review.lesson);
 }
 
 /** @param {Game} game */

@@ -8,7 +8,7 @@ import { backOff, retry } from "../net/retry.js";
 import { load, save } from "../platform/storage.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
-import { shake } from "../ui/effects.js";
+import { announce, shake } from "../ui/effects.js";
 import { refuse } from "./compose.js";
 import { isMaintenance, report } from "./feedback.js";
 import { setDraft } from "./notebook.js";
@@ -71,7 +71,8 @@ async function deliver(guess) {
   const { gameId, key, symbols } = guess;
   const send = () => request("POST", `api/games/${gameId}/guesses`, { symbols }, { "Idempotency-Key": key });
   try {
-    await retry(send, (error) => {
+    await retry(send, (error, failures) => {
+      if (failures === 1) announce(t("still-sending"));
       if (isMaintenance(error)) update({ connection: "maintenance" });
       else if (error.reason === "unreachable") update({ connection: "offline" });
       return true;

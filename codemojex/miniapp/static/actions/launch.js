@@ -4,7 +4,7 @@ import { setStrings } from "../i18n.js";
 import { ApiError, commonHeaders, request } from "../net/api.js";
 import { retry } from "../net/retry.js";
 import { load, selectPlayer } from "../platform/storage.js";
-import { clientLanguage, initData } from "../platform/telegram.js";
+import { clientLanguage, initData, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
 import { enter } from "./games.js";
@@ -63,7 +63,8 @@ async function reopenAfterReload() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
     performance.getEntriesByType("navigation")
   );
-  const reloaded = navigation?.type === "reload" ? load("game", 0) : 0;
+  const viewing = load("viewing", { launchId: "", gameId: 0 });
+  const reloaded = navigation?.type === "reload" && viewing.launchId === launchId ? viewing.gameId : 0;
   const unanswered = state.session?.game || state.session?.launch ? 0 : state.outbox[0]?.gameId;
   const id = reloaded || unanswered;
   if (!id) return false;

@@ -5,7 +5,7 @@ import { furthest, scored } from "../logic/snapshots.js";
 import { request } from "../net/api.js";
 import { openStream } from "../net/stream.js";
 import { save } from "../platform/storage.js";
-import { haptic } from "../platform/telegram.js";
+import { haptic, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce, reducedMotion } from "../ui/effects.js";
 import { describeGuess } from "../wording.js";
@@ -30,7 +30,7 @@ export function open(game) {
     receive(game);
   } else {
     update({ game, stats: null, review: null, reminder: null, celebrating: false, onlyMine: false });
-    save("game", game.id);
+    save("viewing", { launchId, gameId: game.id });
     openNotebook(game);
     connect();
     if (game.ending) loadEnding(game);
@@ -102,7 +102,8 @@ function finish(game, showFinalRow) {
 /** @param {Game} game */
 function loadEnding(game) {
   loadStats();
-  if (game.ending?.can_review) loadReview();
+  // A review costs the server far more than a whole game, so only newcomers get one without asking.
+  if (game.ending?.can_review && state.session?.learning) loadReview();
 }
 
 /** @param {Room | null} room */

@@ -1,15 +1,18 @@
 /** Keep the CSS custom properties in step with Telegram's theme, viewport and safe areas. */
 
 import { palette } from "../logic/palette.js";
-import { matchFrame, onAppearanceChange, themeParams, viewport } from "./telegram.js";
+import { matchFrame, onAppearanceChange, onScriptLoad, themeParams, viewport } from "./telegram.js";
 
 const root = document.documentElement;
 const prefersDark = matchMedia("(prefers-color-scheme: dark)");
 
 export function followAppearance() {
   apply();
-  matchFrame();
-  onAppearanceChange(apply);
+  onScriptLoad(() => {
+    apply();
+    matchFrame();
+    onAppearanceChange(apply);
+  });
   prefersDark.addEventListener("change", apply);
   window.addEventListener("resize", apply);
 }

@@ -1,6 +1,6 @@
 /** Detect that the player or the network has come back. */
 
-import { onActivated } from "./telegram.js";
+import { onActivated, onScriptLoad } from "./telegram.js";
 
 /** @type {Set<() => void>} */
 const listeners = new Set();
@@ -11,7 +11,7 @@ function resume() {
 
 document.addEventListener("visibilitychange", resume);
 window.addEventListener("online", resume);
-onActivated(resume);
+onScriptLoad(() => onActivated(resume));
 
 /**
  * @param {() => void} listener

@@ -1,16 +1,21 @@
-/** Telegram's WebApp API, guarded by version. If its script did not load, the launch data comes from the URL. */
+/** Telegram's WebApp API, guarded by version. The game does not wait for Telegram's script, and works without it. */
 
 /** @typedef {Window["Telegram"]["WebApp"]} WebApp */
 
 /** @type {WebApp | undefined} */
-const app = window.Telegram?.WebApp;
+let app = window.Telegram?.WebApp;
 const fragment = new URLSearchParams(location.hash.slice(1));
 
 /** The signed launch data; empty outside Telegram. */
 export const initData = app?.initData || fragment.get("tgWebAppData") || "";
 
+const fields = new URLSearchParams(initData);
+
+/** Distinguishes one launch from another without containing the signature. */
+export const launchId = `${fields.get("auth_date")} ${fields.get("start_param")}`;
+
 /** @type {{ language_code?: string, allows_write_to_pm?: boolean }} Unverified, so it only selects a language and skips a prompt. */
-const user = parseObject(new URLSearchParams(initData).get("user"));
+const user = parseObject(fields.get("user"));
 
 export const clientLanguage = (user.language_code ?? navigator.language).slice(0, 2).toLowerCase();
 
@@ -31,13 +36,22 @@ function parseObject(json) {
   }
 }
 
+/** @param {() => void} listener Runs once Telegram's script has loaded, which may be never. */
+export function onScriptLoad(listener) {
+  if (app) return listener();
+  document.querySelector("#telegram-script")?.addEventListener("load", () => {
+    app = window.Telegram?.WebApp;
+    listener();
+  });
+}
+
 export function ready() {
   app?.ready();
   app?.expand();
   since("7.7")?.disableVerticalSwipes();
 }
 
-export const canClose = since("6.0") !== undefined;
+export const canClose = () => since("6.0") !== undefined;
 
 export function close() {
   app?.close();
@@ -87,7 +101,9 @@ let backVisible = false;
 
 /** @param {boolean} visible */
 export function showBack(visible) {
-  if (visible !== backVisible) since("6.1")?.BackButton[visible ? "show" : "hide"]();
+  const button = since("6.1")?.BackButton;
+  if (!button || visible === backVisible) return;
+  button[visible ? "show" : "hide"]();
   backVisible = visible;
 }
 

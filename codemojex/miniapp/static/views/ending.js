@@ -13,7 +13,7 @@ import { dailyCard } from "./daily.js";
 import { duelCard } from "./duel.js";
 import { finalHistory } from "./history.js";
 import { standings } from "./players.js";
-import { reviewCard } from "./review.js";
+import { reviewSection } from "./review.js";
 import { statsView } from "./stats.js";
 
 /** @import { Ending, Game } from "../types.js" */
@@ -25,6 +25,7 @@ const CONFETTI_PIECES = 28;
  * @param {Ending} result
  */
 export function ending(game, result) {
+  const guesses = game.guesses.length + game.feed.length > 0 && card(t("guesses"), finalHistory(game));
   return [
     h(
       "div.scroll",
@@ -33,12 +34,11 @@ export function ending(game, result) {
       duelCard(game, result),
       standings(game),
       result.daily && dailyCard(result.daily),
-      result.can_review && reviewCard(game),
+      result.can_review && reviewSection(game),
+      game.reveals.length === 0 && guesses, // the results of a blind game are news
       card(t("stats"), statsView(result.won && game.kind !== "group" ? game.guesses.length : null)),
-      !result.can_review &&
-        game.guesses.length + game.feed.length > 0 &&
-        card(t("guesses"), finalHistory(game)),
       moreGames(game),
+      game.reveals.length > 0 && guesses,
     ),
     actions(game, result),
     state.celebrating && !reducedMotion.matches && confetti(result.secret),

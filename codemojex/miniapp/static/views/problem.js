@@ -42,5 +42,5 @@ function action(kind) {
     return button("primary", t("try-again"), () => location.reload());
   if ((kind === "link" || kind === "gone") && state.session)
     return button("primary", t("play"), state.room ? showRoom : play);
-  return canClose && button("primary", t("close"), close);
+  return canClose() && button("primary", t("close"), close);
 }

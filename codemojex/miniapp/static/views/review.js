@@ -5,9 +5,10 @@ import { formatNumber, symbolNames, t } from "../i18n.js";
 import { findGuess } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
+import { focus } from "../ui/effects.js";
 import { icon } from "../ui/icons.js";
 import { describeScore } from "../wording.js";
-import { button, card, emoji, spoken } from "./controls.js";
+import { button, card, emoji, menuItem, spoken } from "./controls.js";
 import { score } from "./score.js";
 
 /** @import { Game, Review } from "../types.js" */
@@ -15,10 +16,26 @@ import { score } from "./score.js";
 const MAX_GRADE = 99;
 
 /** @param {Game} game */
-export function reviewCard(game) {
+export function reviewSection(game) {
+  return h("div", { id: "review", tabindex: -1 }, content(game));
+}
+
+function request() {
+  focus("#review"); // the button is about to disappear
+  loadReview();
+}
+
+/** @param {Game} game */
+function content(game) {
   const { review } = state;
-  if (review === null) return card(t("review"), h("p.muted.placeholder", {}, t("review-loading")));
-  if (review === "failed") return card(t("review"), button("quiet", t("load-again"), loadReview));
+  if (review === null)
+    return h(
+      "div.menu",
+      {},
+      menuItem({ symbol: "🧠", title: t("review-open"), detail: t("review-teaser"), onclick: request }),
+    );
+  if (review === "loading") return card(t("review"), h("p.muted.placeholder", {}, t("review-loading")));
+  if (review === "failed") return card(t("review"), button("quiet", t("load-again"), request));
   const [lesson, ...rest] = unbroken(review.lesson).split("\n");
   return card(
     t("review"),

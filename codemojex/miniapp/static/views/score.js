@@ -28,7 +28,7 @@ export function score({ exact, misplaced, points, pending, late }, game) {
     return view("marks", mark("exact", exact), mark("misplaced", misplaced));
   if (points !== null)
     return view("points", h("b", {}, points), h("span.meter", { vars: { share: points / maxPoints(game) } }));
-  return view("note", "?");
+  return view("concealed", h("span.emoji", {}, "🙈"));
 }
 
 /** @param {Game} game */
