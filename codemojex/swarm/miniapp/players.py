@@ -7,7 +7,7 @@ import contextlib
 import random
 import time
 from collections import Counter, defaultdict, deque
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
 from dataclasses import dataclass
 from itertools import cycle, islice
 from typing import Any
@@ -165,27 +165,22 @@ class AppPlayers(Crowd):
 
     async def _submit(self, player: _Player, board: _Board, guess: Guess) -> None:
         self._time("due to sent", guess.sent_at)
-        try:
+        with self._counting_failure():
             await player.client.guess(board.game_id, board.symbols)
-        except _FAILURES as error:
-            self.failures[_cause(error)] += 1
-        else:
             self._time("sent to receipt", guess.sent_at)
 
     async def _visit(self, player: _Player) -> None:
-        try:
+        with self._counting_failure():
             await player.client.call("GET", "api/session")
             while True:
                 await self._play(player)
-        except _FAILURES as error:
-            self.failures[_cause(error)] += 1
-        finally:
-            player.ready.set()
+        player.ready.set()
 
     async def _play(self, player: _Player) -> None:
         """Play one game on a stream of its own, from the start to the end screen."""
         began = time.time()
         board = await self._start(player)
+        self._spawn(self._refresh_session(player))
         async with contextlib.aclosing(player.client.follow(board.game_id)) as events:
             games = (event.data async for event in events if event.name == "game")
             game = await anext(games)
@@ -252,6 +247,7 @@ class AppPlayers(Crowd):
             self.reviews += 1
             self._spawn(self._review(player, game["id"]))
         began = time.time()
+        self._spawn(self._refresh_session(player))
         await player.client.call("GET", "api/stats")
         self._time("load the stats", began)
         await asyncio.sleep(self._end_screen_s)
@@ -259,13 +255,21 @@ class AppPlayers(Crowd):
     async def _review(self, player: _Player, game_id: int) -> None:
         """Ask for the review once. The player is in the next game before a second request would be due."""
         began = time.time()
-        try:
+        with self._counting_failure():
             response = await player.client.call("POST", f"api/games/{game_id}/review")
-        except _FAILURES as error:
-            self.failures[_cause(error)] += 1
-        else:
             if response["review"] is not None:
                 self._time("load the review", began)
+
+    async def _refresh_session(self, player: _Player) -> None:
+        with self._counting_failure():
+            await player.client.call("GET", "api/session")
+
+    @contextlib.contextmanager
+    def _counting_failure(self) -> Iterator[None]:
+        try:
+            yield
+        except _FAILURES as error:
+            self.failures[_cause(error)] += 1
 
     def _time(self, step: str, began: float) -> None:
         self.timings[step].append(time.time() - began)
