@@ -1,0 +1,179 @@
+"""The page's modules on their own, in Chromium, without a game behind them."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import Any
+
+import pytest
+from playwright.async_api import Browser, Page, Route
+
+from codemojex.miniapp.site import STATIC
+from codemojex.texts.miniapp import strings
+from tests.local.web.conftest import browser, chromium_address
+
+__all__ = ["browser", "chromium_address"]
+
+ORIGIN = "http://localhost/"  # every request is answered by `serve`, so nothing connects to it
+
+Run = Callable[..., Awaitable[Any]]
+
+# Background, text and button: the light and dark themes of Telegram's clients.
+THEMES = [
+    ("#ffffff", "#000000", "#007aff"),
+    ("#000000", "#ffffff", "#3e88f7"),
+    ("#ffffff", "#222222", "#50a8eb"),
+    ("#17212b", "#f5f5f5", "#5288c1"),
+    ("#212121", "#ffffff", "#8774e1"),
+]
+# Each text colour, and the surfaces that the style sheets put it on.
+SURFACES = {
+    "text": ["background", "surface", "raised", "tint"],
+    "muted": ["background", "surface", "raised", "tint"],
+    "accent": ["background", "surface", "tint"],
+    "danger": ["surface"],
+    "success": ["surface"],
+    "on-button": ["button"],
+}
+
+
+async def serve(route: Route) -> None:
+    if path := route.request.url.removeprefix(ORIGIN):
+        await route.fulfill(path=STATIC / path, content_type="text/javascript")
+    else:
+        await route.fulfill(body="<!doctype html>", content_type="text/html")
+
+
+@pytest.fixture
+async def page(browser: Browser) -> AsyncIterator[Page]:
+    async with await browser.new_context() as context:
+        await context.route("**/*", serve)
+        page = await context.new_page()
+        await page.goto(ORIGIN)
+        yield page
+
+
+@pytest.fixture
+def run(page: Page) -> Run:
+    """Return a function that calls JavaScript with a module's exports and one argument."""
+
+    def run(module: str, function: str, argument: object = None) -> Awaitable[Any]:
+        return page.evaluate(f"async (value) => ({function})(await import('/{module}'), value)", argument)
+
+    return run
+
+
+def contrast(*colors: str) -> float:
+    def luminance(color: str) -> float:
+        channels = [byte / 255 for byte in bytes.fromhex(color[1:])]
+        red, green, blue = (c / 12.92 if c <= 0.04045 else ((c + 0.055) / 1.055) ** 2.4 for c in channels)
+        return 0.2126 * red + 0.7152 * green + 0.0722 * blue
+
+    darker, lighter = sorted(map(luminance, colors))
+    return (lighter + 0.05) / (darker + 0.05)
+
+
+async def test_every_text_colour_meets_wcag_aa_with_any_text_and_button_colour(run: Run) -> None:
+    dice = random.Random(1)
+    custom = [
+        (background, f"#{dice.randbytes(3).hex()}", f"#{dice.randbytes(3).hex()}")
+        for background, _, _ in THEMES * 40
+    ]
+    themes = [
+        dict(zip(("bg_color", "text_color", "button_color"), each, strict=True)) for each in THEMES + custom
+    ]
+    palettes = await run("logic/palette.js", "(m, all) => all.map((t) => m.palette(t, false).colors)", themes)
+    unreadable = [
+        (theme, text, surface)
+        for theme, colors in zip(themes, palettes, strict=True)
+        for text, surfaces in SURFACES.items()
+        for surface in surfaces
+        if contrast(colors[text], colors[surface]) < 4.5
+    ]
+    assert unreadable == []
+
+
+async def test_no_sequence_of_moves_repeats_an_emoji_or_moves_a_locked_one(run: Run) -> None:
+    dice, keys = random.Random(2), list("abcdef")
+    makers: dict[str, Callable[[], list[object]]] = {
+        "pressKey": lambda: [dice.choice(keys)],
+        "pressSlot": lambda: [dice.randrange(4)],
+        "swap": lambda: [dice.randrange(4), dice.randrange(4)],
+        "erase": list,
+        "draftFrom": lambda: [dice.sample(keys, 4)],
+    }
+    moves = [[name, makers[name]()] for name in dice.choices(list(makers), [5, 3, 1, 1, 1], k=1000)]
+    script = """(m, moves) => {
+        const locked = [null, "c", null, null];
+        let draft = m.emptyDraft(locked);
+        return moves.map(([name, values]) => {
+            draft = name === "draftFrom" ? m.draftFrom(...values, locked) : m[name](draft, locked, ...values);
+            return draft.slots.map((symbol) => symbol ?? "_").join("");
+        });
+    }"""
+    drafts = set(await run("logic/draft.js", script, moves))
+    assert len(drafts) > 100
+    assert [each for each in drafts if each[1] != "c" or any(each.count(key) > 1 for key in keys)] == []
+
+
+async def test_the_snapshot_that_is_further_on_wins_in_either_order(run: Run) -> None:
+    def snapshot(*pending: bool, hints: str = "", ending: object = None) -> dict[str, object]:
+        return {"guesses": [{"pending": each} for each in pending], "hints": list(hints), "ending": ending}
+
+    history = [
+        snapshot(),
+        snapshot(hints="a"),
+        snapshot(True, hints="a"),
+        snapshot(False, hints="a"),
+        snapshot(False, True, hints="a"),
+        snapshot(False, True, hints="a", ending={}),
+    ]
+    script = "(m, all) => all.map((one) => all.map((other) => all.indexOf(m.furthest(one, other))))"
+    order = range(len(history))
+    assert await run("logic/snapshots.js", script, history) == [[max(i, j) for j in order] for i in order]
+
+
+async def test_events_are_parsed_wherever_the_stream_is_split(run: Run) -> None:
+    text = 'event: game\ndata: {"name": "data: x"}\n\n: ping\n\nevent: room\r\ndata: null\r\n\r\n'
+    script = """(m, text) => [...text].map((_, at) => {
+        const first = m.parseEvents(text.slice(0, at));
+        return [...first.events, ...m.parseEvents(first.rest + text.slice(at)).events];
+    })"""
+    events = [{"name": "game", "data": '{"name": "data: x"}'}, {"name": "room", "data": "null"}]
+    assert await run("logic/events.js", script, text) == [events] * len(text)
+
+
+async def test_a_stream_that_falls_silent_is_replaced(page: Page, run: Run) -> None:
+    await page.clock.install()
+    script = """(m) => new Promise((connected) => {
+        window.signals = [];
+        window.fetch = async (_, { signal }) => {
+            signals.push(signal);
+            const start = (stream) => {
+                stream.enqueue(new TextEncoder().encode("event: room\\ndata: null\\n\\n"));
+                signal.onabort = () => stream.error(signal.reason);
+            };
+            return new Response(new ReadableStream({ start }));
+        };
+        m.openStream("api/events", { onEvent: connected, onError() {} });
+    })"""
+    aborted = "signals.map((signal) => signal.aborted)"
+    await run("net/stream.js", script)
+    await page.clock.run_for(16_000)  # just past the server's ping interval
+    assert await page.evaluate(aborted) == [False]
+
+    await page.clock.run_for(20_000)
+    await page.wait_for_function("signals.length === 2")
+    assert await page.evaluate(aborted) == [True, False]
+
+
+async def test_messages_use_the_plural_forms_of_their_language(run: Run) -> None:
+    script = "(m, all) => (m.setStrings(all), [0, 1, 2, 11, 21].map((n) => m.t('guesses-left', { n })))"
+    assert await run("i18n.js", script, strings("ru")) == [
+        "Попыток не осталось",
+        "Осталась 1 попытка",
+        "Осталось 2 попытки",
+        "Осталось 11 попыток",
+        "Осталась 21 попытка",
+    ]
