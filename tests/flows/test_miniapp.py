@@ -280,6 +280,20 @@ async def test_forget_removes_app_data_and_an_open_page_does_not_restore_it(game
     assert set(await game.mentions(ada.id)) <= LEFT
 
 
+async def test_forget_removes_a_name_from_the_open_apps_of_a_group(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new")
+    await group.ada.guesses(swapped(group.secret))
+    app = await group.bo.open_app()
+    assert app.board.feed[0].name == "Ada"
+
+    async with game.hurry():  # so that only the server can wake the stream
+        await group.ada.alone.says("/privacy forget yes")
+        await app.until(lambda: "Ada" not in app.board.model_dump_json())
+
+    assert app.board.feed[0].symbols == swapped(group.secret)
+
+
 async def test_init_data_expires_by_the_clock_of_the_test(game):
     ada = await game.person("Ada")
     app = await ada.open_app()

@@ -32,8 +32,8 @@ GAMES = [
     for mode in Mode
     if (kind != "daily" or mode is Mode.PEGS) and (kind in ("room", "group") or mode.spec.reveals)
 ]
-# Random ids and times, which differ between any two runs.
-_VOLATILE = re.compile(r'"(fingerprint|closes_at|next_at|prepared_id|id)": "[^"]*"')
+# Ids and times, which can differ between any two runs.
+_VOLATILE = re.compile(r'"(fingerprint|closes_at|next_at|prepared_id|game_id|id)": ("[^"]*"|\d+)')
 
 
 def visible(mode, secret, guess):
@@ -100,7 +100,7 @@ async def play(game, kind, mode, *, twin):
     for n, symbols in enumerate((hers, hers[1:], hers[0] * len(hers), hers[1:] + "🚀")):
         key = {"Idempotency-Key": f"refused-{n}"}
         probes.append(
-            Request("POST", f"api/games/{played.id}/guesses", {"symbols": list(symbols)}, headers=key)
+            Request("POST", "api/games/{id}/guesses", {"symbols": list(symbols)}, {"id": played.id}, key)
         )
     for probe in probes:
         response = await probe.send(app.client)
