@@ -34,8 +34,8 @@ def section(data: Raw | None) -> str:
         _TITLE,
         f"{options['players']:,} players each hold an event stream, and together offer {options['rate']:,} guesses/s "
         f"for {options['seconds']} s, after a ramp-up. The bot has its production defaults.\n"
-        f"About {endings:.0f} games end each second; the player then loads the stats and session, and starts the next game on a "
-        "new stream. Players take no notes and ask for no reviews.",
+        f"About {endings:.0f} games end each second; the player then loads the stats and session, "
+        "and starts the next game on a new stream. Players take no notes and ask for no reviews.",
         table(_COLUMNS, map(_row, runs)),
         (problems(runs) or "Every guess was answered, and every audit was clean.")
         + f" The bot sent {sum(app['chat_messages'] for app in apps):,} chat messages.",

@@ -170,11 +170,13 @@ class AppPlayers(Crowd):
             self._time("sent to receipt", guess.sent_at)
 
     async def _visit(self, player: _Player) -> None:
-        with self._counting_failure():
-            await player.client.call("GET", "api/session")
-            while True:
-                await self._play(player)
-        player.ready.set()
+        try:
+            with self._counting_failure():
+                await player.client.call("GET", "api/session")
+                while True:
+                    await self._play(player)
+        finally:
+            player.ready.set()
 
     async def _play(self, player: _Player) -> None:
         """Play one game on a stream of its own, from the start to the end screen."""
