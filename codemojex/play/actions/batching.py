@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Generic, TypeVar
 
@@ -24,12 +25,17 @@ class SharedTransactions(Generic[T, R]):
         commit: applies requests in one transaction, and returns a result for each.
         most: the maximum number of requests in a transaction.
         interval_s: see `Batcher`.
+        concurrency: the maximum number of batches in flight. One player's requests stay in order.
     """
 
     def __init__(
-        self, commit: Callable[[Sequence[T]], Awaitable[Sequence[R]]], most: int, interval_s: float = 0.0
+        self,
+        commit: Callable[[Sequence[T]], Awaitable[Sequence[R]]],
+        most: int,
+        interval_s: float = 0.0,
+        concurrency: int = 1,
     ) -> None:
-        self._together = Batcher(commit, most, is_outage, interval_s)
+        self._together = [Batcher(commit, most, is_outage, interval_s) for _ in range(concurrency)]
         self._alone = Batcher(commit, 1, is_outage)
         self._blocked: set[int] = set()  # players whose last request waited for a lock in vain
 
@@ -41,7 +47,7 @@ class SharedTransactions(Generic[T, R]):
         """
         if player_id not in self._blocked:
             try:
-                return await _ask(self._together, request)
+                return await _ask(self._together[player_id % len(self._together)], request)
             except StoreLocked:
                 self._blocked.add(player_id)
         result = await _ask(self._alone, request)
@@ -50,8 +56,7 @@ class SharedTransactions(Generic[T, R]):
 
     async def close(self) -> None:
         """Cancel the waiting requests, and give those in flight a moment to commit."""
-        await self._together.close()
-        await self._alone.close()
+        await asyncio.gather(*(batcher.close() for batcher in (*self._together, self._alone)))
 
 
 async def _ask(batcher: Batcher[T, R], request: T) -> R:

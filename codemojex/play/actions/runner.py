@@ -34,9 +34,11 @@ GATE_MAX_AGE_S = 2.0
 
 _ACTIONS_AT_ONCE = 8  # each runs its own statements, and on SQLite the event loop waits for them
 _GUESSES_AT_ONCE = 100
-# A batch of guesses stays together through the queue, the worker and the event streams. Each of them spends about as
-# much CPU time on a batch of one as on five more guesses.
-_GUESS_INTERVAL_S = 0.04
+# Between batches of guesses, or of reads. Much of their CPU time is per batch, and a batch of guesses stays together
+# through the queue, the worker and the event streams.
+_INTERVAL_S = 0.04
+# On PostgreSQL a batch of actions mostly waits for round trips, so one at a time would limit the throughput.
+_POSTGRES_BATCHES = 3
 
 
 class Runner:
@@ -50,10 +52,11 @@ class Runner:
         self._limiter = RateLimiter(rates(rules.acts_per_second, guesses))
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
-        self._actions = SharedTransactions(partial(self._commit, _call_each), _ACTIONS_AT_ONCE)
-        self._guesses = SharedTransactions(
-            partial(self._commit, _submit_all), _GUESSES_AT_ONCE, _GUESS_INTERVAL_S
-        )
+        concurrency = _POSTGRES_BATCHES if store.file is None else 1
+        writes = partial(self._commit, _call_each)
+        self._writes = SharedTransactions(writes, _ACTIONS_AT_ONCE, concurrency=concurrency)
+        self._reads = SharedTransactions(self._read_each, _ACTIONS_AT_ONCE, _INTERVAL_S, concurrency)
+        self._guesses = SharedTransactions(partial(self._commit, _submit_all), _GUESSES_AT_ONCE, _INTERVAL_S)
 
     async def load_gate(self) -> Gate:
         """Read the bans and the maintenance mode from the database."""
@@ -76,9 +79,8 @@ class Runner:
             except (GuessRefused, GameRefused) as refusal:
                 return session.rates.charge_refusal(actor.id, action.cost, at, refusal)
 
-        if action.read_only and actor.in_app:
-            return _accepted(await self.read(work, durable=True))
-        result: R | Refusal = await self._actions.run(actor.id, work)
+        shared = self._reads if action.read_only and actor.in_app else self._writes
+        result: R | Refusal = await shared.run(actor.id, work)
         return _accepted(result)
 
     async def submit(self, guess: AppGuess) -> Receipt:
@@ -115,8 +117,8 @@ class Runner:
 
     async def close(self) -> None:
         """Cancel the requests that are waiting for a transaction."""
-        await self._actions.close()
-        await self._guesses.close()
+        for shared in (self._reads, self._writes, self._guesses):
+            await shared.close()
 
     async def transact(self, work: Callable[[Session], R], gate: Gate) -> R:
         """Run ``work`` in one transaction. After the commit, apply its rate limit charges and effects.
@@ -151,6 +153,9 @@ class Runner:
             # Unlike an update from Telegram, the request may never come again, or may go to another process.
             self.after.reread()
             raise
+
+    async def _read_each(self, calls: Sequence[Callable[[Session], Any]]) -> list[Any]:
+        return await self.read(partial(_call_each, calls=calls), durable=True)
 
     async def _recent_gate(self) -> Gate:
         if time.monotonic() - self._gate_loaded_at > GATE_MAX_AGE_S:
