@@ -30,6 +30,10 @@ export function gestures({ tap, hold, drop }) {
       handled = false;
       if (event.button === 0) track(event, hold && holdOnce, drop);
     },
+    /** @param {TouchEvent} event Otherwise Chromium takes a quick drag for a fling, and ignores the next tap. */
+    ontouchmove(event) {
+      if (drop && event.cancelable && event.touches.length === 1) event.preventDefault();
+    },
     onkeydown() {
       handled = false;
     },

@@ -19,7 +19,9 @@ export function banner() {
     );
   }
   const other = session?.game;
-  if (screen === "ending" && other && other.id !== game.id && !other.ending) {
+  // Opening the app starts a solo game, which the player may never have wanted.
+  const untouched = other?.kind === "solo" && other.guesses.length === 0;
+  if (screen === "ending" && other && other.id !== game.id && !other.ending && !untouched) {
     return view(t("other-game"), t("continue"), () => resume(other.id));
   }
   return null;
