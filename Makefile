@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture freeze-release
+.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -94,7 +94,7 @@ test-python: $(VENV)/tests ## Run the quick tests on another Python: WITH=3.14, 
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS) $(ARGS)
 
-faults: $(VENV)/tests ## Run fault injection: kill processes and drop connections at every step.
+faults: $(VENV)/tests $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)
 
 soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
@@ -128,7 +128,10 @@ audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabili
 freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
 
-picture: $(VENV)/tests ## Retake the screenshots in the README and docs. Needs Chromium.
+screenshots: $(VENV)/tests $(JS_TOOLS) ## Test the Mini App on two phones, light and dark, and save its screens in build/screenshots. Needs Chromium and Node.js.
+	@SCREENSHOTS=$(or $(SCREENSHOTS),build/screenshots) $(BIN)/python $(PYTEST) -n $(CORES) tests/miniapp/page $(ARGS)
+
+picture: $(VENV)/tests $(if $(NPM),$(JS_TOOLS)) ## Retake the screenshots in the README and docs. Needs Chromium, and Node.js for the Mini App's.
 	@$(BIN)/python -m tests.local.web.picture $(ARGS)
 
 clean: ## Remove the virtual environment, caches and build output.

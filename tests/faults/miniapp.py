@@ -27,7 +27,7 @@ from tests.faults.stage import Stage
 from tests.proxy import FaultProxy, Stream
 from tests.system.deployment import TOKEN, until
 
-_SETTINGS = {"MINIAPP_URL": "https://game.example/", "MINIAPP_LISTEN": "127.0.0.1:0"}
+SETTINGS = {"MINIAPP_URL": "https://game.example/", "MINIAPP_LISTEN": "127.0.0.1:0"}
 _WITHIN_S = 45
 _marks = itemgetter("id", "exact", "misplaced", "late")
 _player_ids = itertools.count(1_001)
@@ -189,7 +189,7 @@ FAULTS: dict[str, Fault] = {
 
 def app_stage(database: str) -> contextlib.AbstractAsyncContextManager[Stage]:
     """Run two bots that serve the Mini App, one of them as the standby poller, and a worker."""
-    return places.stage(places.available(database), places.PAIRS[database], bots=2, settings=_SETTINGS)
+    return places.stage(places.available(database), places.PAIRS[database], bots=2, settings=SETTINGS)
 
 
 async def survive(stage: Stage, fault: Fault) -> None:

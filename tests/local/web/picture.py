@@ -1,6 +1,7 @@
 """Take screenshots with Chromium. ``make picture`` regenerates those in `docs/images`.
 
-python -m tests.local.web.picture page           # the README's picture
+python -m tests.local.web.picture page           # the README's picture of a group
+python -m tests.local.web.picture miniapp        # the README's picture of the Mini App
 python -m tests.local.web.picture consoles       # the consoles, after two minutes of simulated traffic
 python -m tests.local.web.picture phone FOLDER   # every main screen on a phone, with contact sheets
 """
@@ -29,6 +30,7 @@ from tests.emq.core.constellations import free_ports
 from tests.local.web import phone_screens
 from tests.local.web.chromium import QUIET, chromium
 from tests.local.web.tab import Desk, Scheme
+from tests.miniapp.page import picture as miniapp_picture
 
 IMAGES = Path(__file__).parents[3] / "docs" / "images"
 _WIDTH, _HEIGHT = 1120, 760
@@ -48,6 +50,8 @@ async def take(which: list[str]) -> None:
     found = chromium()
     if found is None:
         sys.exit("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
+    if "miniapp" in which or not which:
+        miniapp_picture.take(IMAGES / "miniapp.webp")
     async with async_playwright() as playwright:
         browser = await playwright.chromium.launch(executable_path=found, args=list(QUIET))
         if which[:1] == ["phone"]:

@@ -12,8 +12,8 @@ DESKTOP = (1180, 820)
 PHONE = (390, 844)
 # What a browser itself remarks when a test cuts the connection, or has the server refuse something.
 _EXPECTED = ("WebSocket", "ERR_CONNECTION", "status of 409")
-_PATIENCE_MS = 60_000
-expect.set_options(timeout=_PATIENCE_MS)
+PATIENCE_MS = 60_000
+expect.set_options(timeout=PATIENCE_MS)
 
 Scheme = Literal["light", "dark"]
 
@@ -47,7 +47,7 @@ class Desk:
         )
         self._contexts.append(context)
         page = await context.new_page()
-        page.set_default_timeout(_PATIENCE_MS)
+        page.set_default_timeout(PATIENCE_MS)
         page.on("console", lambda said: self._note(said.type in ("error", "warning"), said.text))
         page.on("pageerror", lambda error: self._note(True, str(error)))
         page.on("dialog", lambda dialog: self._note(True, f"a dialog: {dialog.message}"))

@@ -1,0 +1,40 @@
+"""The phones that the page is tested on.
+
+Each test names one. `make screenshots` sets SCREENSHOTS to a folder: every test then runs on all four, and saves
+each screen that it checks.
+"""
+
+from __future__ import annotations
+
+import os
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from tests.local.web.tab import Scheme
+
+SCREENSHOTS = Path(folder) if (folder := os.environ.get("SCREENSHOTS")) else None
+
+
+@dataclass(frozen=True)
+class Device:
+    width: int
+    height: int
+    scheme: Scheme
+
+    def __str__(self) -> str:
+        return f"{self.width}x{self.height}-{self.scheme}"
+
+
+LARGE_LIGHT, LARGE_DARK, SMALL_LIGHT, SMALL_DARK = DEVICES = (
+    Device(390, 844, "light"),
+    Device(390, 844, "dark"),
+    Device(320, 568, "light"),
+    Device(320, 568, "dark"),
+)
+
+
+def on(device: Device) -> pytest.MarkDecorator:
+    """Run a test on this device, or on all of them when taking screenshots."""
+    return pytest.mark.parametrize("device", DEVICES if SCREENSHOTS else [device], ids=str)

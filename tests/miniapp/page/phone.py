@@ -1,0 +1,128 @@
+"""A phone with a touch screen, which records everything that a page should never do."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+from collections.abc import AsyncIterator
+from typing import Any
+
+from playwright.async_api import Browser, ConsoleMessage, Locator, Page, Request
+
+from tests.local.web.tab import PATIENCE_MS, Tab
+from tests.miniapp.page.app import App
+from tests.miniapp.page.devices import SCREENSHOTS, Device
+
+_WATCH = """
+window.fromApp = [];
+addEventListener("message", ({ data }) => window === top && fromApp.push(JSON.parse(data)));
+addEventListener("securitypolicyviolation", (event) => console.error(`CSP: ${event.violatedDirective}`));
+"""
+
+
+class Phone(Tab):
+    """A browser of its own, for one player.
+
+    Attributes:
+        faults: console errors and warnings, CSP violations, exceptions and requests outside ``allowed``.
+        expected: parts of console messages that the test provokes.
+    """
+
+    def __init__(self, page: Page, device: Device, allowed: tuple[str, ...]) -> None:
+        super().__init__(page)
+        self.faults: list[str] = []
+        self.expected: list[str] = []
+        self._allowed = allowed
+        self._screenshots = SCREENSHOTS and str(SCREENSHOTS / str(device) / "{}.png")
+        page.set_default_timeout(PATIENCE_MS)
+        page.on("console", self._on_console)
+        page.on("request", self._on_request)
+        page.on("pageerror", lambda error: self.faults.append(str(error)))
+        page.on("dialog", lambda dialog: self.faults.append(f"a dialog: {dialog.message}"))
+
+    @classmethod
+    async def start(cls, browser: Browser, device: Device, allowed: tuple[str, ...], **options: Any) -> Phone:
+        """Return a phone with a blank page. ``options`` are those of Playwright's ``new_context``."""
+        context = await browser.new_context(
+            viewport={"width": device.width, "height": device.height},
+            color_scheme=device.scheme,
+            device_scale_factor=2 if SCREENSHOTS else 1,
+            has_touch=True,
+            is_mobile=True,
+            # Animations make a test take twice as long, so the tests that cover them turn them on.
+            **{"reduced_motion": "reduce"} | options,
+        )
+        await context.add_init_script(_WATCH)
+        return cls(await context.new_page(), device, allowed)
+
+    async def launches(self, button: Locator | None = None, screen: str = "board") -> App:
+        """Open the Mini App from a button or link in the chat, by default the menu button."""
+        app = App(await self.opens_app(button), self._screenshots)
+        await app.shows(screen)
+        return app
+
+    async def closes_app(self) -> None:
+        await self.sheet.get_by_role("button", name="Close the Mini App").tap()
+
+    async def switches_to(self, chat: str) -> None:
+        """Go back to the list of chats, and open another."""
+        await self.page.locator("#back").tap()
+        await self.opens(chat)
+
+    async def follows_invitation(self) -> None:
+        """Tap the newest link that starts the bot, which opens its chat."""
+        await self.log.locator("a[href*='?start=']").last.tap()
+        await self.sees("/start")
+
+    async def shares_to(self, chat: str) -> None:
+        """Answer Telegram's chat picker."""
+        picker = self.page.locator("dialog")
+        await picker.get_by_role("radio", name=chat).check()
+        await picker.get_by_role("button", name="Send").tap()
+
+    async def drags(self, source: Locator, target: Locator) -> None:
+        async with self.touching(source, target):
+            pass
+
+    @contextlib.asynccontextmanager
+    async def touching(self, *path: Locator) -> AsyncIterator[None]:
+        """Move a finger along these elements, and keep it down during the block. Playwright can only tap."""
+        devtools = await self.page.context.new_cdp_session(self.page)
+
+        async def touch(kind: str, *points: dict[str, float]) -> None:
+            await devtools.send("Input.dispatchTouchEvent", {"type": kind, "touchPoints": list(points)})
+
+        boxes = [await each.bounding_box() for each in path]
+        first, *rest = (
+            {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2} for box in boxes
+        )
+        # Sent together, because a pause after the first would be a long press.
+        await asyncio.gather(touch("touchStart", first), *(touch("touchMove", each) for each in rest))
+        yield
+        await touch("touchEnd")
+
+    async def replaces_script(self, url: str, source: str) -> None:
+        """Answer requests for a script without using the network."""
+        await self.page.route(url, lambda route: route.fulfill(body=source, content_type="text/javascript"))
+
+    async def sends(self, event: str, **data: object) -> None:
+        """Send an event to the app as its Telegram client."""
+        message = json.dumps({"eventType": event, "eventData": data})
+        await self.page.evaluate("(message) => frames[0].postMessage(message, '*')", message)
+
+    async def received(self, event: str, **data: object) -> None:
+        """Wait until the app has sent this event to Telegram."""
+        await self.page.wait_for_function(
+            """([type, data]) => fromApp.some(({ eventType, eventData }) =>
+                eventType === type && Object.entries(data).every(([key, value]) => eventData[key] === value))""",
+            arg=[f"web_app_{event}", data],
+        )
+
+    def _on_console(self, message: ConsoleMessage) -> None:
+        if message.type in ("error", "warning") and not any(each in message.text for each in self.expected):
+            self.faults.append(f"{message.text} ({message.location.get('url')})")
+
+    def _on_request(self, request: Request) -> None:
+        if not request.url.startswith(self._allowed):
+            self.faults.append(f"a request to {request.url}")

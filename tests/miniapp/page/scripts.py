@@ -1,0 +1,20 @@
+"""Third-party scripts that the tests load into the page. `.ci/js` pins them, and `make test-all` installs them."""
+
+from __future__ import annotations
+
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+_MODULES = Path(__file__).parents[3] / ".ci/js/node_modules"
+AXE = "axe-core/axe.min.js"
+TELEGRAM = "@twa-dev/sdk/dist/telegram-web-apps.js"
+
+
+@cache
+def source(script: str) -> str:
+    """Return the text of a script, or skip the test if it is not installed."""
+    if not (_MODULES / script).exists():
+        pytest.skip(f"{script} is not installed: install Node.js, then run `make lint-js`")
+    return (_MODULES / script).read_text("utf-8")
