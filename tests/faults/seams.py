@@ -100,7 +100,7 @@ class _Wrapped:
 def install(orders: Orders) -> None:
     """Wrap every place."""
     wrapped: dict[str, _Wrapped] = {}
-    for seam in (*SEAMS, *APP_SEAMS):
+    for seam in (*SEAMS, *APP_SEAMS) if "MINIAPP_URL" in os.environ else SEAMS:
         place = wrapped.setdefault(seam.place, _Wrapped(seam.place))
         (place.before if seam.edge == "before" else place.after).append(seam)
     for name, place in wrapped.items():

@@ -16,7 +16,7 @@ from tests.faults import seams, steps
 ROOT = Path(__file__).parents[2]
 
 
-@pytest.mark.parametrize("seam", steps.SEAMS, ids=lambda seam: seam.step)
+@pytest.mark.parametrize("seam", steps.SEAMS + steps.APP_SEAMS, ids=lambda seam: seam.step)
 def test_every_step_is_a_place_in_the_code(seam):
     # when, then
     owner, attribute = seams.found(seam.place)
