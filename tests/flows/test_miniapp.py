@@ -164,6 +164,26 @@ async def test_a_group_game_shows_app_and_chat_guesses_on_both_boards(game):
     assert sent_to(game, group.bo) == []
 
 
+async def test_an_open_app_keeps_playing_when_its_group_becomes_a_supergroup(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.ada.says("/new easy")
+    app = await group.bo.open_app()
+    await app.guess(rotated(app.secret))
+
+    group = await group.upgrades()
+
+    assert app.disconnected is None
+    await app.guess(swapped(app.secret))
+    assert swapped(app.secret) in await group.board()
+    await app.hint()
+    await app.reload()
+    await app.give_up()
+    assert (len(app.board.hints), app.board.ending.reason) == (1, "gave_up")
+    await app.share()
+    await app.new_game()
+    assert (app.board.id, group.played.open) == (group.played.id, True)
+
+
 async def test_a_game_moves_from_the_chat_to_the_app_and_back(game):
     ada = await game.person("Ada")
     await ada.says("/new easy", "/hint")

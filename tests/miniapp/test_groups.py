@@ -47,12 +47,14 @@ async def test_a_member_plays_the_game_of_the_linked_topic(game, api):
     assert (await api.ok(group.ada, "POST", "api/games", **launch))["game"]["kind"] == "solo"
 
 
-async def test_only_admins_start_games_where_the_group_says_so(game, api):
+async def test_where_only_admins_start_games_any_member_can_join_one(game, api):
     group = await game.group("Club", "Bo", admins=["Ada"])
     await group.ada.says("/settings start admins")
     request = {"body": {"group": True}, "start_param": link(game, group)}
     assert (await api.request(group.bo, "POST", "api/games", **request)).error == (403, "opened_by_admins")
-    assert (await api.ok(group.ada, "POST", "api/games", **request))["game"]["kind"] == "group"
+    started = (await api.ok(group.ada, "POST", "api/games", **request))["game"]
+    assert started["kind"] == "group"
+    assert (await api.ok(group.bo, "POST", "api/games", **request))["game"]["id"] == started["id"]
 
 
 async def test_membership_is_looked_up_once_until_it_expires(game, api):

@@ -147,7 +147,7 @@ def show_board(ctx: Context) -> BoardView | None:
 def _send_card_again(ctx: Context, room: Room, game: GameView) -> None:
     if room.group_id is None:
         ctx.deal(game, ctx.actor.id)
-    elif not ctx.actor.in_app:
+    else:
         card = cards.board_card(ctx.tx, game.id, room.group_id, room.thread_id)
         ctx.announce(cards.repost(ctx.tx, ctx.rules.mint, ctx.now, card, ctx.actor.reply_thread))
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
@@ -11,7 +12,7 @@ from typing import Any
 from sqlalchemy import Connection, bindparam, null, select, update
 
 from codemojex.store.schema import AnyRow, chats, players, rooms
-from codemojex.store.statements import upsert
+from codemojex.store.statements import listed, upsert
 
 
 class RoomKind(StrEnum):
@@ -88,9 +89,16 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
 
 def find(tx: Connection, chat: ChatRef) -> Room | None:
     """Return the room of ``chat`` if it exists. Unlike `enter`, this writes nothing."""
+    chat_id = supergroups_of(tx, [chat.id]).get(chat.id, chat.id)
     thread_id = 0 if chat.type == "private" else chat.thread_id or 0
-    row = tx.execute(_OF_CHAT, {"chat": chat.id, "thread": thread_id}).one_or_none()
+    row = tx.execute(_OF_CHAT, {"chat": chat_id, "thread": thread_id}).one_or_none()
     return None if row is None else as_room(row)
+
+
+def supergroups_of(tx: Connection, chat_ids: Iterable[int]) -> dict[int, int]:
+    """Return the new id of each of these chats that has become a supergroup. Private chats cost no query."""
+    groups = {chat_id for chat_id in chat_ids if chat_id < 0}
+    return {row.id: row.moved_to for row in tx.execute(_MOVED, {"chats": groups})} if groups else {}
 
 
 def met(tx: Connection, group: ChatRef, now: datetime) -> int:
@@ -191,6 +199,9 @@ _MET_IN_PRIVATE = (
     .join(players, players.c.id == rooms.c.chat_id)
     .where(players.c.id == bindparam("person"), players.c.unreachable_at.is_(None))
     .where(rooms.c.kind == RoomKind.PRIVATE)
+)
+_MOVED = select(chats.c.id, chats.c.moved_to).where(
+    listed(chats.c.id, "chats"), chats.c.moved_to.is_not(None)
 )
 _SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))
 _KNOWN = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(

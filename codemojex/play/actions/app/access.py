@@ -53,9 +53,12 @@ def in_private(ctx: Context) -> Context:
 
 def at_seat(ctx: Context, seat: Seat) -> Context:
     """Return a context for the same request in the chat and topic where a game is played."""
-    if seat.kind is not GameKind.GROUP:
+    if seat.kind is not GameKind.GROUP or seat.chat_id is None:
         return in_private(ctx)
-    return _as(ctx, replace(ctx.actor, chat=replace(ctx.actor.chat, thread_id=seat.thread_id)))
+    chat = replace(ctx.actor.chat, thread_id=seat.thread_id)
+    if chat.id != seat.chat_id:
+        chat = replace(chat, id=seat.chat_id, type="supergroup")
+    return _as(ctx, replace(ctx.actor, chat=chat))
 
 
 def _as(ctx: Context, actor: Actor) -> Context:

@@ -1,4 +1,4 @@
-"""Start, aid, give up and share games in the Mini App.
+"""The Mini App's actions on games: start, take hints, save notes, give up and share.
 
 An action that takes a game id raises `NoSuchGame` or `NotYourGame` unless the actor may use that game.
 """
@@ -71,6 +71,8 @@ def start(ctx: Context, wishes: Wishes, in_group: bool = False) -> GameSnapshot:
     """
     if in_group and ctx.actor.private:
         raise NotYourGame
+    if in_group and (running := ctx.running(ctx.room())) is not None:
+        return snapshot(ctx, running.id)  # any member may join it, even where only admins start games
     with nullcontext(ctx) if in_group else in_private(ctx) as here:
         started = games.start(here, wishes, IfRunning.RESUME | IfRunning.CORRECT_UNPLAYED)
     if isinstance(started, Queued):

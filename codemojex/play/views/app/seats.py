@@ -12,7 +12,7 @@ from codemojex.play.people.players import full_name
 from codemojex.play.rooms import members
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view, is_valid_id
 from codemojex.play.rooms.members import Member
-from codemojex.play.rooms.rooms import RoomKind
+from codemojex.play.rooms.rooms import RoomKind, supergroups_of
 from codemojex.play.views.snapshots import GameKind
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, games, guesses, players, rooms
@@ -31,15 +31,16 @@ class Seat(NamedTuple):
     """A game that a player may use.
 
     Attributes:
-        thread_id: the topic of a group's game, or 0.
+        chat_id, thread_id: the chat and topic of a group's game.
         day: the day of a daily.
         winner: the winner's name, once the game is closed.
-        members: those of a friends' room.
+        members: the current members, if the game is in a friends' room.
     """
 
     player_id: int
     game: GameView
     kind: GameKind
+    chat_id: int | None
     thread_id: int
     day: str | None
     winner: str | None
@@ -60,6 +61,7 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     """Return a seat, `NoSuchGame` or `NotYourGame` for each claim.
 
     Anyone may use a daily. A game in a friends' room is for its members and, once it is over, for those who played it.
+    A claim for a group also holds for the supergroup that it has become, because the app may have stayed open.
     """
     ids = {claim.game_id for claim in claims if is_valid_id(claim.game_id)}
     rows = {row.id: row for row in fetch(tx, _GAMES, {"games": ids})} if ids else {}
@@ -75,6 +77,9 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         and (row.room_id, claim.player_id) not in inside
     ]
     played = set(fetch(tx, _PLAYED, {"seats": outsiders})) if outsiders else set()
+    group_of = {id: row.chat_id for id, row in rows.items() if _kind(row) is GameKind.GROUP}
+    elsewhere = (each.chat_id for each in claims if group_of.get(each.game_id) not in (None, each.chat_id))
+    moved = supergroups_of(tx, elsewhere)
 
     def seat(claim: Claim) -> Seat | GameRefused:
         row = rows.get(claim.game_id)
@@ -83,12 +88,15 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         if row.kind == RoomKind.LINK:
             allowed = (row.room_id, claim.player_id) in inside or (row.id, claim.player_id) in played
         else:
-            allowed = row.kind == RoomKind.DAILY or row.chat_id in (claim.player_id, claim.chat_id)
+            chat_ids = claim.player_id, moved.get(claim.chat_id, claim.chat_id)
+            allowed = row.kind == RoomKind.DAILY or row.chat_id in chat_ids
         if not allowed:
             return NotYourGame()
         winner = None if row.first_name is None else full_name(row.first_name, row.last_name)
         here = present.get(row.room_id, ())
-        return Seat(claim.player_id, views[row.id], _kind(row), row.thread_id, row.day, winner, here)
+        return Seat(
+            claim.player_id, views[row.id], _kind(row), row.chat_id, row.thread_id, row.day, winner, here
+        )
 
     return [seat(claim) for claim in claims]
 
