@@ -248,6 +248,9 @@ def _tell(
     finished = puzzles.finish_puzzles(tx, dailies, tables, now, tz)
     refs = outbox.write_many(tx, mint, now, result_drafts(told, tables) + finished)
     through = {(draft.player_id, draft.game_id) for draft in finished if draft.player_id and draft.game_id}
+    # A result in the chat removes the buttons of a finished daily's card. One in the Mini App is not sent.
+    in_app = {(result.player_id, result.game_id) for result in dailies if result.in_app}
+    refs += cards.refresh_composers(tx, mint, now, through & in_app)
     return refs + posts.refresh(tx, mint, now, through)
 
 

@@ -32,7 +32,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
-from codemojex.store.statements import listed, upsert
+from codemojex.store.statements import listed, pair_looked_up, upsert
 
 KIND = "card"  # of a notice that shows one
 # In the data of such a notice: as a new message, in place of the one that shows the card now.
@@ -162,6 +162,14 @@ def refresh_games(
         return []
     these = [card for card in _of_games(tx, game_ids) if (card.game_id, card.player_id) not in skip]
     return _notify(tx, mint, now, these)
+
+
+def refresh_composers(
+    tx: Connection, mint: Mint, now: datetime, seats: Collection[tuple[int, int]]
+) -> list[NoticeRef]:
+    """Request an update of the composers of these (player, game) pairs, except those that are only reserved."""
+    rows = fetch(tx, _OF_SEATS, {"seats": seats}) if seats else ()
+    return _notify(tx, mint, now, [_in_its_topic(as_card(row)) for row in rows])
 
 
 def refresh_all(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[int]) -> list[NoticeRef]:
@@ -297,6 +305,11 @@ _RESERVED = (
 )
 _OF_GAMES = (
     select(cards).where(listed(cards.c.game_id, "games"), ~_RESERVED).order_by(cards.c.chat_id, cards.c.id)
+)
+_OF_SEATS = (
+    select(cards)
+    .where(pair_looked_up(cards.c.player_id, cards.c.game_id, "seats"), ~_RESERVED)
+    .order_by(cards.c.chat_id, cards.c.id)
 )
 _OF_IDS = select(cards).where(listed(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
 _WITHDRAW = delete(notices).where(listed(notices.c.card_id, "cards"), text(_WAITING))

@@ -100,15 +100,8 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
                 _add(sums, EVERYBODY, month, place, won=place.cracked, moved=moved, rated=rated)
                 recorded.ratings[each.game.id, place.player_id] = {"rating": rated.rating, "moved": moved}
                 if rated.games == PROVISIONAL and not rated.named:
-                    recorded.questions.append(
-                        Draft(
-                            place.player_id,
-                            "ranked",
-                            {"rating": rated.rating},
-                            player_id=place.player_id,
-                            game_id=each.game.id,
-                        )
-                    )
+                    # It names no game, so it is sent even after a game in the Mini App, which cannot ask it.
+                    recorded.questions.append(Draft(place.player_id, "ranked", {"rating": rated.rating}))
     if finished:
         tx.execute(_FINISH, finished)
     if sums:

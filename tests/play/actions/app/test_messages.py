@@ -10,6 +10,7 @@ import pytest
 
 import emq
 from codemojex.game.rating import PROVISIONAL
+from codemojex.play.actions import daily as chat_daily
 from codemojex.play.actions import games as chat_games
 from codemojex.play.actions import guesses as chat_guesses
 from codemojex.play.actions import hints as chat_hints
@@ -50,12 +51,24 @@ async def test_finishing_the_daily_in_the_app_sends_nothing(app):
     assert await app.deliver() == {}
 
 
-async def test_becoming_ranked_in_the_app_sends_nothing(app):
+async def test_finishing_the_daily_in_the_app_updates_its_card_in_the_chat(app):
+    game_id = (await app.run(in_chat(ADA), chat_daily.start)).id
+    await app.run(in_chat(BO), chat_daily.start)
+    await app.deliver()
+    secret, wrong = await app.codes(game_id)
+
+    await app.guess(ADA, game_id, wrong[0])
+    assert await app.deliver() == {}
+
+    await app.guess(ADA, game_id, secret)
+    assert await app.deliver() == {ADA.id: ["card"]}  # it loses its buttons
+
+
+async def test_a_player_who_becomes_ranked_in_the_app_is_asked_about_their_name_in_the_chat(app):
     for _ in range(PROVISIONAL):
         await app.guess(ADA, await app.solo(), SECRET)
 
-    assert len(await rows(app.store, schema.notices, kind="ranked")) == 1
-    assert await app.deliver() == {}
+    assert await app.deliver() == {ADA.id: ["ranked"]}
 
 
 async def test_only_the_rival_is_sent_the_result_of_a_duel(app):
