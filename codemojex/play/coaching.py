@@ -73,10 +73,10 @@ class OpenQuestion:
 
 @dataclass(frozen=True, slots=True)
 class ReviewState:
-    """What has become of a review.
+    """The state of a player's review of a game.
 
     Attributes:
-        data: that of a ``coach_reviews`` notice, once the review exists.
+        data: the data of a ``coach_reviews`` notice, once the review exists.
         pending: the coach has a question to answer.
         failed: it was requested in the app, and the coach could not compute it.
     """
@@ -125,7 +125,7 @@ def asked(tx: Connection, job_id: str) -> OpenQuestion | None:
 def answer(tx: Connection, job_id: str, draft: Draft, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Write an answer to the outbox, unless another worker already has. A review is also stored for the app."""
     review = outbox.dumped(draft.data) if draft.kind == "coach_reviews" else None
-    taken = tx.execute(_ANSWERED, {"job": job_id, "now": now, "verdicts": review}).one_or_none()
+    taken = tx.execute(_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
     return [] if taken is None or taken.in_app else outbox.write_many(tx, mint, now, [draft])
 
 
@@ -218,7 +218,7 @@ _ANSWERED = (
     .where(coachings.c.job_id == bindparam("job"), _WAITS)
     .values(
         answered_at=bindparam("now"),
-        review=func.coalesce(bindparam("verdicts", type_=Text), coachings.c.review),
+        review=func.coalesce(bindparam("new_review", type_=Text), coachings.c.review),
     )
     .returning(coachings.c.in_app)
 )

@@ -93,16 +93,16 @@ def room_of(tx: Connection, day: str) -> Room | None:
 
 def begin(tx: Connection, player: Player, day: str) -> None:
     """Route the player's private guesses to the daily of ``day``; see `admission.routing`."""
-    tx.execute(_TURN, {"player": player.id, "day": day})
+    route(tx, player.id, day)
 
 
 def end(tx: Connection, player_id: int) -> None:
     """Stop routing the player's guesses to the daily."""
-    tx.execute(_TURN, {"player": player_id, "day": None})
+    route(tx, player_id, None)
 
 
 def route(tx: Connection, player_id: int, day: str | None) -> None:
-    """Call `begin` for ``day``, or `end` if it is None."""
+    """Route the player's private guesses to the daily of ``day``, or to no daily if it is None."""
     tx.execute(_TURN, {"player": player_id, "day": day})
 
 

@@ -36,7 +36,7 @@ def read(
     """Return the ending of each seat that has one, by `Seat.key`.
 
     Args:
-        guesses: those of each seat.
+        guesses: the player's own guesses, by `Seat.key`.
         opponents: by game id.
     """
     closed = {seat.key: seat for seat in seats if not seat.game.open}
@@ -61,7 +61,7 @@ def read(
 
 
 def _ending(seat: Seat, finish: AnyRow | None) -> Ending:
-    """Return the ending of a closed game. For a daily, it is that of a player who did not finish."""
+    """Return the ending of a closed game. For a daily, it assumes that the player did not finish."""
     game, daily = seat.game, seat.day is not None
     return Ending(
         reason=EndReason.DAY_OVER if daily or game.closed_reason is None else game.closed_reason,

@@ -33,7 +33,7 @@ class SharedGames:
     Attributes:
         boards: the rows in order, by player id.
         latest: the latest guesses in groups.
-        voters: those who want to give up an open game.
+        voters: the ids of the players who have voted to give up an open game.
     """
 
     boards: Mapping[int, Mapping[int, BoardRow]]

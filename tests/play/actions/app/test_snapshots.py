@@ -16,12 +16,14 @@ from codemojex.game.notes import Notes
 from codemojex.game.refusals import NotYourGame
 from codemojex.play.actions import settings
 from codemojex.play.actions.app import games, rooms, views
-from codemojex.play.actions.app.types import DailyState, Duel, EntryStatus, GameKind, Rival, VoteCount
+from codemojex.play.actions.app.games import EntryStatus
+from codemojex.play.actions.app.views import DailyState
 from codemojex.play.context import Actor
 from codemojex.play.lifecycle import settlement
 from codemojex.play.people.players import Person
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.app import shared
+from codemojex.play.views.snapshots import Duel, GameKind, Rival, VoteCount
 from codemojex.store import schema
 from tests.play.actions.app.app import ADA, BO, CY, in_chat, in_group
 from tests.play.actions.front_end import GROUP, HARD
