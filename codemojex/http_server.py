@@ -6,6 +6,7 @@ By default, aiohttp would read and decompress a rejected body only to discard it
 from __future__ import annotations
 
 import asyncio
+import os
 import socket
 from collections.abc import Awaitable, Callable
 from typing import Any
@@ -127,8 +128,14 @@ async def listen(
         else:
             await web.TCPSite(runner, host, port, backlog=_BACKLOG).start()
     except OSError as error:
+        # The text of a bind error repeats the address. A lookup error has no system error number.
+        cause = (
+            error.strerror
+            if isinstance(error, socket.gaierror) or not error.errno
+            else os.strerror(error.errno)
+        )
         raise BadSettings(
-            f"{variable}: cannot listen on {host}:{port} ({error.strerror}). Choose a free address."
+            f"{variable}: cannot listen on {host}:{port} ({cause}). Choose a free address."
         ) from error
 
 

@@ -7,6 +7,7 @@ import ssl
 import time
 from datetime import timedelta
 from http import HTTPStatus
+from urllib.parse import urlsplit
 
 import aiohttp
 
@@ -79,7 +80,9 @@ async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings)
             else "the connection failed"
         )
         return await _unreachable(
-            settings, f"{url}: {cause}", "check that the proxy is running, and the firewall"
+            settings,
+            f"{url}: {cause}",
+            "check that the proxy is running and that no firewall blocks its port",
         )
     if status in _UPSTREAM_DOWN:
         cure = f"make the proxy forward to MINIAPP_LISTEN ({settings.miniapp_listen}), and restart the bot if needed"
@@ -90,6 +93,8 @@ async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings)
     framing = [each for each in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in each]
     if status != HTTPStatus.OK or not any(TELEGRAM_WEB in each for each in framing):
         cure = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_GUIDE}"
+        if urlsplit(url).path and not url.endswith("/"):
+            cure = f"if the proxy forwards only {url}/, add that final slash to MINIAPP_URL; otherwise {cure}"
         return Finding(_WHAT, Level.FAILED, f"{url} is not the Mini App's page (HTTP {status})", cure)
     if not all(TELEGRAM_WEB in each for each in framing):
         seen = "the proxy adds a Content-Security-Policy that stops Telegram Web from showing the app"
@@ -128,7 +133,7 @@ def _refusal_finding(status: int, reason: str) -> Finding:
         return Finding(_WHAT, Level.NOTE, "the page loads; play resumes when maintenance mode is off")
     cure = {
         "auth_missing": "make the proxy forward the Authorization header",
-        "auth_invalid": "check that the URL leads to this bot, that it has this TELEGRAM_TOKEN, and both clocks",
+        "auth_invalid": "check the clocks, and that the URL leads to a bot with this TELEGRAM_TOKEN",
         "auth_expired": "check the clocks of this machine and the database",
     }.get(reason, f"check the bot's log, and that the proxy forwards every path below MINIAPP_URL; {_GUIDE}")
     seen = f"the page loads, but the API answers HTTP {status} {reason}".rstrip()

@@ -88,6 +88,10 @@ async def test_each_mistake_of_a_proxy_is_named(proxy, game, monkeypatch):
         finding = await proxy.check(fault)
         assert (finding.level, words in finding.seen + finding.cure) == (Level.FAILED, True), finding
 
+    for path, advised in {"play": True, "play/": False}.items():
+        finding = await proxy.check("404", miniapp_url=proxy.url + path)
+        assert ("final slash" in finding.cure) is advised
+
     other_bot = await proxy.check(telegram_token=settings(telegram_token="7:other").telegram_token)
     assert (other_bot.level, "TELEGRAM_TOKEN" in other_bot.cure) == (Level.FAILED, True)
     plain = await proxy.check(miniapp_url=proxy.url.replace("http:", "https:"))

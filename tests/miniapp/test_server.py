@@ -265,7 +265,8 @@ async def test_shutdown_does_not_wait_for_a_stuck_request(short_grace, game, api
 async def test_a_port_in_use_is_a_startup_error(game, api):
     settings = game.app.settings.model_copy(update={"miniapp_listen": f"{api.host}:{api.port}"})
     async with contextlib.AsyncExitStack() as stack:
-        with pytest.raises(BadSettings, match=f"MINIAPP_LISTEN: cannot listen on {api.host}:{api.port}"):
+        message = rf"MINIAPP_LISTEN: cannot listen on {api.host}:{api.port} \(Address already in use\)"
+        with pytest.raises(BadSettings, match=message):
             await open_parts(stack, settings, EVERYTHING, game.app.overrides)
 
 

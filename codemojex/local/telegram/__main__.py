@@ -25,16 +25,16 @@ def _arguments() -> argparse.Namespace:
         prog="python -m codemojex.local.telegram", description="A local Telegram."
     )
     parser.add_argument(
-        "--host", default="127.0.0.1", help="an address of this machine's own (default 127.0.0.1)"
+        "--host", default="127.0.0.1", help="loopback address to listen on (default 127.0.0.1)"
     )
     parser.add_argument(
         "--public",
         action="store_true",
-        help="let --host be one that other machines reach; the tokens guard it alone",
+        help="allow a --host that other machines can reach; only the tokens protect it",
     )
-    parser.add_argument("--port", type=int, default=0, help="0 takes a free one (default)")
+    parser.add_argument("--port", type=int, default=0, help="port to listen on (default: a free port)")
     parser.add_argument("--state", type=Path, help="file that keeps ids from repeating across restarts")
-    parser.add_argument("--token", help="bot token; a fresh one when absent")
+    parser.add_argument("--token", help="bot token (default: a random token)")
     parser.add_argument("--budgets", action="store_true", help="enforce Telegram's per-chat rate limits")
     parser.add_argument(
         "--global-limit", type=int, default=0, metavar="N", help="allow N messages a second across all chats"
