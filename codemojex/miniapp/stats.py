@@ -20,6 +20,8 @@ class MiniAppStats:
         responses: by route and HTTP status. The route is a `Route.name`, `STATIC_ROUTE` or `NO_ROUTE`.
         errors: error responses, by reason.
         latency: the time taken to answer an API request. Event streams are not included.
+        admitted: the number of guesses admitted. A retry of an admitted guess is not counted.
+        admission: seconds from the arrival of a guess to its commit.
         streams: the event streams that are open now.
         events: the snapshots sent on them.
     """
@@ -27,5 +29,7 @@ class MiniAppStats:
     responses: Counter[tuple[str, int]] = field(default_factory=Counter)
     errors: Counter[str] = field(default_factory=Counter)
     latency: Histogram = field(default_factory=Histogram)
+    admitted: int = 0
+    admission: Histogram = field(default_factory=Histogram)
     streams: int = 0
     events: int = 0

@@ -245,13 +245,13 @@ def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[
         chart("Guesses per minute", f"{pace[-1][1] or 0:,.0f}", [pace]),
         chart("Queue depth", f"{depths[-1][1] or 0:,.0f}" if depths else "-", [depths]),
     ]
-    for title, stage in (("Scoring", "scored_at"), ("Reply", "told_at")):
+    for title, stage, counted in (("Scoring", "scored_at", list), ("Reply", "told_at", _in_chat)):
         line = [
             (when, slow)
             for when, part in zip(at, parts, strict=True)
-            if (slow := _p90(part, stage)) is not None
+            if (slow := _p90(counted(part), stage)) is not None
         ]
-        newest_s = _p90(lately[:100], stage)
+        newest_s = _p90(counted(lately)[:100], stage)
         made.append(
             chart(
                 f"{title} latency, p90",
@@ -262,6 +262,11 @@ def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[
             )
         )
     return made
+
+
+def _in_chat(some: Sequence[GuessTimes]) -> list[GuessTimes]:
+    """Leave out Mini App guesses, which get no reply and would hide slow replies in chats."""
+    return [guess for guess in some if not guess.in_app]
 
 
 def _p90(some: Sequence[GuessTimes], stage: str) -> float | None:
@@ -382,6 +387,10 @@ def _game_link(number: int) -> Html:
     return tag("a", f"{number}", href=f"/games?id={number}")
 
 
+def _delay(guess: GuessTimes, at: datetime | None) -> Inner:
+    return tag("em", "pending") if at is None else age(_ms(guess.admitted_at, at))
+
+
 def _guess_table(those: Sequence[GuessTimes]) -> Html:
     """Render guesses with their latency from admission to each stage."""
     rows = [
@@ -390,10 +399,8 @@ def _guess_table(those: Sequence[GuessTimes]) -> Html:
             f"{guess.player_id}",
             _game_link(guess.game_id),
             ago(_unix_ms(guess.admitted_at)),
-            *(
-                tag("em", "pending") if at is None else age(_ms(guess.admitted_at, at))
-                for at in (guess.scored_at, guess.told_at)
-            ),
+            _delay(guess, guess.scored_at),
+            tag("em", "in the app") if guess.in_app else _delay(guess, guess.told_at),
         )
         for guess in those
     ]

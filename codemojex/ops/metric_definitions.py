@@ -83,7 +83,7 @@ BOT = {
     "codemojex_webhook_failure_age_seconds": _gauge(
         "Time since Telegram last failed to post an update; absent if no post has failed."
     ),
-    "codemojex_guesses_admitted": _counter("Guesses admitted from chats."),
+    "codemojex_guesses_admitted": _counter("Guesses admitted from chats and the Mini App."),
     "codemojex_bursts": _counter("Bursts sent to the queue."),
     "codemojex_guesses_enqueued": _counter(
         "Guesses sent to the queue: `enqueued`, `duplicate`, `refused`.", "verdict"
@@ -148,7 +148,9 @@ NOTIFIER = {
     "codemojex_chats_waiting": _gauge("Chats that this process knows to have pending messages."),
     "codemojex_reactions": _counter("Reactions added to guesses."),
     "codemojex_send_seconds": _histogram("Time from a send request to Telegram's response."),
-    "codemojex_answer_seconds": _histogram("Time from admission to delivery of the result to Telegram."),
+    "codemojex_answer_seconds": _histogram(
+        "Time from admission to delivery of the result to Telegram. Excludes Mini App guesses, which get no message."
+    ),
 }
 
 DEFINITIONS = DEPLOYMENT | PROCESS | BOT | MINIAPP | WORKER | NOTIFIER

@@ -52,7 +52,7 @@ def of_process(watched: Parts, states: Sequence[PartState]) -> Iterator[Metric]:
     yield _metric("codemojex_disk_free_bytes", free)
     if watched.bot is not None:
         yield from _of_entry(watched.bot, watched.clock())
-        yield from _of_intake(watched.bot)
+        yield from _of_intake(watched.bot, watched.miniapp)
         yield from _of_bursts(watched)
         yield from _of_answers(watched.bot)
     if watched.miniapp is not None:
@@ -130,10 +130,11 @@ def _of_entry(bot: BotParts, now: datetime) -> Iterator[Metric]:
     yield _metric("codemojex_webhook_failure_age_seconds", unposted)
 
 
-def _of_intake(bot: BotParts) -> Iterator[Metric]:
+def _of_intake(bot: BotParts, miniapp: MiniAppServer | None) -> Iterator[Metric]:
     outcomes = {str(outcome): count for outcome, count in bot.intake.counts.items()}
     yield _metric("codemojex_updates", outcomes)
-    yield _metric("codemojex_guesses_admitted", bot.intake.admitted)
+    in_app = 0 if miniapp is None else miniapp.stats.admitted
+    yield _metric("codemojex_guesses_admitted", bot.intake.admitted + in_app)
 
 
 def _of_bursts(watched: Parts) -> Iterator[Metric]:
@@ -225,11 +226,13 @@ class Durations(Collector):
     def collect(self) -> Iterator[HistogramMetricFamily]:
         """Yield the histograms of the roles that this process runs."""
         bot, outbound, worker = self._watched.bot, self._watched.outbound, self._watched.worker
+        miniapp = self._watched.miniapp
         if bot is not None:
             yield _family("codemojex_message_age_seconds", bot.intake.message_age)
-            yield _family("codemojex_admission_seconds", bot.intake.admission)
-        if self._watched.miniapp is not None:
-            yield _family("codemojex_miniapp_request_seconds", self._watched.miniapp.stats.latency)
+            in_app = [] if miniapp is None else [miniapp.stats.admission]
+            yield _family("codemojex_admission_seconds", bot.intake.admission, *in_app)
+        if miniapp is not None:
+            yield _family("codemojex_miniapp_request_seconds", miniapp.stats.latency)
         if outbound is not None:
             yield _family("codemojex_send_seconds", outbound.notifier.sending)
             yield _family("codemojex_answer_seconds", outbound.notifier.answering)
@@ -238,8 +241,10 @@ class Durations(Collector):
             yield _family("codemojex_scoring_seconds", worker.scoring)
 
 
-def _family(name: str, histogram: Histogram) -> HistogramMetricFamily:
-    upto = zip(_LABELS, map(float, accumulate(histogram.counts)), strict=True)
+def _family(name: str, *histograms: Histogram) -> HistogramMetricFamily:
+    """Build a defined histogram from the sum of ``histograms``."""
+    counts = map(sum, zip(*(each.counts for each in histograms), strict=True))
+    upto = zip(_LABELS, map(float, accumulate(counts)), strict=True)
     return HistogramMetricFamily(
-        name, DEFINITIONS[name].help, buckets=list(upto), sum_value=histogram.total_s
+        name, DEFINITIONS[name].help, buckets=list(upto), sum_value=sum(each.total_s for each in histograms)
     )

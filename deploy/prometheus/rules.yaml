@@ -52,12 +52,12 @@ groups:
           summary: The queue server is unavailable or rejects guesses
           description: "Check the server, its memory and `maxmemory-policy`. Guesses wait in the database and are enqueued again automatically."
       - alert: MiniAppFailing
-        expr: sum(rate(codemojex_miniapp_errors_total{reason=~"internal_error|unavailable|server_full"}[5m])) > 0.05 * sum(rate(codemojex_miniapp_responses_total[5m]))
+        expr: sum(rate(codemojex_miniapp_errors_total{reason=~"internal_error|unavailable|server_full"}[5m])) > 0.05 * sum(rate(codemojex_miniapp_responses_total{route!="static"}[5m]))
         for: 5m
         labels:
           severity: page
         annotations:
-          summary: More than 5% of Mini App requests fail on the server
+          summary: More than 5% of the Mini App's API requests fail on the server
           description: "Check `codemojex_miniapp_errors_total` for the reason, then `/ready` and the bot's log."
       - alert: DiskFull
         expr: min by (part) (codemojex_disk_free_bytes) < 500e6
@@ -76,12 +76,12 @@ groups:
           summary: Incoming message delay (p90) is above 10 s
           description: "Check the database's commit latency, then the bot's CPU usage. After downtime, this alert resolves on its own."
       - alert: AnswersLate
-        expr: histogram_quantile(0.9, sum by (le) (rate(codemojex_answer_seconds_bucket[5m]))) > 10
+        expr: histogram_quantile(0.9, sum by (le) (rate(codemojex_answer_seconds_bucket[5m]))) > 10 or histogram_quantile(0.9, sum by (le) (rate(codemojex_queue_wait_seconds_bucket[5m]))) > 10
         for: 5m
         labels:
           severity: page
         annotations:
-          summary: Reply latency (p90) is above 10 s
+          summary: Chat reply latency or the wait for scoring (p90) is above 10 s
           description: "Compare the latency histograms on the dashboard to find the slow stage."
       - alert: UpdatesWait
         expr: max(codemojex_updates_pending) > 1000

@@ -303,6 +303,7 @@ async def test_every_alarm_rings_when_it_should_and_every_figure_is_provoked(
             game.app.watched.restarts = {"notifier": 0}
             game.app.watched.bot.record.pending = 0  # Telegram may not have said so yet
             await (await game.person("Bo")).open_app()
+            game.app.watched.miniapp.stats.responses["static", 200] += 1  # `open_app` loads no files
             before = await Scene(game, monkeypatch).scrape()
             ada = await game.person("Ada")
             await ada.says("/new")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from typing import Annotated
 
 from aiohttp import web
@@ -83,7 +84,11 @@ async def submit_guess(call: Call) -> web.Response:
             "bad_request", "Idempotency-Key must be 8 to 64 letters, digits, hyphens or underscores"
         )
     guess = guesses.AppGuess(call.actor, call.number("id"), key, call.body(Guess).symbols)
+    arrived_at = time.monotonic()
     receipt = await call.services.runner.submit(guess)
+    if not receipt.duplicate:
+        call.services.stats.admitted += 1
+        call.services.stats.admission.add(time.monotonic() - arrived_at)
     return json_response({"id": receipt.id, "number": receipt.number, "duplicate": receipt.duplicate}, 202)
 
 

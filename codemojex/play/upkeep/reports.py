@@ -62,7 +62,11 @@ class PoisonedUpdate:
 
 @dataclass(frozen=True, slots=True)
 class GuessTimes:
-    """When a guess reached each stage of its way; None where it has not yet."""
+    """When a guess reached each stage, or None if it has not yet.
+
+    Attributes:
+        in_app: the guess was made in the Mini App, so ``told_at`` is not the time of a chat reply.
+    """
 
     id: str
     game_id: int
@@ -71,6 +75,7 @@ class GuessTimes:
     enqueued_at: datetime | None
     scored_at: datetime | None
     told_at: datetime | None
+    in_app: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,7 +187,7 @@ def poisoned_updates(tx: Connection, limit: int) -> list[PoisonedUpdate]:
 def latest_guesses(tx: Connection, limit: int, game_id: int | None = None) -> list[GuessTimes]:
     """The guesses of all games or of one, the newest first."""
     stages = guesses.c.admitted_at, guesses.c.enqueued_at, guesses.c.scored_at, guesses.c.told_at
-    query = select(guesses.c.id, guesses.c.game_id, guesses.c.player_id, *stages)
+    query = select(guesses.c.id, guesses.c.game_id, guesses.c.player_id, *stages, guesses.c.in_app)
     if game_id is not None:
         query = query.where(guesses.c.game_id == game_id)
     newest = guesses.c.id if game_id is None else guesses.c.ordinal
@@ -222,10 +227,8 @@ def steps_of(tx: Connection, guess_id: str) -> list[Step]:
         return []
     update = tx.execute(select(updates).where(updates.c.update_id == guess.update_id)).one_or_none()
     notice = tx.execute(select(notices).where(notices.c.guess_id == guess_id)).one_or_none()
-    where = (
-        f"player {guess.player_id}, game {guess.game_id}, message {guess.message_id} in chat {guess.chat_id}"
-    )
-    steps = [Step("admitted", guess.admitted_at, where)]
+    source = "in the Mini App" if guess.in_app else f"message {guess.message_id} in chat {guess.chat_id}"
+    steps = [Step("admitted", guess.admitted_at, f"player {guess.player_id}, game {guess.game_id}, {source}")]
     if update is not None:
         steps.insert(0, Step("update seen", update.seen_at, f"{update.update_id}, {update.outcome}"))
     steps += [
@@ -237,5 +240,7 @@ def steps_of(tx: Connection, guess_id: str) -> list[Step]:
     steps.append(Step("notice written", notice.created_at, notice.id))
     if notice.failure is not None and notice.sent_at is None:
         return [*steps, Step("dropped", notice.failed_at, notice.failure)]
+    if guess.in_app and notice.sent_at is not None and not notice.sends:
+        return [*steps, Step("told", notice.sent_at, "shown by the Mini App; no message is sent")]
     said = f"message {notice.message_id} in chat {notice.chat_id}, " if notice.message_id else ""
     return [*steps, Step("told", notice.sent_at, f"{said}send attempts: {notice.sends}")]
