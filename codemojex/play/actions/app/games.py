@@ -44,7 +44,7 @@ class EntryStatus(StrEnum):
     STARTED = "started"
     """They have started a new code, which goes to the rival afterwards."""
     RESUMED = "resumed"
-    """They were already playing this challenge."""
+    """They were already playing this challenge or rematch."""
     STILL_PLAYING = "still_playing"
     """They must finish another game first."""
     PENDING = "pending"
@@ -92,9 +92,7 @@ def daily(ctx: Context) -> GameSnapshot:
 def accept(ctx: Context, code: str) -> Entered:
     """Accept a friend's challenge. See `challenges.accept` for refusals."""
     with in_private(ctx) as here:
-        result = challenges.accept(here, code)
-        resumed = isinstance(result, StillPlaying) and result.same
-        return _entered(here, EntryStatus.RESUMED if resumed else _STATUSES[type(result)])
+        return _entered(here, challenges.accept(here, code))
 
 
 @action()
@@ -102,7 +100,7 @@ def rematch(ctx: Context, game_id: int) -> Entered:
     """Continue the rivalry of one of the player's games. See `challenges.rematch` for refusals."""
     seat_in(ctx, game_id)
     with in_private(ctx) as here:
-        return _entered(here, _STATUSES[type(challenges.rematch(here, game_id))])
+        return _entered(here, challenges.rematch(here, game_id))
 
 
 @action()
@@ -196,6 +194,8 @@ _STATUSES = {
 }
 
 
-def _entered(ctx: Context, status: EntryStatus) -> Entered:
+def _entered(ctx: Context, result: Accepted | RematchStarted | RematchPending | StillPlaying) -> Entered:
+    resumed = isinstance(result, StillPlaying) and result.same
+    status = EntryStatus.RESUMED if resumed else _STATUSES[type(result)]
     game = ctx.running(ctx.room())
     return Entered(None if game is None else snapshot(ctx, game.id), status)

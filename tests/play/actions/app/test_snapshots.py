@@ -162,7 +162,8 @@ async def test_a_duel_and_its_rematch_show_the_rival_and_the_score(app):
     accepted, resumed = [await app.run(ADA, games.accept, code) for _ in range(2)]
     duel = accepted.game.game.id
     ended = await app.guess(ADA, duel, SECRET)
-    rematch = await app.run(ADA, games.rematch, duel)
+    rematch, again = [await app.run(ADA, games.rematch, duel) for _ in range(2)]
+    assert (again.status, again.game) == (EntryStatus.RESUMED, rematch.game)
     await app.guess(ADA, rematch.game.game.id, SECRET)
     pending = await app.run(ADA, games.rematch, duel)
 
