@@ -17,15 +17,16 @@ def answered(asked: OpenQuestion, seed: str) -> Draft:
     """The answer to a question; it takes up to some seconds of work.
 
     Args:
-        seed: the same gives the same answer.
+        seed: makes help repeatable. A review depends only on the game, so the chat and the Mini App agree on it.
     """
-    question, dice = asked.question, random.Random(seed)
+    question = asked.question
     turns = [_turn(asked, told) for told in asked.told]
     if not turns:
         kind, data = "coach_waits", {}
     elif question.helps:
-        kind, data = "coach_helps", _help(asked.symbols, turns, dice)
+        kind, data = "coach_helps", _help(asked.symbols, turns, random.Random(seed))
     else:
+        dice = random.Random("".join(told.symbols for told in asked.told))
         kind, data = "coach_reviews", _review(asked.symbols, turns, dice)
     if question.edits is not None:
         data["edits"] = question.edits
