@@ -194,7 +194,7 @@ class Rejected:
 
 @dataclass(frozen=True, slots=True)
 class Blocked:
-    """The chat takes nothing from this bot: blocked, kicked or deleted."""
+    """The chat takes nothing from this bot: blocked, kicked, deleted or never started."""
 
     reason: str
 

@@ -121,7 +121,7 @@ class NoticeCounts:
             case Blocked(reason=reason):
                 self.blocked += 1
                 log.info(
-                    "send failed: the chat has blocked or removed the bot",
+                    "send failed: the chat has blocked, removed or never started the bot",
                     event_key="send.blocked",
                     chat=chat_id,
                     reason=reason,

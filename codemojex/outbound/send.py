@@ -287,6 +287,9 @@ def _refused(error: BadRequest, message: Outgoing) -> Outcome:
         return Sent(message.edits)
     if (message.edits is not None or message.only_there) and any(words in said for words in _VANISHED):
         return Vanished(error.message)
+    # For a user who has never started the bot, Telegram answers either this or 403 "bot can't initiate conversation".
+    if message.chat_id > 0 and "chat not found" in said:
+        return Blocked(error.message)
     return Rejected(error.message)
 
 

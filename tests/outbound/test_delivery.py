@@ -74,7 +74,8 @@ def caused(error: TelegramError, cause: Exception) -> TelegramError:
         (Conflict("Conflict"), Unsent),
         (RetryAfter(timedelta(seconds=5)), Unsent),
         (Forbidden("Forbidden: bot was blocked by the user"), Blocked),
-        (BadRequest("Chat not found"), Rejected),
+        (Forbidden("Forbidden: bot can't initiate conversation with a user"), Blocked),
+        (BadRequest("Chat not found"), Blocked),
         (BadRequest("Message is not modified"), Sent),
         (BadRequest("Message to edit not found"), Rejected),
         (ChatMigrated(-1001), Moved),
@@ -104,7 +105,7 @@ async def test_only_what_proves_that_nothing_was_sent_counts_as_unsent(
         ("Message to edit not found", Vanished("Message to edit not found")),
         ("Message can't be edited", Vanished("Message can't be edited")),
         ("MESSAGE_ID_INVALID", Vanished("MESSAGE_ID_INVALID")),
-        ("Chat not found", Rejected("Chat not found")),
+        ("Chat not found", Blocked("Chat not found")),
     ],
 )
 async def test_an_edit_that_cannot_be_made_says_whether_a_new_message_helps(

@@ -1,4 +1,4 @@
-"""Service updates: the bot is added, removed or blocked, a group is migrated, or a card was pinned."""
+"""Service updates: changes to the bot's membership or write access, group migrations and pinned cards."""
 
 from __future__ import annotations
 
@@ -31,6 +31,11 @@ def membership(turn: Turn) -> None:
             turn.reply(texts.greet_group(turn.bot.username, sees_all), texts.steps("new", "settings", "help"))
 
 
+def write_access_allowed(turn: Turn) -> None:
+    """Record that a Mini App user lets the bot message them, although they have not started it."""
+    chats.register(turn.ctx)
+
+
 def migrated(turn: Turn) -> None:
     """Follow a group that became a supergroup. Both chats report it, in either order."""
     message = turn.message
@@ -59,5 +64,8 @@ def handlers() -> list[Handler]:
     return [
         MessageHandler(new & filters.StatusUpdate.MIGRATE, migrated),
         MessageHandler(new & filters.ChatType.GROUPS & filters.StatusUpdate.PINNED_MESSAGE, pinned),
+        MessageHandler(
+            new & filters.ChatType.PRIVATE & filters.StatusUpdate.WRITE_ACCESS_ALLOWED, write_access_allowed
+        ),
         ChatMemberHandler(membership, ChatMemberHandler.MY_CHAT_MEMBER),
     ]
