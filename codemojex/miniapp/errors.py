@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
 from types import MappingProxyType
 
 from aiohttp import web
 
-from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooMuch
 from codemojex.miniapp.responses import json_response
 from codemojex.texts.api_errors import error_message, refusal_message
 from codemojex.texts.language import Language
@@ -96,7 +97,15 @@ def error_response(error: Rejection, language: Language) -> web.Response:
     if status == 401:
         response.headers["WWW-Authenticate"] = "tma"
     elif status in (429, 503):
-        response.headers["Retry-After"] = str(_RETRY_AFTER_S.get(error.reason, 1))
+        response.headers["Retry-After"] = str(_retry_after_s(error))
     if isinstance(error, ApiError):
         response.headers.update(error.headers)
     return response
+
+
+def _retry_after_s(error: Rejection) -> int:
+    if isinstance(error, TooMuch):
+        return max(1, math.ceil(error.wait_s))
+    if isinstance(error, TooFast):
+        return math.ceil(1 / error.per_second)
+    return _RETRY_AFTER_S.get(error.reason, 1)

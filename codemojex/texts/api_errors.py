@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from codemojex.game.refusals import GameRefused, GuessRefused
+import math
+
+from codemojex.game.refusals import GameRefused, GuessRefused, TooMuch
 from codemojex.texts.language import Language
 from codemojex.texts.markup import plain
 from codemojex.texts.refusals import refused
@@ -16,6 +18,8 @@ def error_message(language: Language, reason: str) -> str:
 
 def refusal_message(language: Language, refusal: GuessRefused | GameRefused) -> str:
     """Return the chat's message for a refusal, unless the app has its own because that one names a command."""
+    if isinstance(refusal, TooMuch):
+        return plain(language.say(_key(refusal.reason), max(1, math.ceil(refusal.wait_s))))
     if not language.knows(_key(refusal.reason)) and (said := refused(language, refusal)):
         return plain(said)
     return error_message(language, refusal.reason)

@@ -294,12 +294,14 @@ class TooMuch(GameRefused):
 
     Attributes:
         tell: True for the first refusal of a flood only; the others stay silent.
+        wait_s: the time until the limit allows another request.
     """
 
     reason = "too_much"
 
-    def __init__(self, tell: bool) -> None:
+    def __init__(self, tell: bool, wait_s: float = 0.0) -> None:
         super().__init__("more than one person's pace allows")
+        self.wait_s = wait_s
         self.tell = tell
 
 

@@ -80,7 +80,7 @@ class RateCheck:
             charged = step(known or Pace(), at, rate.per_second, rate.burst)
             self.after[actor, act] = charged.pace
             if not charged.allowed:
-                raise TooMuch(charged.tell)
+                raise TooMuch(charged.tell, (1 - (charged.pace.tokens or 0)) / rate.per_second)
 
     def charge_refusal(self, actor: int, acts: Sequence[Act], at: datetime, refusal: Refusal) -> Refusal:
         """Count a refused guess as a mistake. Return the refusal to report: `TooMuch` after too many."""

@@ -10,7 +10,11 @@ api-too-many-streams = The game is open in too many windows. Close one to contin
 api-forgotten = Your data has been deleted. Open the game again to start over.
 api-under-maintenance = 🛠 I'm down for maintenance. Please come back soon.
 api-banned = You've been banned from this game. You can still export or delete your data in our chat.
-api-too-much = Not so fast! Wait a moment and try again.
+api-too-much =
+    { $n ->
+        [one] Not so fast! Try again in { $n } second.
+       *[other] Not so fast! Try again in { $n } seconds.
+    }
 api-too-fast = Not so fast! Wait a moment before your next guess.
 api-not-a-member = This game is only for members of the group.
 api-muted = You can't play in this group while you're muted there.
