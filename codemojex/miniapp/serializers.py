@@ -8,12 +8,22 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from telegram import Bot
+
 from codemojex.game.duels import DuelResult
 from codemojex.game.modes import Feedback
 from codemojex.game.secret import fingerprint
-from codemojex.play.actions.app.types import DailyResult, Duel, Ending, GameSnapshot, Rival, RoomSnapshot
+from codemojex.play.actions.app.types import (
+    DailyResult,
+    Duel,
+    Ending,
+    GameSnapshot,
+    Rival,
+    RoomSnapshot,
+    Standing,
+)
 from codemojex.texts import coach
-from codemojex.texts.deep_links import Bot, room_link
+from codemojex.texts.deep_links import room_link
 from codemojex.texts.language import Language
 from codemojex.texts.markup import looks_blank, plain
 
@@ -74,10 +84,22 @@ def room(snapshot: RoomSnapshot, language: Language, bot: Bot) -> Json:
     """Return a friends' room as its member sees it."""
     return {
         "code": snapshot.code,
-        "link": room_link(bot, snapshot.code),
+        "link": room_link(bot, snapshot.code, app=links_open_app(bot)),
         "owner": snapshot.owner,
         "members": [{"name": name(member.name, language), "you": member.you} for member in snapshot.members],
         "game_id": snapshot.game_id,
+    }
+
+
+def rivalry(standing: Standing, language: Language) -> Json:
+    """Return a rivalry as its player sees it."""
+    record = standing.rivalry
+    return {
+        "name": name(record.name, language),
+        "game_id": record.last_duel,
+        "duel": _duel(Duel(standing.mine, standing.theirs, record.score)),
+        "challenger": standing.challenger,
+        "turn": "yours" if standing.received else "theirs" if standing.sent else None,
     }
 
 
@@ -101,6 +123,11 @@ def review(data: Mapping[str, Any], language: Language) -> Json:
             for guess in guesses
         ],
     }
+
+
+def links_open_app(bot: Bot) -> bool:
+    """Return whether shared links can open the app, which requires a main Mini App. Otherwise they open the chat."""
+    return bool(bot.bot.has_main_web_app)
 
 
 def name(text: str, language: Language) -> str:

@@ -176,7 +176,7 @@ class Participant:
         """Open the Mini App, which needs ``@pytest.mark.game(miniapp=True)``.
 
         Args:
-            link: a link to the bot. ``?startapp=`` opens the app directly; ``?start=``, as in an invitation, is
+            link: a link to the bot. ``?startapp=`` opens the app directly; ``?start=``, as shared from the chat, is
                 followed in the private chat first. In a group, the default is the link on the bot's newest button.
 
         Raises:
@@ -184,7 +184,7 @@ class Participant:
             ApiError: the API refused the launch.
             RuntimeError: the Mini App is off.
         """
-        if link is not None and (payload := pasted_payload(link)) is not None:
+        if link is not None and "startapp" not in link and (payload := pasted_payload(link)) is not None:
             await self.alone.starts(payload)
             return await self.alone.open_app()
         return await self._game.miniapps.open(self.person, self.chat, link)

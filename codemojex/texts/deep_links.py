@@ -1,4 +1,7 @@
-"""Deep links: URLs that open the bot and pass a payload to ``/start``."""
+"""Deep links: URLs that open the bot and pass a payload to ``/start``.
+
+With ``app=True``, a link opens the bot's main Mini App instead, which receives the payload as ``start_param``.
+"""
 
 from __future__ import annotations
 
@@ -24,14 +27,14 @@ class Bot(Protocol):
         """The bot's username, without the @."""
 
 
-def daily_link(bot: Bot) -> str:
+def daily_link(bot: Bot, *, app: bool = False) -> str:
     """Return a link that starts the daily."""
-    return _link(bot, DAILY)
+    return _link(bot, DAILY, app)
 
 
-def room_link(bot: Bot, code: str) -> str:
+def room_link(bot: Bot, code: str, *, app: bool = False) -> str:
     """Return a link that joins the room with ``code``."""
-    return _link(bot, f"{_ROOM}{code}")
+    return _link(bot, f"{_ROOM}{code}", app)
 
 
 def challenge_payload(code: str) -> str:
@@ -39,21 +42,21 @@ def challenge_payload(code: str) -> str:
     return f"{_CHALLENGE}{code}"
 
 
-def challenge_link(bot: Bot, code: str) -> str:
+def challenge_link(bot: Bot, code: str, *, app: bool = False) -> str:
     """Return a link that accepts a challenge."""
-    return _link(bot, challenge_payload(code))
+    return _link(bot, challenge_payload(code), app)
 
 
-def bot_link(bot: Bot) -> str:
+def bot_link(bot: Bot, *, app: bool = False) -> str:
     """Return a link that opens the bot."""
-    return f"https://t.me/{bot.username}"
+    return f"https://t.me/{bot.username}{'?startapp' if app else ''}"
 
 
-def share_link(bot: Bot, challenge_code: str | None, day: str | None) -> str:
+def share_link(bot: Bot, challenge_code: str | None, day: str | None, *, app: bool = False) -> str:
     """Return the link under a shared result: to its challenge, to the daily if it has a ``day``, or to the bot."""
     if challenge_code is not None:
-        return challenge_link(bot, challenge_code)
-    return daily_link(bot) if day else bot_link(bot)
+        return challenge_link(bot, challenge_code, app=app)
+    return daily_link(bot, app=app) if day else bot_link(bot, app=app)
 
 
 def challenge_in(payload: str) -> str | None:
@@ -83,7 +86,7 @@ def code_in(payload: str) -> str | None:
 
 
 _PASTED = re.compile(
-    r"(?:\b(?:t|telegram)\.me/\w+\?|\btg://resolve\?domain=\w+&)start=([\w-]{1,64})", re.ASCII
+    r"(?:\b(?:t|telegram)\.me/\w+\?|\btg://resolve\?domain=\w+&)start(?:app)?=([\w-]{1,64})", re.ASCII
 )
 # Text of only keyboard letters, or only digits, is a guess rather than a code.
 _TYPED = re.compile(
@@ -93,7 +96,7 @@ _TYPED = re.compile(
 
 
 def pasted_payload(text: str) -> str | None:
-    """Return the ``/start`` payload of a link to the bot anywhere in ``text``."""
+    """Return the payload of a link to the bot or its Mini App anywhere in ``text``."""
     found = _PASTED.search(text)
     return None if found is None else found[1]
 
@@ -104,5 +107,5 @@ def pasted_code(text: str) -> str | None:
     return code_in(payload) if payload is not None else None if typed is None else typed[1]
 
 
-def _link(bot: Bot, payload: str) -> str:
-    return f"https://t.me/{bot.username}?start={payload}"
+def _link(bot: Bot, payload: str, app: bool) -> str:
+    return f"https://t.me/{bot.username}?{'startapp' if app else 'start'}={payload}"

@@ -87,7 +87,7 @@ async def test_a_duel_and_its_rematch_between_the_app_and_the_chat(game):
     first = await ada.open_app()
     shared = await first.client.call("POST", f"api/games/{ada.chat.played.id}/share")
 
-    app = await bo.open_app(shared["link"].replace("?start=", "?startapp="))
+    app = await bo.open_app(shared["link"])
     assert (app.board.kind, app.board.rival["name"], app.secret) == ("challenge", "Ada", ada.chat.secret)
     await app.guess(app.secret)
 
@@ -107,6 +107,88 @@ async def test_a_duel_and_its_rematch_between_the_app_and_the_chat(game):
 
     assert first.board.ending.duel["score"] == {"wins": 1, "losses": 1, "draws": 0}
     assert sent_to(game, bo) == []  # he never started the bot
+
+
+async def test_a_rivalry_continues_in_the_app_alone(game):
+    async def rivals(app):
+        listed = (await app.client.call("GET", "api/session"))["rivals"]
+        return [
+            (each["name"], *each["duel"]["score"].values(), each["challenger"], each["turn"])
+            for each in listed
+        ]
+
+    ada = await (await game.person("Ada")).open_app()
+    await ada.new_game()
+    await ada.guess(swapped(ada.secret), ada.secret)
+    link = (await ada.share())["link"]
+    friends = []
+    for name in ("Bo", "Cy"):
+        friend = await game.person(name)
+        await (await friend.open_app()).new_game()  # as the page does when it opens
+        friends.append(app := await friend.open_app(link))
+        await app.guess(app.secret)
+    bo, duel = friends[0], friends[0].board.id
+    assert await rivals(ada) == [("Cy", 0, 1, 0, True, None), ("Bo", 0, 1, 0, True, None)]
+
+    assert [await bo.rematch(), await bo.rematch()] == ["started", "resumed"]
+    assert await rivals(bo) == [("Ada", 1, 0, 0, False, None)]
+    await bo.guess(swapped(bo.secret), bo.secret)
+    assert await rivals(bo) == [("Ada", 1, 0, 0, False, "theirs")]
+    assert await rivals(ada) == [("Bo", 0, 1, 0, True, "yours"), ("Cy", 0, 1, 0, True, None)]
+
+    # A game with a guess has to be finished first, and one without is replaced
+    await ada.new_game()
+    await ada.guess(swapped(ada.secret))
+    assert (await ada.client.call("POST", f"api/games/{duel}/rematch"))["status"] == "still_playing"
+    await ada.give_up()
+    await ada.new_game()
+    assert (await ada.client.call("POST", f"api/games/{duel}/rematch"))["status"] == "accepted"
+    await ada.reload()
+    await ada.guess(bo.secret)
+    assert await rivals(bo) == [("Ada", 1, 1, 0, True, None)]
+
+    await (await game.person("Cy")).says("/privacy forget yes")
+    assert await rivals(ada) == [("Bo", 1, 1, 0, False, None)]
+
+
+async def test_a_link_from_the_app_also_works_when_pasted_into_the_chat(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    app = await ada.open_app()
+    await app.new_game()
+    await app.guess(app.secret)
+    challenge, invitation = (await app.share())["link"], await app.invite()
+    assert ("?startapp=c_" in challenge, "?startapp=r_" in invitation) == (True, True)
+
+    await bo.says(f"look: {challenge}")
+    assert bo.chat.secret == app.secret
+    await bo.says(invitation)
+    assert [each.name for each in app.room.members] == ["Ada", "Bo"]
+
+
+@pytest.mark.parametrize("consent", ["start", "write access"])
+async def test_a_player_who_never_started_the_bot_is_quietly_skipped_until_they_consent(game, consent):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    host = await ada.open_app()
+    guest = await bo.open_app(await host.invite())
+
+    async def host_wins():
+        await host.start_room_game()
+        await guest.guess(swapped(host.secret))
+        await host.guess(host.secret)
+
+    await host_wins()
+    assert sent_to(game, bo) == []
+    # The server trusts the page to have obtained write access for a reminder, so it tries once
+    await guest.client.call("PUT", "api/reminder", {"enabled": True})
+    await host_wins()
+    await host_wins()
+    counts = game.app.watched.outbound.notifier.counts
+    assert (sent_to(game, bo), counts.blocked, counts.rejected) == (["sendMessage"], 1, 0)
+
+    await (bo.starts() if consent == "start" else bo.person.allow_messages())
+    await game.rest()
+    await host_wins()
+    assert bo.saw(host.secret)
 
 
 async def test_a_room_of_three_mixes_the_app_and_the_chat(game):

@@ -46,7 +46,6 @@ async def scene(game: Game, kind: str, mode: str = "pegs") -> Scene:
         link = (await other.share())["link"]
     elif kind == "room":
         link = await other.invite()
-    link = link and link.replace("?start=", "?startapp=")
     app = await ada.open_app(link)
     if kind == "solo":
         await app.new_game("easy", mode)

@@ -123,10 +123,12 @@ async def assert_only_ada_is_served(game, playing, outsiders):
     """Send each request about Ada's game as each outsider, then as her. ``outsiders``: name -> (client, errors)."""
     kind = playing.app.board.kind
     for request in filter(lambda each: each.names_game, requests(playing.app)):
+        rematch = request.template.endswith("rematch")  # the only route that her challenger may use too
         async with nothing_changes(game):
             for case, (client, expected) in outsiders.items():
-                await assert_refused(request, client, expected, case)
-        if request.template.endswith("rematch") and kind != "challenge":
+                if not (rematch and kind == "challenge" and client is playing.other.client):
+                    await assert_refused(request, client, expected, case)
+        if rematch and kind != "challenge":
             await assert_refused(request, playing.app.client, {(404, "no_such_challenge")})
         else:
             await assert_served(game, request, playing.app.client)
@@ -283,7 +285,7 @@ async def test_the_app_and_the_chat_share_the_limit_on_guesses(game):
     await ada.guesses(turned[3])
 
     assert len(app.board.guesses) == 3
-    assert refused.value.retry_after_s > 0
+    assert refused.value.retry_after_s == 100
     await game.pass_time(seconds=100)
     await app.guess(turned[3])
     assert len(app.board.guesses) == 4
@@ -301,10 +303,15 @@ async def test_the_app_and_the_chat_share_the_limit_on_trying_codes(game):
     await assert_refused(accept, client, {(404, "no_such_challenge")})
 
     await assert_refused(join, client, {(429, "too_much")})
+    refused = await join.send(client)
+    wait_s = int(refused.headers["Retry-After"])
+    assert f"Try again in {wait_s} seconds" in refused.data["error"]["message"]
     await ada.says(f"/join {host.room.code}")
 
     assert len(host.room.members) == 1
-    await game.pass_time(hours=1)
+    await game.pass_time(seconds=wait_s - 100)
+    await assert_refused(join, client, {(429, "too_much")})
+    await game.pass_time(seconds=100)
     await assert_served(game, join, client)
     assert len(host.room.members) == 2
 

@@ -136,7 +136,7 @@ async def test_the_daily_ends_with_a_streak_and_offers_a_reminder(game, api):
     daily = (await api.ok(ada, "POST", "api/daily"))["game"]["ending"]["daily"]
     assert (daily["streak"], daily["players"], daily["rank"], daily["reminder"]) == (1, 1, 1, True)
     assert daily["next_at"].endswith("T00:00:00Z")
-    assert (await api.ok(ada, "POST", f"api/games/{id}/share"))["link"].endswith("?start=daily")
+    assert (await api.ok(ada, "POST", f"api/games/{id}/share"))["link"].endswith("?startapp=daily")
     for zone in ("../../nowhere", "\0", "Asia"):
         reply = await api.request(ada, "PUT", "api/reminder", {"enabled": False, "time_zone": zone})
         assert reply.error == (422, "unknown_argument")
@@ -148,10 +148,11 @@ async def test_a_shared_result_matches_the_chat_and_starts_a_rivalry(game, api):
     id = (await play(api, ada, MISS, SECRET))["id"]
     shared = await api.ok(ada, "POST", f"api/games/{id}/share")
     await ada.says("/share")
-    assert (ada.last, shared["challenge"]) == (f"{shared['text']}\n{shared['link']}", True)
+    in_chat = shared["link"].replace("?startapp=", "?start=")
+    assert (ada.last, shared["challenge"]) == (f"{shared['text']}\n{in_chat}", True)
     assert (await ada.person.send_prepared(shared["prepared_id"])).text == shared["text"]
 
-    path = f"api/challenges/{shared['link'].partition('?start=c_')[2]}"
+    path = f"api/challenges/{shared['link'].partition('?startapp=c_')[2]}"
     assert [(await api.ok(bo, "POST", path))["status"] for _ in range(2)] == ["accepted", "resumed"]
     duel = await play(api, bo, SECRET, path=path)
     assert (duel["kind"], duel["rival"]) == ("challenge", {"name": "Ada", "cracked": True, "guesses": 2})
@@ -165,12 +166,21 @@ async def test_a_shared_result_matches_the_chat_and_starts_a_rivalry(game, api):
     assert (await api.request(bo, "POST", "api/challenges/NOPE")).error == (404, "no_such_challenge")
 
 
+async def test_links_open_the_chat_if_the_bot_has_no_main_mini_app(game, api):
+    game.telegram.set_main_web_app(None)
+    await game.app.watched.miniapp.services.bot.get_me()  # as the bot does periodically
+    ada = await game.person("Ada")
+    id = (await play(api, ada, SECRET))["id"]
+    assert "?start=c_" in (await api.ok(ada, "POST", f"api/games/{id}/share"))["link"]
+    assert "?start=r_" in (await api.ok(ada, "PUT", "api/room"))["room"]["link"]
+
+
 async def test_sharing_falls_back_to_a_link_if_telegram_fails(game, api):
     ada = await game.person("Ada")
     id = (await play(api, ada, SECRET))["id"]
     game.telegram.fail_next("savePreparedInlineMessage", status=502)
     shared = await api.ok(ada, "POST", f"api/games/{id}/share")
-    assert (shared["prepared_id"], "?start=c_" in shared["link"]) == (None, True)
+    assert (shared["prepared_id"], "?startapp=c_" in shared["link"]) == (None, True)
 
 
 async def test_a_review_has_the_same_sentences_as_in_the_chat(game, api):
@@ -197,7 +207,7 @@ async def test_friends_join_a_room_play_and_leave(game, api):
     ada, blank = await game.person("Ada"), await game.person("\u3164")
     room = (await api.ok(ada, "PUT", "api/room"))["room"]
     assert (room["owner"], room["game_id"]) == (True, None)
-    assert room["link"].endswith(f"?start=r_{room['code']}")
+    assert room["link"].endswith(f"?startapp=r_{room['code']}")
     joined = (await api.ok(blank, "POST", f"api/rooms/{room['code']}/members"))["room"]
     assert joined["members"] == [{"name": "Ada", "you": False}, {"name": "Player", "you": True}]
 

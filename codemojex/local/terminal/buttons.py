@@ -130,7 +130,9 @@ LONGEST = 4096
 """Code points Telegram takes in one message."""
 
 # As a client that opens a link to the bot; /join takes codes, and people give it the whole link.
-_LINK = re.compile(r"(?:/join(?:@\w+)?\s+)?(?:https?://)?(?:t|telegram)\.me/\w+\?start=([A-Za-z0-9_-]{1,64})")
+_LINK = re.compile(
+    r"(?:/join(?:@\w+)?\s+)?(?:https?://)?(?:t|telegram)\.me/\w+\?start(?:app)?=([A-Za-z0-9_-]{1,64})"
+)
 
 
 def slip(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> str | None:

@@ -67,7 +67,7 @@ async def accept_challenge(call: Call) -> web.Response:
 
 
 async def rematch(call: Call) -> web.Response:
-    """Continue the rivalry of a finished challenge."""
+    """Continue the rivalry of a finished challenge, as either of its sides."""
     return _entered(call, await call.run(games.rematch, call.number("id")))
 
 

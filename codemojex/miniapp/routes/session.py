@@ -36,6 +36,7 @@ async def get_session(call: Call) -> web.Response:
             "learning": session.learning,
             "game": session.game and serializers.game(session.game, spoken),
             "room": session.room and serializers.room(session.room, spoken, call.services.bot),
+            "rivals": [serializers.rivalry(each, spoken) for each in session.rivals],
             "group": None if call.actor.private else {"title": call.actor.chat.title or ""},
             "daily": {"day": session.day, "state": session.daily},
             "levels": [{"name": level, "places": level.places, "keys": level.size} for level in Level],

@@ -1,4 +1,4 @@
-"""Share a result, with the same text and link as ``/share`` in the chat."""
+"""Share a result, with the same text as ``/share`` in the chat."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from telegram.error import TelegramError
 
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
-from codemojex.miniapp.serializers import Json
+from codemojex.miniapp.serializers import Json, links_open_app
 from codemojex.play.actions.app import games
 from codemojex.telegram_http import trouble
 from codemojex.texts import texts_in
@@ -26,7 +26,8 @@ async def share(call: Call) -> web.Response:
     """Return a result as text, and the id of the same result as a message that the player can send."""
     shared = await call.run(games.share, call.number("id"))
     texts, card, challenge = texts_in(call.language.code), shared.card, shared.challenge_code is not None
-    link = share_link(call.services.bot, shared.challenge_code, card.day)
+    bot = call.services.bot
+    link = share_link(bot, shared.challenge_code, card.day, app=links_open_app(bot))
     return json_response(
         {
             "text": plain(texts.shared(card, challenge=challenge)),

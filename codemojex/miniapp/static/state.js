@@ -4,8 +4,8 @@
 /** @import { Outgoing } from "./logic/snapshots.js" */
 /** @import { Game, Notes, Review, Room, Session, Stats } from "./types.js" */
 
-/** @typedef {"games" | "levels" | "menu" | "help" | "stats" | "hint" | "give-up" | "replace" | "leave"} Sheet */
-/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "link" | "gone" | "unreachable"} ProblemKind */
+/** @typedef {"games" | "levels" | "menu" | "help" | "stats" | "rivals" | "hint" | "give-up" | "replace" | "leave"} Sheet */
+/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "link" | "gone" | "unreachable" | "wait"} ProblemKind */
 /** @typedef {{ level?: string, mode?: string }} GameOptions */
 
 const initial = {
@@ -25,6 +25,8 @@ const initial = {
   /** Whether a group's feed is reduced to the player's own guesses. */
   onlyMine: false,
   tips: false,
+  /** The ids of the duels whose result the player has seen in the list of rivals. */
+  seenDuels: /** @type {number[]} */ ([]),
 
   screen: /** @type {"loading" | "board" | "ending" | "room" | "group"} */ ("loading"),
   sheet: /** @type {Sheet | null} */ (null),

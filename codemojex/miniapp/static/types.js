@@ -63,6 +63,15 @@
 /** @typedef {{ mine: DuelSide, theirs: DuelSide, score: { wins: number, losses: number, draws: number } }} Duel */
 
 /**
+ * @typedef {object} Rivalry
+ * @property {string} name
+ * @property {number} game_id
+ * @property {Duel} duel
+ * @property {boolean} challenger
+ * @property {"yours" | "theirs" | null} turn
+ */
+
+/**
  * @typedef {object} Room
  * @property {string} code
  * @property {string} link
@@ -78,6 +87,7 @@
  * @property {boolean} learning
  * @property {Game | null} game
  * @property {Room | null} room
+ * @property {Rivalry[]} rivals
  * @property {{ title: string } | null} group
  * @property {{ day: string, state: "new" | "playing" | "finished" }} daily
  * @property {{ name: string, places: number, keys: number }[]} levels

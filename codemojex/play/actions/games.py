@@ -89,8 +89,7 @@ def start(
     player = ctx.player()
     room, dormant = _room_to_open(ctx)
     if IfRunning.CORRECT_UNPLAYED in if_running and room.alone and _differs(ctx.running(room), wishes):
-        _discard_unplayed(ctx, room)
-        ctx.session.cache.games.clear()
+        discard_unplayed(ctx, room)
     if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
         left_daily = False
         if ctx.actor.private and player.daily is not None:
@@ -105,7 +104,7 @@ def start(
     elif IfRunning.GIVE_UP in if_running and room.alone:
         _give_up(ctx, room, player)
     elif IfRunning.REPLACE_UNPLAYED in if_running and room.alone:
-        _discard_unplayed(ctx, room)
+        discard_unplayed(ctx, room)
     started = open_game(ctx, room, player, options)
     if dormant is not None and not _played_solo_since(ctx, room, dormant.used_at):
         return replace(started, dormant_room=dormant.room)
@@ -224,9 +223,12 @@ def _differs(game: GameView | None, wishes: Wishes) -> bool:
     )
 
 
-def _discard_unplayed(ctx: Context, room: Room) -> None:
+def discard_unplayed(ctx: Context, room: Room) -> bool:
+    """Close the room's open game if it has no guesses and is not a challenge. Return whether there was one."""
     game_id = games.unplayed(ctx.tx, room)
     if game_id is not None:
         ended = settlement.settle(ctx.tx, game_id, ctx.now, ctx.rules.mint, EndReason.REPLACED, ctx.rules.tz)
         if ended is not None:
             ctx.announce(*ended.notices)
+        ctx.session.cache.games.clear()
+    return game_id is not None

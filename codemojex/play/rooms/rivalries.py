@@ -52,6 +52,24 @@ class Rivalry:
     last_duel: int
 
 
+@dataclass(frozen=True, slots=True)
+class Standing:
+    """A rivalry with the results of its latest duel and its pending rematches.
+
+    Attributes:
+        challenger: the player sent the code of that duel, so it ended in their absence.
+        received: a rematch from the rival is waiting for the player.
+        sent: a rematch from the player is waiting for the rival.
+    """
+
+    rivalry: Rivalry
+    mine: DuelResult
+    theirs: DuelResult
+    challenger: bool
+    received: bool
+    sent: bool
+
+
 def rival_in(tx: Connection, game_id: int, player_id: int) -> int | None:
     """Return the player's opponent in a challenge game or a rematch.
 
@@ -88,6 +106,24 @@ def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
     """Return up to ``limit`` rivalries, the most recently played first. Forgotten rivals are left out."""
     rivals = tx.execute(_latest(), {"player": player_id, "limit": limit}).scalars().all()
     return [found for rival_id in rivals if (found := between(tx, player_id, rival_id)) is not None]
+
+
+def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
+    """Like `latest`, but rivals whose rematch is waiting come first. Takes at most three statements."""
+    rivals = tx.execute(_most_urgent(), {"player": player_id, "limit": limit}).all()
+    if not rivals:
+        return []
+    about = {"player": player_id, "games": {each.last for each in rivals}}
+    duels = {row.game_id: row for row in tx.execute(_described(), about)}
+    score = scores(tx, [(player_id, each.rival_id) for each in rivals])
+    found = []
+    for rival_id, last, received, sent in rivals:
+        if (duel := duels.get(last)) is not None:
+            name = full_name(duel.first_name, duel.last_name)
+            rivalry = Rivalry(rival_id, name, score[player_id, rival_id], last)
+            challenger = duel.opened_by == rival_id
+            found.append(Standing(rivalry, *_results(duel), challenger, bool(received), bool(sent)))
+    return found
 
 
 def total(tx: Connection, player_id: int) -> DuelScore:
@@ -198,18 +234,52 @@ def _latest() -> AnySelect:
 
 
 @cache
+def _most_urgent() -> AnySelect:
+    duels, rematch = _duels(pair=False), games.alias("rematch")
+    pending = (rematch.c.rematch_of == duels.c.game_id) & _is_pending(rematch, duels.c.rival_id)
+    last = func.max(duels.c.game_id).label("last")
+    received = func.count().filter(rematch.c.opened_by == duels.c.rival_id)
+    sent = func.count().filter(rematch.c.opened_by == duels.c.player_id)
+    return (
+        select(duels.c.rival_id, last, received, sent)
+        .outerjoin_from(duels, rematch, pending)
+        .where(duels.c.rival_id > 0)
+        .group_by(duels.c.rival_id)
+        .order_by(received.desc(), last.desc())
+        .limit(bindparam("limit"))
+    )
+
+
+@cache
+def _described() -> AnySelect:
+    duels = _duels(pair=False)
+    return (
+        select(duels, games.c.opened_by, players.c.first_name, players.c.last_name)
+        .join_from(duels, games, games.c.id == duels.c.game_id)
+        .join(players, players.c.id == duels.c.rival_id)
+        .where(listed(duels.c.game_id, "games"))
+    )
+
+
+@cache
 def _pending() -> AnySelect:
-    rematch, answer = games.alias("rematch"), games.alias("answer")
+    rematch = games.alias("rematch")
+    return select(rematch.c.id, rematch.c.opened_by).where(
+        rematch.c.rematch_of.in_(select(_duels(pair=True).c.game_id)),
+        _is_pending(rematch, bindparam("rival")),
+    )
+
+
+def _is_pending(rematch: FromClause, rival: ColumnElement[int]) -> ColumnElement[bool]:
+    """A rematch is pending if it has a result and neither side has opened its code as a challenge."""
+    answer = games.alias("answer")
     opened = exists().where(
         challenges.c.root_id == rematch.c.id,
         answer.c.challenge_id == challenges.c.id,
-        answer.c.opened_by.in_([bindparam("player"), bindparam("rival")]),
+        answer.c.opened_by.in_([bindparam("player"), rival]),
     )
-    return (
-        select(rematch.c.id, rematch.c.opened_by)
-        .join(finishes, finishes.c.game_id == rematch.c.id)
-        .where(rematch.c.rematch_of.in_(select(_duels(pair=True).c.game_id)), ~opened)
-    )
+    finished = exists().where(finishes.c.game_id == rematch.c.id)
+    return finished.correlate_except(finishes) & ~opened.correlate_except(challenges, answer)
 
 
 _duel = games.alias("duel")

@@ -70,10 +70,9 @@ class Phone(Tab):
         await self.page.locator("#back").tap()
         await self.opens(chat)
 
-    async def follows_invitation(self) -> None:
-        """Tap the newest link that starts the bot, which opens its chat."""
-        await self.log.locator("a[href*='?start=']").last.tap()
-        await self.sees("/start")
+    async def follows_invitation(self, screen: str = "board") -> App:
+        """Tap the newest link that opens the Mini App."""
+        return await self.launches(self.log.locator("a[href*='?startapp=']").last, screen)
 
     async def shares_to(self, chat: str) -> None:
         """Answer Telegram's chat picker."""

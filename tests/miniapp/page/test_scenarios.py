@@ -91,9 +91,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await ada_phone.shares_to("Fruit")
 
     bo_phone = await phones.of("Bo", chat="Fruit")
-    await bo_phone.follows_invitation()
-    await game.rest()
-    bo = await bo_phone.launches()
+    bo = await bo_phone.follows_invitation()
     await bo.reads("Ada cracked it in 2 guesses")
     await bo.check("duel-1-challenged")
     await bo.cracks(SECRET)
@@ -101,6 +99,29 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await expect(bo.frame.locator(".duel-score")).to_contain_text("1 : 0")
     await bo.check("duel-2-won")
 
+    await bo.taps("Rematch")
+    await bo.reads("Ada gets this code after you")
+    await bo.guesses(NEAR)
+    await bo.cracks(SECRET)
+    await bo.reads("Now it's over to Ada")
+
+    # Neither has started the bot, so the app is their only source of news.
+    await ada_phone.closes_app()
+    ada = await ada_phone.launches()
+    await ada.reads("Your turn against Bo")
+    await ada.taps("View")
+    await expect(ada.sheet.locator(".duel-score")).to_contain_text("0 : 1")
+    await ada.check("duel-3-rivals")
+    await ada.taps("Play their code")
+    await ada.reads("Bo cracked it in 2 guesses")
+    await ada.cracks(SECRET)
+    await ada.reads("You beat Bo!")
+
+    await bo.frame.evaluate("dispatchEvent(new Event('focus'))")
+    await bo.reads("Ada wins this round")
+    await bo.taps("View")
+    await expect(bo.sheet.locator(".duel-score")).to_contain_text("1 : 1")
+    await expect(bo.frame.locator(".banner")).to_have_count(0)
     await bo.taps("Rematch")
     await bo.reads("Ada gets this code after you")
 
@@ -117,9 +138,7 @@ async def test_three_friends_see_each_others_progress_but_not_their_guesses(game
 
     # Bo follows the invitation, and Cy types the room's code.
     bo_phone = await phones.of("Bo", chat="Fruit")
-    await bo_phone.follows_invitation()
-    await game.rest()
-    bo = await bo_phone.launches(screen="room")
+    bo = await bo_phone.follows_invitation("room")
     cy = await (await phones.of("Cy")).launches()
     await cy.switches_to("Play with friends")
     await cy.frame.get_by_role("textbox", name="Room code").fill((await ada.title.inner_text()).lower())

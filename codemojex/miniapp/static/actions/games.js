@@ -64,11 +64,15 @@ export function replaceGame() {
   });
 }
 
-/** @param {Game} game */
-export function rematch({ id, rival }) {
+/**
+ * Play the rival's waiting code, or else a new code to send them.
+ * @param {number} id A duel against the rival.
+ * @param {string} name
+ */
+export function rematch(id, name) {
   return command(async () => {
     const { status } = await enter("POST", `api/games/${id}/rematch`);
-    if (status === "pending") toast(t("rematch-pending", { name: isolate(rival?.name ?? "") }));
+    if (status === "pending") toast(t("rematch-pending", { name: isolate(name) }));
   });
 }
 

@@ -4,13 +4,13 @@ import { t } from "../i18n.js";
 import { completed, draftFrom, emptyDraft } from "../logic/draft.js";
 import { findGuess, ownGuesses, scored } from "../logic/snapshots.js";
 import { request } from "../net/api.js";
-import { backOff, retry } from "../net/retry.js";
+import { backOff, isLongLimit, retry } from "../net/retry.js";
 import { load, save } from "../platform/storage.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce, shake } from "../ui/effects.js";
 import { refuse } from "./compose.js";
-import { isMaintenance, report } from "./feedback.js";
+import { isMaintenance, report, toast } from "./feedback.js";
 import { setDraft } from "./notebook.js";
 import { receive } from "./sync.js";
 
@@ -72,7 +72,8 @@ async function deliver(guess) {
   const send = () => request("POST", `api/games/${gameId}/guesses`, { symbols }, { "Idempotency-Key": key });
   try {
     await retry(send, (error, failures) => {
-      if (failures === 1) announce(t("still-sending"));
+      if (isLongLimit(error)) toast(t("wait-text"));
+      else if (failures === 1) announce(t("still-sending"));
       if (isMaintenance(error)) update({ connection: "maintenance" });
       else if (error.reason === "unreachable") update({ connection: "offline" });
       return true;

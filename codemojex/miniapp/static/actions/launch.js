@@ -2,7 +2,7 @@
 
 import { setStrings } from "../i18n.js";
 import { ApiError, commonHeaders, request } from "../net/api.js";
-import { retry } from "../net/retry.js";
+import { isLongLimit, retry } from "../net/retry.js";
 import { load, selectPlayer } from "../platform/storage.js";
 import { clientLanguage, initData, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
@@ -30,6 +30,7 @@ export async function launch() {
     commonHeaders["Accept-Language"] = session.language;
     selectPlayer(session.player.id);
     update({ session, room: session.room, tips: session.learning && load("tips", true) });
+    update({ seenDuels: load("seenDuels", []) });
     resumeSavingNotes();
     resumeSendingGuesses();
     await retry(() => openFirstScreen(session), showOutage);
@@ -85,10 +86,11 @@ async function reopenAfterReload() {
  * @param {number} failures
  */
 function showOutage(error, failures) {
-  if (isMaintenance(error) || failures > 1) {
+  if (isMaintenance(error) || isLongLimit(error) || failures > 1) {
     loadStrings(requested || clientLanguage).then(() => {
       if (state.screen !== "loading") return;
-      update({ problem: { kind: isMaintenance(error) ? "maintenance" : "unreachable" } });
+      if (error.limited) update({ problem: { kind: "wait" } });
+      else update({ problem: { kind: isMaintenance(error) ? "maintenance" : "unreachable" } });
     });
   }
   return true;

@@ -17,6 +17,8 @@ export class ApiError extends Error {
     super(message);
     this.reason = reason;
     this.retryAfterMs = retryAfterMs;
+    /** Whether a rate limit refused it. */
+    this.limited = status === 429;
     /** Whether the request should be sent again. */
     this.transient = status === 0 || status === 408 || status === 429 || status >= 500;
   }

@@ -1,10 +1,12 @@
 /** One line about something that needs the player's attention elsewhere. */
 
 import { giveUp, resume } from "../actions/games.js";
+import { rivalNews, showRivals } from "../actions/rivals.js";
 import { t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button } from "./controls.js";
+import { rivalHeadline } from "./rivals.js";
 
 export function banner() {
   const { game, room, screen, session } = state;
@@ -24,7 +26,10 @@ export function banner() {
   if (screen === "ending" && other && other.id !== game.id && !other.ending && !untouched) {
     return view(t("other-game"), t("continue"), () => resume(other.id));
   }
-  return null;
+  // A rival never interrupts a game: the dot in the header is enough until it ends.
+  const idle = screen === "ending" || (game.kind === "solo" && game.guesses.length === 0);
+  const news = idle && rivalNews();
+  return news ? view(rivalHeadline(news), t("rivals-open"), showRivals) : null;
 }
 
 /**

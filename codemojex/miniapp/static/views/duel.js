@@ -4,7 +4,8 @@ import { isolate, t } from "../i18n.js";
 import { h } from "../ui/dom.js";
 import { card, spoken } from "./controls.js";
 
-/** @import { DuelSide, Ending, Game } from "../types.js" */
+/** @import { Duel, DuelSide, Ending, Game } from "../types.js" */
+/** @import { Child } from "../ui/dom.js" */
 
 /**
  * @param {Game} game
@@ -12,20 +13,32 @@ import { card, spoken } from "./controls.js";
  */
 export function duelCard({ rival }, { duel }) {
   if (!rival) return null;
-  const name = isolate(rival.name);
-  if (!duel) return card(t("rematch"), h("p", {}, t("duel-waiting", { name })));
-  const { wins, losses, draws } = duel.score;
+  if (duel) return duelView(rival.name, duel);
+  return card(t("rematch"), h("p", {}, t("duel-waiting", { name: isolate(rival.name) })));
+}
+
+/**
+ * @param {string} name The rival's.
+ * @param {Duel} duel
+ */
+export function verdict(name, duel) {
   const [mine, theirs] = [cost(duel.mine), cost(duel.theirs)];
-  const verdict =
-    mine === theirs
-      ? t("duel-tied", { name })
-      : mine < theirs
-        ? t("duel-won", { name })
-        : t("duel-lost", { name });
+  const values = { name: isolate(name) };
+  if (mine === theirs) return t("duel-tied", values);
+  return mine < theirs ? t("duel-won", values) : t("duel-lost", values);
+}
+
+/**
+ * @param {string} name The rival's.
+ * @param {Duel} duel
+ * @param {Child} [footer]
+ */
+export function duelView(name, duel, footer) {
+  const { wins, losses, draws } = duel.score;
   return h(
     "section.card.duel",
     {},
-    h("h2", {}, verdict),
+    h("h2", {}, verdict(name, duel)),
     side(t("you"), duel.mine),
     h(
       "p.duel-score",
@@ -34,7 +47,8 @@ export function duelCard({ rival }, { duel }) {
       h("b", {}, `${wins} : ${losses}`),
       draws > 0 && h("small", {}, t("duel-ties", { n: draws })),
     ),
-    side(name, duel.theirs),
+    side(isolate(name), duel.theirs),
+    footer,
   );
 }
 

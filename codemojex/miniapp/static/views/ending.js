@@ -123,7 +123,7 @@ function actions(game, result) {
   const challenge = game.kind === "solo" && !game.rival;
   const share = () => shareResult(game);
   const buttons = [
-    result.can_rematch && { label: t("rematch"), onclick: () => rematch(game) },
+    result.can_rematch && { label: t("rematch"), onclick: () => rematch(game.id, game.rival?.name ?? "") },
     game.kind === "daily" && result.can_share && { label: t("share"), onclick: share },
     { label: game.kind === "daily" ? t("play-more") : t("play-again"), onclick: again },
     game.kind !== "daily" &&

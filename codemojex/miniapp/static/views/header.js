@@ -1,6 +1,7 @@
 /** The top bar: the current game, guesses left, the timer and the connection. */
 
 import { goBack, showSheet } from "../actions/navigation.js";
+import { rivalNews } from "../actions/rivals.js";
 import { formatDay, formatDuration, t } from "../i18n.js";
 import { ownGuesses } from "../logic/snapshots.js";
 import { msUntil } from "../net/api.js";
@@ -30,7 +31,7 @@ export function header() {
         {},
         h("b", {}, title),
         icon("down"),
-        state.session?.daily.state === "new" && h("span.dot"),
+        (state.session?.daily.state === "new" || rivalNews()) && h("span.dot"),
       ),
       h("span.status", {}, state.connection === "online" ? game && status(game) : connection()),
       spoken(t("games")),

@@ -2,19 +2,22 @@
 
 import { chooseLevel, play, playDaily, playInGroup, playWith, resume } from "../actions/games.js";
 import { showSheet } from "../actions/navigation.js";
+import { rivalNews, showRivals } from "../actions/rivals.js";
 import { showRoom } from "../actions/room.js";
 import { isolate, levelName, modeName, t } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { menuItem, segmented } from "./controls.js";
+import { rivalHeadline } from "./rivals.js";
 
 /** @import { Session } from "../types.js" */
 
 const LEVEL_SYMBOLS = ["🌱", "🙂", "🤔", "🔥", "🧠"];
 
 /** @param {Session} session */
-export function gamesMenu({ daily, group, game: latest }) {
+export function gamesMenu({ daily, group, game: latest, rivals }) {
   const { room } = state;
+  const news = rivalNews();
   const kind = state.screen === "room" ? "room" : state.game?.kind;
   const dailyStates = { new: t("daily-new"), playing: t("daily-playing"), finished: t("daily-finished") };
   return h(
@@ -49,6 +52,13 @@ export function gamesMenu({ daily, group, game: latest }) {
       current: kind === "room",
       onclick: showRoom,
     }),
+    rivals.length > 0 &&
+      menuItem({
+        symbol: "⚔️",
+        title: t("rivals"),
+        detail: news ? rivalHeadline(news) : t("rivals-about"),
+        onclick: showRivals,
+      }),
     menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
   );
 }

@@ -22,6 +22,7 @@ export function problem({ kind, detail = "" }) {
     link: ["🔗", t("link-title"), detail],
     gone: ["🧩", t("gone-title"), detail],
     unreachable: ["📡", t("unreachable-title"), t("unreachable-text")],
+    wait: ["⏳", t("wait-title"), t("wait-text")],
   };
   const [symbol, title, text] = screens[kind];
   return [

@@ -9,6 +9,7 @@ import { h } from "../ui/dom.js";
 import { button, iconButton, toastView } from "./controls.js";
 import { help } from "./help.js";
 import { gamesMenu, levelsMenu, mainMenu } from "./menus.js";
+import { rivalsList } from "./rivals.js";
 import { statsView } from "./stats.js";
 
 /** @import { Game } from "../types.js" */
@@ -40,7 +41,7 @@ export function sheet() {
         ),
         h(
           "div.sheet-body",
-          { tabindex: state.sheet === "help" || state.sheet === "stats" ? 0 : null },
+          { tabindex: ["help", "stats", "rivals"].includes(state.sheet ?? "") ? 0 : null },
           content[1],
         ),
       ),
@@ -63,6 +64,8 @@ function contentOf() {
       return [t("help"), help()];
     case "stats":
       return [t("stats"), statsView(null)];
+    case "rivals":
+      return session && [t("rivals"), rivalsList(session.rivals)];
     case "hint":
       return game && [t("hint"), hint(game)];
     case "give-up":

@@ -5,6 +5,7 @@ An action that takes a game id raises `NoSuchGame` or `NotYourGame` unless the a
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from enum import StrEnum
@@ -32,6 +33,7 @@ from codemojex.play.admission import notes as stored_notes
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.people import players
+from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.views.snapshots import GameKind, GameSnapshot
 
@@ -44,7 +46,7 @@ class EntryStatus(StrEnum):
     STARTED = "started"
     """They have started a new code, which goes to the rival afterwards."""
     RESUMED = "resumed"
-    """They were already playing this challenge or rematch."""
+    """They were already playing this challenge, or against this rival."""
     STILL_PLAYING = "still_playing"
     """They must finish another game first."""
     PENDING = "pending"
@@ -92,15 +94,16 @@ def daily(ctx: Context) -> GameSnapshot:
 def accept(ctx: Context, code: str) -> Entered:
     """Accept a friend's challenge. See `challenges.accept` for refusals."""
     with in_private(ctx) as here:
-        return _entered(here, challenges.accept(here, code))
+        return _enter(here, lambda: challenges.accept(here, code))
 
 
 @action()
 def rematch(ctx: Context, game_id: int) -> Entered:
-    """Continue the rivalry of one of the player's games. See `challenges.rematch` for refusals."""
-    seat_in(ctx, game_id)
+    """Continue the rivalry of a duel or a rematch, whichever side played it. See `challenges.rematch` for refusals."""
+    if rivalries.rival_in(ctx.tx, game_id, ctx.actor.id) is None:
+        seat_in(ctx, game_id)
     with in_private(ctx) as here:
-        return _entered(here, challenges.rematch(here, game_id))
+        return _enter(here, lambda: challenges.rematch(here, game_id))
 
 
 @action()
@@ -194,7 +197,13 @@ _STATUSES = {
 }
 
 
-def _entered(ctx: Context, result: Accepted | RematchStarted | RematchPending | StillPlaying) -> Entered:
+def _enter(
+    ctx: Context, attempt: Callable[[], Accepted | RematchStarted | RematchPending | StillPlaying]
+) -> Entered:
+    result = attempt()
+    # The app starts a game whenever it opens, so a game without guesses must not be in the way.
+    if isinstance(result, StillPlaying) and not result.same and games.discard_unplayed(ctx, ctx.room()):
+        result = attempt()
     resumed = isinstance(result, StillPlaying) and result.same
     status = EntryStatus.RESUMED if resumed else _STATUSES[type(result)]
     game = ctx.running(ctx.room())

@@ -2,6 +2,7 @@
 
 from codemojex.game.notes import Notes
 from codemojex.play.actions.app.games import Entered
+from codemojex.play.rooms.rivalries import Standing
 from codemojex.play.views.app.versions import Version
 from codemojex.play.views.snapshots import DailyResult, Duel, Ending, GameSnapshot, Rival, RoomSnapshot
 
@@ -14,5 +15,6 @@ __all__ = [
     "Notes",
     "Rival",
     "RoomSnapshot",
+    "Standing",
     "Version",
 ]

@@ -18,9 +18,10 @@ from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.daily import daily
 from codemojex.play.people.languages import language_for
-from codemojex.play.rooms import games, group_links, preferences, rooms
+from codemojex.play.rooms import games, group_links, preferences, rivalries, rooms
 from codemojex.play.rooms.game_options import options_for
 from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rivalries import Standing
 from codemojex.play.rooms.rooms import ChatRef, Room, RoomKind
 from codemojex.play.views import cards as card_views
 from codemojex.play.views import stats as stats_view
@@ -30,6 +31,8 @@ from codemojex.play.views.app import versions as version_views
 from codemojex.play.views.app.seats import Seat
 from codemojex.play.views.app.versions import Version
 from codemojex.play.views.snapshots import GameSnapshot, RoomSnapshot
+
+_RIVALS = 5
 
 _read = action(cost=(Act.TAP,), keeps_cache=True, read_only=True)
 
@@ -62,6 +65,7 @@ class AppSession:
     daily: DailyState
     level: Level
     mode: Mode
+    rivals: Sequence[Standing]
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,6 +99,7 @@ def session(ctx: Context) -> AppSession:
         daily=_daily_state(ctx),
         level=options.level,
         mode=options.mode,
+        rivals=rivalries.standings(tx, actor.id, _RIVALS),
     )
 
 

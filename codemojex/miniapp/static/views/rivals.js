@@ -1,0 +1,26 @@
+/** The player's recent rivals: the latest duel against each, and the next move. */
+
+import { rematch } from "../actions/games.js";
+import { isolate, t } from "../i18n.js";
+import { h } from "../ui/dom.js";
+import { button } from "./controls.js";
+import { duelView, verdict } from "./duel.js";
+
+/** @import { Rivalry } from "../types.js" */
+
+/** @param {Rivalry[]} rivals */
+export const rivalsList = (rivals) => rivals.map((each) => duelView(each.name, each.duel, nextMove(each)));
+
+/** @param {Rivalry} rivalry */
+export function rivalHeadline({ name, duel, turn }) {
+  return turn === "yours" ? t("rivals-your-turn", { name: isolate(name) }) : verdict(name, duel);
+}
+
+/** @param {Rivalry} rivalry */
+function nextMove({ name, game_id: id, turn }) {
+  if (turn === "theirs") return h("p.muted.small", {}, t("rematch-pending", { name: isolate(name) }));
+  const play = () => rematch(id, name);
+  return turn === "yours"
+    ? button("primary", t("rivals-play"), play)
+    : button("secondary", t("rematch"), play);
+}
