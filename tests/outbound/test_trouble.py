@@ -189,7 +189,7 @@ async def test_markup_telegram_cannot_parse_goes_once_as_plain_text(desk: Desk) 
 
 @pytest.mark.parametrize(
     ("description", "tries"),
-    [("Bad Request: chat not found", 1), ("Bad Request: can't parse entities: whatever", 2)],
+    [("Bad Request: message is too long", 1), ("Bad Request: can't parse entities: whatever", 2)],
 )
 async def test_what_telegram_will_never_take_is_dropped_with_its_reason(
     desk: Desk, description: str, tries: int
@@ -588,7 +588,7 @@ async def _beat(desk: Desk) -> bool:
 async def test_no_log_line_carries_what_is_told_or_the_token(desk: Desk) -> None:
     # given
     ada, bo, cy = [await desk.person(name) for name in ("Ada", "Bo", "Cy")]
-    desk.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: chat not found")
+    desk.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is too long")
     desk.tg.lose_answer("sendMessage", bo.id)
     await cy.block()
     with capture_logs() as logs:
