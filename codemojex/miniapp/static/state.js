@@ -27,6 +27,8 @@ const initial = {
   tips: false,
   /** The ids of the duels whose result the player has seen in the list of rivals. */
   seenDuels: /** @type {number[]} */ ([]),
+  /** The game and the vote count whose banner the player has closed. The next vote brings it back. */
+  dismissedVote: "",
 
   screen: /** @type {"loading" | "board" | "ending" | "room" | "group"} */ ("loading"),
   sheet: /** @type {Sheet | null} */ (null),

@@ -97,6 +97,8 @@ export function onBack(listener) {
   since("6.1")?.BackButton.onClick(listener);
 }
 
+export const hasBackButton = () => Boolean(since("6.1"));
+
 let backVisible = false;
 
 /** @param {boolean} visible */

@@ -3,9 +3,9 @@
 import { giveUp, resume } from "../actions/games.js";
 import { rivalNews, showRivals } from "../actions/rivals.js";
 import { t } from "../i18n.js";
-import { state } from "../state.js";
+import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
-import { button } from "./controls.js";
+import { button, iconButton } from "./controls.js";
 import { rivalHeadline } from "./rivals.js";
 
 export function banner() {
@@ -16,8 +16,14 @@ export function banner() {
     return view(t("race-started"), t("race-join"), () => resume(race));
   if (game.vote && game.vote.votes > 0 && !game.ending) {
     const { votes, needed, voted } = game.vote;
-    return view(t("vote", { votes, needed }), !voted && game.guesses.length > 0 && t("give-up"), () =>
-      giveUp(game),
+    const tally = `${game.id} ${votes}`;
+    if (state.dismissedVote === tally) return null;
+    return h(
+      "div.banner",
+      {},
+      h("p", {}, t("vote", { votes, needed })),
+      !voted && game.guesses.length > 0 && button("quiet", t("give-up"), () => giveUp(game)),
+      iconButton("close", t("close"), () => update({ dismissedVote: tally })),
     );
   }
   const other = session?.game;
@@ -34,9 +40,9 @@ export function banner() {
 
 /**
  * @param {string} text
- * @param {string | false} label
+ * @param {string} label
  * @param {() => void} onclick
  */
 function view(text, label, onclick) {
-  return h("div.banner", {}, h("p", {}, text), label && button("quiet", label, onclick));
+  return h("div.banner", {}, h("p", {}, text), button("quiet", label, onclick));
 }

@@ -47,15 +47,27 @@ export const screenTitle = (text) => h("h1", { id: "screen-title", tabindex: -1 
 export const spoken = (text) => h("span.visually-hidden", {}, text);
 
 /**
- * A row of a menu.
- * @param {{ symbol: string, title: string, detail?: string | false, current?: boolean, onclick: () => void }} item
+ * A person's initial, on a colour that depends on their whole name.
+ * @param {string} name
  */
-export function menuItem({ symbol, title, detail, current, onclick }) {
+export function avatar(name) {
+  const characters = [...name];
+  const hue = characters.reduce((sum, character) => sum + (character.codePointAt(0) ?? 0) * 47, 0) % 360;
+  const initial = characters.find((character) => /[\p{L}\p{N}]/u.test(character)) ?? "?";
+  return h("span.avatar", { "aria-hidden": true, vars: { hue } }, initial.toUpperCase());
+}
+
+/**
+ * A row of a menu.
+ * @param {{ symbol: string, title: string, detail?: string | false, current?: boolean, fresh?: boolean, onclick: () => void }} item
+ */
+export function menuItem({ symbol, title, detail, current, fresh, onclick }) {
   return h(
     "button.item",
     { onclick, "aria-current": current || null },
     emoji(symbol),
     h("span.item-text", {}, h("b", {}, title), detail && h("small", {}, detail)),
+    fresh && h("span.dot"),
     icon("next"),
   );
 }

@@ -25,7 +25,6 @@ const CONFETTI_PIECES = 28;
  * @param {Ending} result
  */
 export function ending(game, result) {
-  const guesses = game.guesses.length + game.feed.length > 0 && card(t("guesses"), finalHistory(game));
   return [
     h(
       "div.scroll",
@@ -34,11 +33,11 @@ export function ending(game, result) {
       duelCard(game, result),
       standings(game),
       result.daily && dailyCard(result.daily),
+      game.kind === "solo" && result.won && nextLevel(game),
       result.can_review && reviewSection(game),
-      game.reveals.length === 0 && guesses, // the results of a blind game are news
+      game.guesses.length + game.feed.length > 0 && card(t("guesses"), finalHistory(game)),
       card(t("stats"), statsView(result.won && game.kind !== "group" ? game.guesses.length : null)),
       moreGames(game),
-      game.reveals.length > 0 && guesses,
     ),
     actions(game, result),
     state.celebrating && !reducedMotion.matches && confetti(result.secret),
@@ -84,22 +83,25 @@ function hero(game, result) {
 }
 
 /** @param {Game} game */
-function moreGames(game) {
+function nextLevel(game) {
   const levels = state.session?.levels ?? [];
-  const next =
-    game.kind === "solo" &&
-    game.ending?.won &&
-    levels[levels.findIndex(({ name }) => name === game.level) + 1];
+  const next = levels[levels.findIndex(({ name }) => name === game.level) + 1];
+  return (
+    next &&
+    menuItem({
+      symbol: "🪜",
+      title: t("next-level", { level: levelName(next.name) }),
+      detail: t("level-size", { places: next.places, keys: next.keys }),
+      onclick: () => playWith({ level: next.name, mode: game.mode }),
+    })
+  );
+}
+
+/** @param {Game} game */
+function moreGames(game) {
   return h(
     "div.menu",
     {},
-    next &&
-      menuItem({
-        symbol: "🪜",
-        title: t("next-level", { level: levelName(next.name) }),
-        detail: t("level-size", { places: next.places, keys: next.keys }),
-        onclick: () => playWith({ level: next.name, mode: game.mode }),
-      }),
     game.kind !== "daily" &&
       state.session?.daily.state !== "finished" &&
       menuItem({ symbol: "📅", title: t("daily"), detail: t("daily-new"), onclick: playDaily }),

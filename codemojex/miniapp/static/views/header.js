@@ -5,6 +5,7 @@ import { rivalNews } from "../actions/rivals.js";
 import { formatDay, formatDuration, t } from "../i18n.js";
 import { ownGuesses } from "../logic/snapshots.js";
 import { msUntil } from "../net/api.js";
+import { hasBackButton } from "../platform/telegram.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { icon } from "../ui/icons.js";
@@ -22,7 +23,7 @@ export function header() {
   return h(
     "header",
     {},
-    state.screen === "room" && state.game && iconButton("back", t("back"), goBack),
+    state.screen === "room" && state.game && !hasBackButton() && iconButton("back", t("back"), goBack),
     h(
       "button.switcher",
       { id: "switcher", "aria-haspopup": "dialog", onclick: () => showSheet("games") },
@@ -44,7 +45,8 @@ export function header() {
 
 /** @param {Game} game */
 function status(game) {
-  if (game.ending) return game.day ? formatDay(game.day) : t("finished");
+  if (game.ending && game.day) return formatDay(game.day);
+  if (game.ending) return game.ending.won ? t("cracked") : t("finished");
   return t("guesses-left", { n: Math.max(0, game.limit - ownGuesses(game, state.outbox).length) });
 }
 

@@ -7,11 +7,11 @@ import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { gestures } from "../ui/gestures.js";
 import { describeGuess, describeScore } from "../wording.js";
-import { emoji, spoken } from "./controls.js";
+import { avatar, emoji, spoken } from "./controls.js";
 import { legend, mark, score } from "./score.js";
 
 /** @import { Game, Score } from "../types.js" */
-/** @typedef {Score & { symbols: string[], pending?: boolean, key: string, label: string, number?: number, name?: string }} Row */
+/** @typedef {Score & { symbols: string[], pending?: boolean, key: string, label: string, number?: number, name?: string, author?: string }} Row */
 
 const MAX_OUTLINES = 14;
 
@@ -49,7 +49,7 @@ function outline(game, number, current) {
   return h(
     "div.row.outline",
     { key: number, class: [current && "current", showsFeed(game) && "named"] },
-    !showsFeed(game) && h("span.number", {}, number),
+    showsFeed(game) ? h("span.avatar") : h("span.number", {}, number),
     h("span.tiles", {}, tiles),
     h("span.score", {}, marks),
   );
@@ -97,7 +97,7 @@ function rowsOf(game) {
     const twins = game.feed
       .slice(0, index)
       .filter((each) => each.symbols.join() === entry.symbols.join()).length;
-    return { ...entry, name, label, key: `${entry.symbols.join()}${twins || ""}` };
+    return { ...entry, name, author: entry.name, label, key: `${entry.symbols.join()}${twins || ""}` };
   });
   const inFlight = own.filter(
     (guess) =>
@@ -114,6 +114,7 @@ function rowsOf(game) {
       key: `${guess.key} pending`,
       number: undefined,
       name: t("you"),
+      author: state.session?.player.name,
     })),
   ];
 }
@@ -142,6 +143,7 @@ function rowView(row, game, live) {
   ];
   const cells = [
     h(row.name ? "span.name" : "span.number", { "aria-hidden": true }, row.name ?? row.number),
+    row.author !== undefined && avatar(row.author),
     h("span.tiles", { "aria-hidden": true }, tiles),
     score(row, game),
     spoken(row.label),

@@ -6,7 +6,7 @@ import { createRoom, invite, joinRoom, startRace } from "../actions/room.js";
 import { isolate, levelName, t } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
-import { button, card, emoji, screenTitle, segmented } from "./controls.js";
+import { avatar, button, card, emoji, screenTitle, segmented } from "./controls.js";
 
 /** @import { Room } from "../types.js" */
 
@@ -101,14 +101,5 @@ function inRoom(room) {
 
 /** @param {Room["members"][number]} person */
 function member({ name, you }) {
-  const characters = [...name];
-  const hue = characters.reduce((sum, character) => sum + (character.codePointAt(0) ?? 0) * 47, 0) % 360;
-  const initial = characters.find((character) => /[\p{L}\p{N}]/u.test(character)) ?? "?";
-  return h(
-    "li",
-    {},
-    h("span.avatar", { "aria-hidden": true, vars: { hue } }, initial.toUpperCase()),
-    h("b", {}, isolate(name)),
-    you && h("small.muted", {}, t("you")),
-  );
+  return h("li", {}, avatar(name), h("b", {}, isolate(name)), you && h("small.muted", {}, t("you")));
 }

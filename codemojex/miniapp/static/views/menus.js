@@ -43,6 +43,7 @@ export function gamesMenu({ daily, group, game: latest, rivals }) {
       title: t("daily"),
       detail: dailyStates[daily.state],
       current: kind === "daily",
+      fresh: daily.state === "new",
       onclick: playDaily,
     }),
     menuItem({
@@ -96,9 +97,13 @@ export function mainMenu() {
       "div.menu",
       {},
       menuItem({ symbol: "📖", title: t("help"), onclick: () => showSheet("help") }),
+      menuItem({ symbol: "📊", title: t("stats"), onclick: () => showSheet("stats") }),
       menuItem({ symbol: "🎲", title: t("games"), onclick: () => showSheet("games") }),
       menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
       canGiveUp && menuItem({ symbol: "🏳️", title: t("give-up"), onclick: () => showSheet("give-up") }),
+      game?.kind === "room" &&
+        state.room &&
+        menuItem({ symbol: "🚪", title: t("room-leave"), onclick: () => showSheet("leave") }),
     ),
     game && h("h3", {}, t("fingerprint")),
     game && h("code.fingerprint", {}, game.fingerprint.slice(0, 16)),

@@ -14,6 +14,7 @@ export function playerStrip(game) {
   if (game.rival) return h("p.rival", {}, emoji("⚔️"), h("span", {}, rivalLine(game.rival)));
   if (game.kind !== "room" && game.kind !== "group") return null;
   const others = game.players.filter(({ you }) => !you);
+  if (game.kind === "group" && others.length === 0) return null;
   const toggle = () => update({ onlyMine: !state.onlyMine });
   return h(
     "div.strip",

@@ -14,6 +14,7 @@ app-guesses-left =
        *[other] { $n } guesses left
     }
 app-finished = Game over
+app-cracked = Cracked!
 app-time-left = Time left:
 app-reconnecting = Reconnecting…
 app-games = Choose a game
@@ -83,7 +84,7 @@ app-lock-empty = Put an emoji in that spot first.
 
 app-tip-begin = I've hidden a code of { $n } different emojis. Tap any { $n } to make your first guess.
 app-tip-submit = Looks good! Tap Submit to see how close you are.
-app-tip-marks = { $exact } in the right spot, { $misplaced } in the wrong spot. But which ones? Keep guessing to find out.
+app-tip-marks = { $exact } in the right spot, { $misplaced } in the wrong spot. But which ones? Guess again!
 app-tip-none = None of those is in the code. That narrows it down a lot!
 app-tip-reuse = Tap an earlier guess to start from it, then drag emojis to swap them.
 app-tip-notes = Ruled an emoji out? Hold it to cross it out. Sure of a spot? Hold it to lock it.

@@ -1,0 +1,75 @@
+"""Screens that are short of space, and screens that replace the game."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.async_api import expect
+
+from codemojex.play.people import access
+from tests.miniapp.page.app import FAR, SECRET
+from tests.miniapp.page.devices import SMALL_DARK, SMALL_LIGHT, on
+
+
+@on(SMALL_LIGHT)
+async def test_a_crowded_expert_game_shows_four_guesses_on_a_small_phone(game, phones):
+    group = await game.group("Fruit", "Ada", "Bo", "Cy")
+    await group.ada.says("/new expert")
+    (played,) = await game.played()
+    guesses = [played.secret[shift:] + played.secret[:shift] for shift in range(1, 5)]
+    for player, guess in zip((group.ada, group.cy, group.ada, group.bo), guesses, strict=True):
+        await player.guesses(guess)
+    await group.ada.says("/giveup")
+    phone = await phones.of("Bo", chat="Fruit")
+    app = await phone.launches(phone.log.get_by_role("link", name="Open app").last)
+
+    async def shows_every_guess() -> None:
+        await expect(app.results).to_have_count(4)
+        for row in await app.results.all():
+            await expect(row).to_be_in_viewport(ratio=0.9)
+
+    await app.reads("Votes to give up: 1 of 2")
+    await shows_every_guess()
+    await app.check("crowded-1-vote")
+
+    await app.taps("Close")
+    await expect(app.main).not_to_contain_text("Votes to give up")
+    await expect(app.button("Hide tips")).to_be_visible()
+    await shows_every_guess()
+
+    await app.taps("Hide tips")
+    await expect(app.button("Only mine")).to_be_visible()
+    await shows_every_guess()
+    await app.check("crowded-2-players")
+
+
+@on(SMALL_DARK)
+@pytest.mark.game(secret=SECRET)
+async def test_a_player_can_leave_a_race_from_the_menu(game, phones):
+    app = await (await phones.of("Ada")).launches()
+    await app.switches_to("Play with friends")
+    await app.taps("Create a room", "Start game")
+    await app.guesses(FAR)
+    await app.taps("Menu")
+    await app.check("leaving-1-menu")
+
+    await app.taps("Leave room")
+    await expect(app.sheet).to_contain_text("Leave the room?")
+    await app.taps("Leave room")
+    await expect(app.header).to_contain_text("First level")
+    await expect(app.rows).to_have_count(0)
+
+
+@on(SMALL_LIGHT)
+async def test_a_banned_player_gets_a_notice_instead_of_a_game(game, phones):
+    phone = await phones.of("Ada")
+    phone.expected.append("status of 403")
+    ada = await game.person("Ada")
+    await ada.says("/start")
+    runner = game.app.watched.miniapp.services.runner
+    await game.app.store.transact(lambda tx: access.ban(tx, ada.id, runner.rules.mark(ada.id), game.clock()))
+
+    app = await phone.launches(screen="problem")
+    await expect(app.title).to_have_text("You've been banned")
+    await app.check("banned")
+    await app.taps("Close")
+    await expect(phone.sheet).to_be_hidden()
