@@ -55,6 +55,9 @@ STRANGERS = {
     "is another page": _asked("POST", "/control/people/1/say", "{}", Origin="http://evil.example"),
     "is another bot": _asked("GET", "/bot1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa/getUpdates"),
     "has no token": _asked("GET", "/bot/getUpdates"),
+    "reads a session": _asked("GET", "/api/session"),
+    "follows a game": _asked("GET", "/api/events?game=1"),
+    "starts a game": _asked("POST", "/api/games", "{}"),
     "scrapes": _asked("GET", "/metrics"),
     "asks a queue": packed("KEYS", "*"),
 }
@@ -95,16 +98,20 @@ def played(starts_processes: None, short_folder: Path, request: pytest.FixtureRe
 
 
 @pytest.mark.parametrize(
-    ("played", "listening"),
-    [(((), {"EMQ_SERVER": "fakeredis"}), 1), ((("--web",), {}), 2)],
+    ("played", "listening", "mini_apps"),
+    [(((), {"EMQ_SERVER": "fakeredis"}), 1, 0), ((("--web",), {}), 3, 1)],
     ids=["terminal", "page"],
     indirect=["played"],
 )
-def test_no_port_of_a_game_answers_a_stranger(played: int, listening: int) -> None:
+def test_no_port_of_a_game_answers_a_stranger(played: int, listening: int, mini_apps: int) -> None:
     # when
     ports = _ports(played)
     answers = {(port, who): _answer(port, words) for port in ports for who, words in STRANGERS.items()}
 
     # then
-    assert len(ports) == listening, "the Bot API, and the page"
-    assert {who: said for who, said in answers.items() if not re.match(rb"HTTP/1\.[01] 4\d\d ", said)} == {}
+    assert len(ports) == listening, "the Bot API, the web client and the Mini App"
+    apps = [port for port in ports if b"auth_missing" in answers[port, "reads a session"]]
+    assert len(apps) == mini_apps
+    answered = {probe for probe, said in answers.items() if not re.match(rb"HTTP/1\.[01] 4\d\d ", said)}
+    # The Mini App's static page must load without credentials: they arrive in the URL's fragment.
+    assert answered == {(port, "looks") for port in apps}
