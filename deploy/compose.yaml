@@ -25,7 +25,7 @@ x-codemojex: &codemojex
     TELEGRAM_TOKEN: ${TELEGRAM_TOKEN:?ask @BotFather for one}
     DATABASE_URL: postgresql+psycopg://codemojex:${POSTGRES_PASSWORD:?choose one of letters and digits}@postgres/codemojex
     REDIS_URL: redis://valkey:6379/0
-    WEBHOOK_LISTEN: 0.0.0.0:8080
+    WEBHOOK_LISTEN: ${WEBHOOK_LISTEN:-0.0.0.0:8080}
     MINIAPP_LISTEN: 0.0.0.0:8090
 
 services:

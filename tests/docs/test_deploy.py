@@ -110,13 +110,18 @@ def test_nothing_runs_as_root_and_every_budget_has_its_pods():
 
 @pytest.mark.parametrize(("listener", "matcher"), [("WEBHOOK_LISTEN", "@webhook "), ("MINIAPP_LISTEN", "")])
 def test_compose_proxy_reaches_the_listener(listener, matcher):
-    host, _, port = SERVICES["bot"]["environment"][listener].rpartition(":")
+    default = SERVICES["bot"]["environment"][listener].removeprefix(f"${{{listener}:-").removesuffix("}")
+    host, _, port = default.rpartition(":")
 
     assert not is_loopback(host)
     assert port in re.findall(r"^EXPOSE (.+)", IMAGE, re.MULTILINE)[0].split()
     assert f"reverse_proxy {matcher}bot:{port}\n" in (DEPLOY / "Caddyfile").read_text("utf-8")
     assert "./Caddyfile:/etc/caddy/Caddyfile:ro" in SERVICES["proxy"]["volumes"]
     assert f"data:{SETTINGS['CODEMOJEX_HOME']}" in SERVICES["bot"]["volumes"]
+
+
+def test_compose_keeps_a_webhook_listener_set_in_the_env_file():
+    assert SERVICES["bot"]["environment"]["WEBHOOK_LISTEN"].startswith("${WEBHOOK_LISTEN:-")
 
 
 @pytest.mark.parametrize("listener", ["webhook", "miniapp"])
