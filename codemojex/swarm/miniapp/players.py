@@ -182,7 +182,8 @@ class AppPlayers(Crowd):
         """Play one game on a stream of its own, from the start to the end screen."""
         began = time.time()
         board = await self._start(player)
-        self._spawn(self._refresh_session(player))
+        if board.kind is GameKind.DAILY:
+            self._spawn(self._refresh_session(player))
         async with contextlib.aclosing(player.client.follow(board.game_id)) as events:
             games = (event.data async for event in events if event.name == "game")
             game = await anext(games)

@@ -4,7 +4,7 @@ import { isolate, symbolName, t } from "../i18n.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { call, command, toast } from "./feedback.js";
-import { open, receive, refreshSession } from "./sync.js";
+import { open, receive, refreshSession, setCurrentGame } from "./sync.js";
 
 /** @import { GameOptions } from "../state.js" */
 /** @import { Game } from "../types.js" */
@@ -20,7 +20,10 @@ export async function enter(method, path, body) {
   const response = await call(method, path, body);
   if (response.game) {
     open(response.game);
-    refreshSession(false);
+    // A solo game is now the player's current one, and that is all a new read of the session would add.
+    const solo = path === "api/games" && response.game.kind === "solo";
+    if (solo && !state.session?.learning) setCurrentGame(response.game);
+    else refreshSession(false);
   }
   if (response.status === "still_playing") toast(t("finish-first"));
   return response;

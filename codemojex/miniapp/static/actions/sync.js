@@ -141,3 +141,12 @@ export async function refreshSession(follow) {
   update({ session });
   if (follow && started && viewing === state.game?.id && !state.busy) open(game);
 }
+
+/**
+ * Record the player's current game in the session, and discard any read that began before it started.
+ * @param {Game} game
+ */
+export function setCurrentGame(game) {
+  latestRefresh++;
+  if (state.session) update({ session: { ...state.session, game } });
+}
