@@ -27,6 +27,11 @@ OURS = [service for service in SERVICES.values() if service["image"] == "codemoj
 SETTINGS = dict(re.findall(r"\b([A-Z_]+)=(\S+)", re.findall(r"^ENV .+", IMAGE, re.MULTILINE)[0]))
 
 
+def interpolated(value: str) -> str:
+    """Replace each Compose variable by its default, or by "x" if it has none."""
+    return re.sub(r"\$\{\w+(?::-(.*?)|.*?)\}", lambda found: found[1] or "x", value)
+
+
 def of_the_program(words: list[str]) -> bool:
     """Whether `codemojex words` is a command."""
     command = get_command(app)
@@ -48,7 +53,7 @@ def test_what_is_set_is_a_setting_with_a_value_that_works():
     # given
     given = {name: value for name, value in SETTINGS.items() if name not in ("PATH", "PYTHONUNBUFFERED")}
     for service in OURS:
-        given |= {name: re.sub(r"\$\{.*?\}", "x", value) for name, value in service["environment"].items()}
+        given |= {name: interpolated(value) for name, value in service["environment"].items()}
 
     # then
     assert set(given) <= {name.upper() for name in Settings.model_fields}
@@ -110,8 +115,7 @@ def test_nothing_runs_as_root_and_every_budget_has_its_pods():
 
 @pytest.mark.parametrize(("listener", "matcher"), [("WEBHOOK_LISTEN", "@webhook "), ("MINIAPP_LISTEN", "")])
 def test_compose_proxy_reaches_the_listener(listener, matcher):
-    default = SERVICES["bot"]["environment"][listener].removeprefix(f"${{{listener}:-").removesuffix("}")
-    host, _, port = default.rpartition(":")
+    host, _, port = interpolated(SERVICES["bot"]["environment"][listener]).rpartition(":")
 
     assert not is_loopback(host)
     assert port in re.findall(r"^EXPOSE (.+)", IMAGE, re.MULTILINE)[0].split()
