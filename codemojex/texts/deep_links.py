@@ -19,7 +19,7 @@ _SENT = re.compile(r"c_[A-Za-z0-9]{1,12}")
 _CODE = re.compile(r"r_([A-Za-z0-9]{1,12})")
 
 
-class Bot(Protocol):
+class NamedBot(Protocol):
     """The part of ``telegram.Bot`` that links need."""
 
     @property
@@ -27,12 +27,12 @@ class Bot(Protocol):
         """The bot's username, without the @."""
 
 
-def daily_link(bot: Bot, *, app: bool = False) -> str:
+def daily_link(bot: NamedBot, *, app: bool = False) -> str:
     """Return a link that starts the daily."""
     return _link(bot, DAILY, app)
 
 
-def room_link(bot: Bot, code: str, *, app: bool = False) -> str:
+def room_link(bot: NamedBot, code: str, *, app: bool = False) -> str:
     """Return a link that joins the room with ``code``."""
     return _link(bot, f"{_ROOM}{code}", app)
 
@@ -42,17 +42,17 @@ def challenge_payload(code: str) -> str:
     return f"{_CHALLENGE}{code}"
 
 
-def challenge_link(bot: Bot, code: str, *, app: bool = False) -> str:
+def challenge_link(bot: NamedBot, code: str, *, app: bool = False) -> str:
     """Return a link that accepts a challenge."""
     return _link(bot, challenge_payload(code), app)
 
 
-def bot_link(bot: Bot, *, app: bool = False) -> str:
+def bot_link(bot: NamedBot, *, app: bool = False) -> str:
     """Return a link that opens the bot."""
     return f"https://t.me/{bot.username}{'?startapp' if app else ''}"
 
 
-def share_link(bot: Bot, challenge_code: str | None, day: str | None, *, app: bool = False) -> str:
+def share_link(bot: NamedBot, challenge_code: str | None, day: str | None, *, app: bool = False) -> str:
     """Return the link under a shared result: to its challenge, to the daily if it has a ``day``, or to the bot."""
     if challenge_code is not None:
         return challenge_link(bot, challenge_code, app=app)
@@ -69,7 +69,7 @@ def has_code(payload: str) -> bool:
     return payload.startswith((_ROOM, _CHALLENGE))
 
 
-def group_link(bot: Bot) -> str:
+def group_link(bot: NamedBot) -> str:
     """Return a link that adds the bot to a group of the user's choice."""
     return f"https://t.me/{bot.username}?startgroup=hello"
 
@@ -107,5 +107,5 @@ def pasted_code(text: str) -> str | None:
     return code_in(payload) if payload is not None else None if typed is None else typed[1]
 
 
-def _link(bot: Bot, payload: str, app: bool) -> str:
+def _link(bot: NamedBot, payload: str, app: bool) -> str:
     return f"https://t.me/{bot.username}?{'startapp' if app else 'start'}={payload}"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from codemojex.store.engine import open_store
 from tests.bot.desk import Desk
 from tests.databases import database_url, postgres_url, sqlite_url, store  # fixtures by import
 
@@ -16,5 +17,5 @@ async def desk(store) -> Desk:
 
 @pytest.fixture
 def desk_free() -> Desk:
-    """One that has no database: for updates that are only looked at."""
-    return Desk(store=None)  # type: ignore[arg-type]
+    """A desk whose database is never opened, for tests that only inspect updates."""
+    return Desk(open_store("sqlite:////nonexistent/game.sqlite3"))
