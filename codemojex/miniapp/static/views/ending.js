@@ -36,7 +36,8 @@ export function ending(game, result) {
       game.kind === "solo" && result.won && nextLevel(game),
       result.can_review && reviewSection(game),
       game.guesses.length + game.feed.length > 0 && card(t("guesses"), finalHistory(game)),
-      card(t("stats"), statsView(result.won && game.kind !== "group" ? game.guesses.length : null)),
+      // Group games do not count in the stats.
+      game.kind !== "group" && card(t("stats"), statsView(result.won ? game.guesses.length : null)),
       moreGames(game),
     ),
     actions(game, result),
