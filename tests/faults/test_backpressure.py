@@ -11,6 +11,7 @@ import pytest
 from sqlalchemy import func, select
 
 from codemojex.store import schema
+from codemojex.texts import texts_in
 from tests.faults.crowd import Player, together
 from tests.faults.harms import busy
 from tests.faults.lengths import LONG, SEED
@@ -23,6 +24,7 @@ pytestmark = pytest.mark.asyncio(loop_scope="session")
 OUTAGE_S = 60.0 if LONG else 6.0
 PEOPLE, EACH = 6, 25
 GROWTH_BYTES = 32 << 20
+REASSURANCES = {texts_in("en").notice("safe", {"guesses": count}) for count in (1, 2)}
 
 
 async def crowd(stage: Stage) -> list[Player]:
@@ -76,7 +78,7 @@ async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_k
     # then: told once, nothing hoarded, the server not besieged
     async def all_know() -> bool:
         told = await together(*(heard(player) for player in players))
-        return all("safe" in "\n".join(texts) for texts in told)
+        return all(REASSURANCES.intersection(texts) for texts in told)
 
     await until(all_know, "every player knows that the guesses are safe", 30)
     seconds = time.monotonic() - began
@@ -94,7 +96,7 @@ async def test_guesses_sent_while_the_queue_is_away_are_safe_and_their_players_k
     assert found.broken == []
     for player in players:
         told = await heard(player)
-        assert sum("safe" in text for text in told) == 1
+        assert sum(text in REASSURANCES for text in told) == 1
         whole = "\n".join(told)
         mine = [guess.symbols for guess in sent if guess.chat_id == player.id]
         places = [whole.index(symbols) for symbols in mine]
