@@ -68,7 +68,7 @@ async def matrix(asked: argparse.Namespace, notes: Notes) -> str:
                 except Exception:
                     said = traceback.format_exc()
                     notes.note(f"{database} {server} seed {seed}: {said}\n{await stage.explain()}")
-                    await stage.mend()
+                    await stage.repair()
             code, audit = await stage.audit()
             if code:
                 notes.note(f"{database} {server} seed {seed}: {audit['violations']}")

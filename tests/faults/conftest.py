@@ -46,7 +46,7 @@ async def shared_stage(request: pytest.FixtureRequest, shared_stages: Opens) -> 
     yield stage
     if request.session.testsfailed > before:
         print(await stage.explain())
-        await stage.mend()
+        await stage.repair()
 
 
 @pytest_asyncio.fixture(loop_scope="session", params=list(places.PAIRS))

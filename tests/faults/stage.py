@@ -120,7 +120,7 @@ class Stage:
         await asyncio.sleep(1.0)
         return "\n".join(f"--- {actor.name}\n{actor.now.said[-6000:]}" for actor in self.actors.values())
 
-    async def mend(self) -> None:
+    async def repair(self) -> None:
         """After a failure: no orders, no faults, and every process a new one."""
         await self.control("DELETE", "faults")
         for actor in self.actors.values():

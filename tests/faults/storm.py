@@ -52,9 +52,9 @@ class Storm:
         self.struck.append(Struck(trouble.name, time.time()))
         await trouble.make(self)
         for actor in self.stage.actors.values():
-            await self.mend(actor)
+            await self.repair(actor)
 
-    async def mend(self, actor: Actor) -> None:
+    async def repair(self, actor: Actor) -> None:
         """Start what has died by its orders; what ended otherwise is a failure."""
         if actor.now.code is None:
             return
@@ -69,7 +69,7 @@ class Storm:
             actor.relent()
             actor.lines.heal()
             actor.now.signal(signal.SIGCONT)
-            await self.mend(actor)
+            await self.repair(actor)
         await self.stage.control("DELETE", "faults")
 
     def somebody(self) -> Actor:

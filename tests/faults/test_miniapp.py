@@ -53,6 +53,6 @@ async def test_a_guess_survives_a_fault_at_any_step(two_bots, name):
         await survive(two_bots, FAULTS[name])
     except BaseException:
         print(await two_bots.explain())
-        await two_bots.mend()
+        await two_bots.repair()
         raise
     await check_audit(two_bots)
