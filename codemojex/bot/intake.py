@@ -28,7 +28,7 @@ from codemojex.bot.actors import AdminIds
 from codemojex.bot.admins import Admins
 from codemojex.bot.batch import Batch, Outcome, Router, quarantine, unanswered
 from codemojex.bot.maintenance import announce_maintenance
-from codemojex.bot.raw_updates import RawUpdate, as_json, concerned, is_id, key_of, part
+from codemojex.bot.raw_updates import RawUpdate, as_json, concerned, date_of, is_id, key_of
 from codemojex.logs import named, traced
 from codemojex.metrics import Histogram
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
@@ -36,6 +36,7 @@ from codemojex.play.admission import updates
 from codemojex.play.context import Session
 from codemojex.play.people.access import Gate
 from codemojex.play.rooms import preferences
+from codemojex.store.clock import confirm_time
 from codemojex.store.deployment import prove_writable
 from codemojex.store.driver_errors import explained
 from codemojex.store.engine import is_cut_off, is_locked
@@ -108,7 +109,9 @@ class Intake:
             )
         if not usable:
             return None
-        arrived_at = time.monotonic()
+        arrived_at, dates = time.monotonic(), [date for raw in usable if (date := date_of(raw))]
+        if dates:
+            confirm_time(self._clock, max(dates))
         async with self._turn:
             if self._held is None:
                 await self._ask()
@@ -118,7 +121,7 @@ class Intake:
             else:
                 await self._hold_for_maintenance(usable, self._gate.closed_at)
             self.admission.add(time.monotonic() - arrived_at, self.admitted - before)
-        self._record_ages(usable)
+        self._record_ages(dates)
         return 1 + max(int(raw["update_id"]) for raw in usable)
 
     async def _ask(self) -> None:
@@ -140,12 +143,10 @@ class Intake:
         await self._runner.transact(hold, self._gate)
         self.counts[Outcome.WAITING] += len(batch)
 
-    def _record_ages(self, batch: Sequence[RawUpdate]) -> None:
-        now = self._clock().timestamp()
-        for raw in batch:
-            date = part(raw, "message").get("date")
-            if type(date) is int:
-                self.message_age.add(now - date)
+    def _record_ages(self, dates: Sequence[datetime]) -> None:
+        now = self._clock()
+        for date in dates:
+            self.message_age.add((now - date).total_seconds())
 
     async def _commit(
         self, batch: Sequence[RawUpdate], admins: AdminIds, tries: int = _TRIES, *, again: bool = False

@@ -211,6 +211,12 @@ GROUP_TYPES = ("group", "supergroup")  # not a set: a raw value may be unhashabl
 _LATEST = 2**32  # the limit on dates, in Unix seconds
 
 
+def date_of(raw: RawUpdate) -> datetime | None:
+    """Return when an update's message was sent, by Telegram's clock; None if it has no valid date."""
+    date = part(raw, "message").get("date")
+    return datetime.fromtimestamp(date, UTC) if type(date) is int and 0 <= date < _LATEST else None
+
+
 def read_plain(raw: RawUpdate) -> PlainMessage | None:
     """Return the message if it is only text from one person, in private or in a group."""
     message = raw.get("message")

@@ -1,29 +1,42 @@
-"""The clock shared by all processes that use one database: the database server's time, not each machine's."""
+"""The clock shared by all processes that use one database: the database server's time, without its jumps."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import time
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
-from time import monotonic
 from typing import Self
 
 import structlog
 from sqlalchemy import Connection, func, select
 
 from codemojex.background.retry import rest
-from codemojex.store.engine import Store, StoreDown
+from codemojex.store.deployment import prove_writable
+from codemojex.store.engine import Store
+from codemojex.store.errors import StoreError
+from codemojex.store.schema import deployment, updates
+from codemojex.store.steady_time import MAX_STEP, SteadyTime
 
 log = structlog.get_logger(__name__)
 
-_EVERY_S = 10.0
-_OFF_S = 2.0  # between two looks, a clock that is steered does not wander so far
+_SYNC_S, _SYNC_IN_DOUBT_S = 10.0, 1.0
+_MAX_SKEW = timedelta(seconds=2)  # far more than NTP leaves
+_MAX_DOWNTIME = timedelta(days=1)  # a longer one looks the same as a jump
+# macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
+_UPTIME: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
+_LAST_UPDATE_AT = select(updates.c.seen_at).order_by(updates.c.update_id.desc()).limit(1)
 
 
 def machine_time() -> datetime:
-    """What this machine believes, aware UTC."""
+    """Return this machine's time in UTC."""
     return datetime.now(UTC)
+
+
+def uptime_s() -> float:
+    """Return seconds on a monotonic clock that includes suspension, so that waking a laptop is not a jump."""
+    return time.monotonic() if _UPTIME is None else time.clock_gettime(_UPTIME)
 
 
 def database_time(tx: Connection) -> datetime:
@@ -35,71 +48,120 @@ def database_time(tx: Connection) -> datetime:
 
 
 class SharedClock:
-    """Tells the time of the database's server, so that a machine whose clock is wrong ends no game too early.
+    """The game's time: that of the database server, so that a machine with a wrong clock ends no game early.
 
-    A SQLite file has no server; whoever opens it sits on the same machine, and its clock serves.
+    `SteadyTime` keeps out the jumps of that clock. Running processes record the game's time in the database. A jump
+    that one of them accepts therefore reaches the others, and a process that starts during a jump can detect it.
     """
 
     def __init__(self, store: Store) -> None:
         self._store = store
-        self._seen: tuple[datetime, float] | None = None
-        self._warned = False
+        self._time: SteadyTime | None = None
+        self._skew = timedelta(0)  # how far this machine is ahead of the database server
         self._stop = asyncio.Event()
 
     @classmethod
     async def of(cls, store: Store) -> Self:
-        """A clock that has looked.
+        """Return a clock that starts at the database server's time.
 
         Raises:
-            StoreDown: the server does not answer.
+            StoreDown: the database is unavailable.
         """
         clock = cls(store)
         await clock.look()
         return clock
 
+    @classmethod
+    async def resume(cls, store: Store) -> Self:
+        """Like `of`, but start at the last recorded time if the server's is implausibly far from it.
+
+        Use this for work that ends games or deletes data.
+        """
+        clock = await cls.of(store)
+        recorded, now = await store.read(clock._recorded_time), clock()
+        if recorded is not None and not -MAX_STEP <= now - recorded <= _MAX_DOWNTIME:
+            clock._start_at(recorded).follow(now)
+        return clock
+
     def __call__(self) -> datetime:
-        """Now, aware UTC."""
-        if self._seen is None:
-            return machine_time()
-        told, at = self._seen
-        return told + timedelta(seconds=monotonic() - at)
+        """Return the current time in UTC."""
+        return machine_time() if self._time is None else self._time.now()
+
+    def confirm(self, past_event: datetime) -> None:
+        """Accept a jump if the date of an event, by Telegram's clock or another process's, supports it."""
+        if self._time is not None:
+            self._time.confirm(self._system_time(), past_event)
 
     async def look(self) -> None:
-        """Ask the server what time it is.
+        """Read the database server's clock and follow it.
 
         Raises:
-            StoreDown: it does not answer; what it said before goes on to hold.
+            StoreDown: the database is unavailable. The clock keeps running.
         """
-        if self._store.kind == "SQLite":
-            return
-        asked = monotonic()
-        told = await self._store.read(lambda tx: tx.scalar(select(func.clock_timestamp())))
-        answered = monotonic()
-        if told is None:
-            return
-        self._seen = (told, (asked + answered) / 2)
-        self._compare()
+        if self._store.kind != "SQLite":
+            self._note_skew(await self._store.read(_skew))
+        now = self._system_time()
+        (self._time or self._start_at(now)).follow(now)
+
+    async def sync(self) -> None:
+        """Follow the server's clock, learn of a jump that another process has accepted, and record the time.
+
+        Raises:
+            StoreError: the database is unavailable. The clock keeps running.
+        """
+        await self.look()
+        if self._in_doubt and (recorded := await self._store.read(self._recorded_time)):
+            self.confirm(recorded)
+        await self._store.transact(lambda tx: prove_writable(tx, self()), durable=False)
 
     async def run(self) -> None:
-        """Look on a beat until `stop`."""
+        """Call `sync` regularly until `stop`."""
         while not self._stop.is_set():
-            await rest(self._stop, _EVERY_S)
-            with contextlib.suppress(StoreDown):
-                await self.look()
+            with contextlib.suppress(StoreError):
+                await self.sync()
+            await rest(self._stop, _SYNC_IN_DOUBT_S if self._in_doubt else _SYNC_S)
 
     def stop(self) -> None:
         """Let `run` return."""
         self._stop.set()
 
-    def _compare(self) -> None:
-        """Say once that this machine's clock is off; the game does not mind, its logs do."""
-        off_s = (machine_time() - self()).total_seconds()
-        wrong = abs(off_s) > _OFF_S
-        if wrong and not self._warned:
-            log.warning(
-                "clock skew detected; using database time", event_key="clock.skew", seconds=round(off_s, 1)
-            )
-        self._warned = wrong
+    @property
+    def _in_doubt(self) -> bool:
+        return self._time is not None and self._time.in_doubt
+
+    def _start_at(self, start: datetime) -> SteadyTime:
+        self._time = SteadyTime(start, uptime_s)
+        return self._time
+
+    def _system_time(self) -> datetime:
+        """Estimate the database server's time without a query."""
+        return machine_time() - self._skew
+
+    def _recorded_time(self, tx: Connection) -> datetime | None:
+        """Return the game's time when a process last ran; None if none has recorded it."""
+        recorded: datetime | None = tx.scalar(select(deployment.c.written_at))
+        # Earlier releases do not keep `written_at` current, but they do date the updates that they process.
+        updated: datetime | None = tx.scalar(_LAST_UPDATE_AT)
+        return updated if recorded and updated and recorded < updated <= self._system_time() else recorded
+
+    def _note_skew(self, skew: timedelta) -> None:
+        """Remember the skew, and warn when it appears. It affects the log's timestamps, but not the game."""
+        if abs(skew) > _MAX_SKEW >= abs(self._skew):
+            seconds = round(skew.total_seconds(), 1)
+            log.warning("clock skew detected; using database time", event_key="clock.skew", seconds=seconds)
+        self._skew = skew
+
+
+def confirm_time(clock: Callable[[], datetime], telegram_date: datetime) -> None:
+    """Pass a date from Telegram to `SharedClock.confirm`. Other clocks, such as those of tests, need none."""
+    if isinstance(clock, SharedClock):
+        clock.confirm(telegram_date)
+
+
+def _skew(tx: Connection) -> timedelta:
+    """Return how far this machine's clock is ahead of the database server's."""
+    server_time = database_time(tx)
+    return machine_time() - server_time
 
 
 class Clock:
@@ -110,7 +172,7 @@ class Clock:
 
     def monotonic(self) -> float:
         """Seconds that only grow, for waits within this process."""
-        return monotonic()
+        return time.monotonic()
 
     def now(self) -> datetime:
         """Aware UTC, for what is written down and compared by other processes."""

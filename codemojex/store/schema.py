@@ -573,7 +573,7 @@ deployment = Table(
     metadata,
     Column("id", Integer, primary_key=True, autoincrement=False),
     Column("bot_id", TelegramId),  # whose messages these are; null: no bot has started yet
-    Column("written_at", UtcDateTime),  # when somebody last proved that the database can be written
+    Column("written_at", UtcDateTime),  # the game's time at a process's last check; see `SharedClock`
     Column("maintenance_at", UtcDateTime),  # since when updates wait; null: they do not
     Column("notices_since", UtcDateTime),  # what was told before may be gone; null: everything is there
     # What is older held when the audit last looked, see play/upkeep/audit/; null: it looks at everything.

@@ -13,6 +13,8 @@ ADVICE = {
     "burst.database_unavailable": _DATABASE,
     "burst.queue_unavailable": _QUEUE,
     "burst.refused": "A queue key has the wrong type, or the user lacks a permission. The guess is retried.",
+    "clock.jump_accepted": "If the new time is wrong, correct the clock. Only a backup has what retention deleted.",
+    "clock.jumped": "If `system_time` is wrong, correct the clock within the hour. Otherwise no action is needed.",
     "clock.skew": "Run NTP.",
     "delay_notice.failed": _DATABASE,
     "delay_notice.sent": f"Enqueueing has failed for three seconds. {_QUEUE}",

@@ -1,0 +1,91 @@
+"""Follow a system clock, but not its jumps until they are confirmed.
+
+A jump can be a mistake or a correction, and the clock alone cannot tell which. Following a mistake would end games
+and delete history, so the time keeps advancing with the machine's uptime until the jump is reverted, confirmed by an
+independent clock, or has lasted for `PROBATION`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import datetime, timedelta
+from typing import NamedTuple
+
+import structlog
+
+log = structlog.get_logger(__name__)
+
+MAX_STEP = timedelta(minutes=1)
+"""A larger change of the system clock is a jump."""
+PROBATION = timedelta(hours=1)
+"""How long an unconfirmed jump must last to be accepted."""
+
+
+class _Jump(NamedTuple):
+    by: timedelta
+    seen_at: datetime
+
+
+class SteadyTime:
+    """The time that a process believes. `now` may be called from any thread.
+
+    Args:
+        start: the current time, aware.
+        uptime_s: returns seconds on a clock that never jumps.
+    """
+
+    def __init__(self, start: datetime, uptime_s: Callable[[], float]) -> None:
+        self._uptime_s = uptime_s
+        self._booted_at = start - timedelta(seconds=uptime_s())
+        self._jump: _Jump | None = None
+
+    @property
+    def in_doubt(self) -> bool:
+        """Whether the system clock has made a jump that is neither accepted nor reverted."""
+        return self._jump is not None
+
+    def now(self) -> datetime:
+        """Return the current time."""
+        return self._booted_at + timedelta(seconds=self._uptime_s())
+
+    def follow(self, system_time: datetime) -> None:
+        """Adopt the system clock's current time, unless that would be an unconfirmed jump."""
+        now, jump = self.now(), self._jump
+        by = system_time - now
+        if abs(by) <= MAX_STEP:
+            if jump is not None:
+                log.info("the system clock is back to normal", event_key="clock.jump_reverted")
+            self._move(by)
+        elif jump is None or abs(by - jump.by) > MAX_STEP:
+            self._jump = _Jump(by, now)
+            log.warning(
+                "the system clock jumped, or the bot was stopped for over a day; games and retention keep "
+                "the previous time until a player's message confirms the new one, or for an hour",
+                event_key="clock.jumped",
+                game_time=now.isoformat(timespec="seconds"),
+                system_time=system_time.isoformat(timespec="seconds"),
+            )
+        elif now - jump.seen_at >= PROBATION:
+            self._accept(by, "it has lasted for an hour")
+
+    def confirm(self, system_time: datetime, past_event: datetime) -> None:
+        """Accept a jump of the system clock if an event that another clock has dated supports it."""
+        now = self.now()
+        by = system_time - now
+        # The event may be hours old. That explains a date before `now`, but not one after it.
+        tolerance = by / 2 if by > timedelta(0) else MAX_STEP
+        if abs(by) > MAX_STEP and abs(system_time - past_event) <= tolerance:
+            self._accept(by, "another clock agrees")
+
+    def _accept(self, by: timedelta, reason: str) -> None:
+        log.warning(
+            "accepted the system clock's new time",
+            event_key="clock.jump_accepted",
+            seconds=round(by.total_seconds()),
+            reason=reason,
+        )
+        self._move(by)
+
+    def _move(self, by: timedelta) -> None:
+        self._booted_at += by
+        self._jump = None
