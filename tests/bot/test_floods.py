@@ -34,6 +34,15 @@ def test_each_act_has_its_burst_and_then_its_rate(act, burst):
     assert _passes(kept, act, 50, at=later) == 1
 
 
+def test_after_its_burst_a_player_can_try_only_two_codes_a_minute():
+    limiter = RateLimiter(rates(1.0))
+    assert _passes(limiter, Act.CODE, 50) == 5
+
+    every_second = (NOW + timedelta(seconds=second) for second in range(1, 70))
+
+    assert sum(_passes(limiter, Act.CODE, 1, at=at) for at in every_second) == 2
+
+
 def test_a_batch_that_is_not_committed_costs_nothing():
     # given
     kept = RateLimiter(rates(1.0))

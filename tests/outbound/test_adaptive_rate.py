@@ -130,6 +130,15 @@ def test_the_ceiling_applies_to_all_messages_together() -> None:
     assert sim.rate(1, 10) + sim.rate(1, 10, Priority.BULK) == pytest.approx(10, abs=0.2)
 
 
+def test_one_chats_long_wait_does_not_lengthen_a_backoff() -> None:
+    adaptive = AdaptiveRate()
+
+    caused = [adaptive.refused(chat_id, wait_s, now=100) for chat_id, wait_s in enumerate((2, 45, 3))]
+
+    assert caused == [False, False, True]
+    assert adaptive.backoff.until == 102
+
+
 def test_the_latest_backoff_wins() -> None:
     adaptive = AdaptiveRate()
     adaptive.adopt(Backoff(40, until=10))

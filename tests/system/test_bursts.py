@@ -270,6 +270,27 @@ class Refuses:
         return [emq.Refused("NOPERM", "no permissions") for _ in jobs]
 
 
+async def test_only_a_transient_refusal_is_resent(store):
+    transient, permanent = await admitted(await seat(store), 2)
+    refusals = {transient.id: emq.Refused("OOM"), permanent.id: emq.Refused("payload")}
+    sent: list[list[str]] = []
+
+    class RefusesOnce:
+        async def enqueue_many(self, jobs):
+            sent.append([job.id for job in jobs])
+            return [refusals.pop(job.id, emq.ENQUEUED) for job in jobs]
+
+    async def resent() -> bool:
+        return bursts.counts.enqueued > 0
+
+    bursts = Bursts(RefusesOnce(), store, PATIENCE)
+    async with running(bursts):  # it finds both guesses in the database
+        await until(resent, "a guess is resent")
+
+    assert sent == [[transient.id, permanent.id], [transient.id]]
+    assert (bursts.counts.enqueued, bursts.counts.refused) == (1, 1)
+
+
 async def test_players_whose_guesses_the_queue_refuses_are_told_that_they_are_safe(store, monkeypatch):
     # given
     monkeypatch.setattr(outage_notices, "_PATIENCE_S", 0.0)

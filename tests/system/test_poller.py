@@ -116,6 +116,18 @@ async def test_a_batch_that_could_not_be_committed_is_confirmed_to_nobody_and_tr
     assert any(line["event_key"] == "polling.database_unavailable" for line in said)
 
 
+async def test_stopping_during_a_database_outage_leaves_the_batch_at_telegram(telegram):
+    ada, book = telegram.person("Ada"), Book()
+    book.outages = outages = 1_000_000
+    await ada.send("hello")
+
+    async with polled(telegram, book):
+        await until(lambda: _true(book.outages < outages), "the first commit has failed")
+
+    assert book.taken == []
+    assert len(telegram.pending()) == 1
+
+
 @pytest.mark.parametrize(
     "fault",
     [

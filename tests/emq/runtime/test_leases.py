@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
@@ -67,6 +68,28 @@ async def test_a_job_five_leases_long_is_kept_alive_among_200_others(
     assert set(await jobs.complete_many([(claim.id, claim.token) for claim in claims])) == {
         emq.Settlement.COMPLETED
     }
+
+
+async def test_an_extension_counts_from_its_request_and_not_from_its_reply(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    lease_s = 600
+    (claim,), leased_at = await claimed(jobs, 1, lease_s * 1000)
+    requested_at: list[float] = []
+    extend_locks = emq.Jobs.extend_locks
+
+    async def recorded(*args: Any) -> Any:
+        requested_at.append(now())
+        return await extend_locks(*args)
+
+    monkeypatch.setattr(emq.Jobs, "extend_locks", recorded)
+
+    with keeping(conn.url, queue, lease_s * 1000) as keeper:
+        lease = keeper.track(claim.id, claim.token, leased_at - lease_s / 2)  # due for an extension
+        await until(lambda: keeper.stats.extended == 1)
+
+    # The server may start the new lease as soon as the request is sent.
+    assert lease.until <= requested_at[0] + lease_s
 
 
 async def test_a_blocked_event_loop_costs_no_lease(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:

@@ -51,6 +51,22 @@ async def test_a_crack_wins_and_the_game_is_closed(table):
     assert (settled.cause, settled.winner_id) == (EndReason.CRACKED, ADA.id)
 
 
+async def test_the_first_admitted_crack_wins_even_if_its_id_sorts_last(store, monkeypatch):
+    table = await group(store)
+    first_id, second_id = sorted((mint("JOB"), mint("JOB")), reverse=True)  # from two processes' clocks
+    with monkeypatch.context() as minting:
+        minting.setattr("tests.play.makers.mint", lambda _: first_id)
+        first = await table.guess(SECRET, ADA)
+        minting.setattr("tests.play.makers.mint", lambda _: second_id)
+        second = await table.guess(SECRET, BO)
+    await table.score(second, first)
+
+    await table.settle()
+
+    row = await table.row()
+    assert (row.winner_id, row.winning_guess_id) == (ADA.id, first_id)
+
+
 async def test_the_winner_is_told_the_score_then_the_ending(table):
     # given
     await table.score(await table.guess(NEAR), await table.guess(SECRET))
