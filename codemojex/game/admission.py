@@ -9,7 +9,7 @@ which must not look like a flood.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from codemojex.game.modes import Mode, feedback
 from codemojex.game.refusals import (
@@ -21,6 +21,9 @@ from codemojex.game.refusals import (
     OutOfGuesses,
     TooFast,
 )
+
+# A remembered time that is further ahead of a request came from a wrong clock, and would block every refill.
+_MAX_DISORDER = timedelta(minutes=1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +67,7 @@ def step(pace: Pace, at: datetime, per_second: float, burst: int) -> Step:
     if per_second <= 0:
         return Step(pace, allowed=True, tell=False)
     tokens, latest = float(burst), at
-    if pace.tokens is not None and pace.at is not None:
+    if pace.tokens is not None and pace.at is not None and pace.at - at <= _MAX_DISORDER:
         latest = max(pace.at, at)
         tokens = min(float(burst), pace.tokens + (latest - pace.at).total_seconds() * per_second)
     told = pace.told and tokens < burst

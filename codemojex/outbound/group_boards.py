@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from sqlalchemy import Connection
 
@@ -95,7 +95,7 @@ class GroupBoard:
         if posted_at is None:
             return 0.0
         rest_s = self.budgets.board_lag_s if requested or quiet else self.budgets.board_move_s
-        return rest_s - max(self.now - posted_at, timedelta(0)).total_seconds()
+        return rest_s - abs(self.now - posted_at).total_seconds()  # the clock may have been set back
 
     def _reply_or_edit(self, pending: Sequence[Notice], unseen: Sequence[Notice]) -> Outgoing:
         """Serve whichever has waited longer: the typed guesses, or the players who use the board's buttons."""

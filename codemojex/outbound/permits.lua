@@ -3,12 +3,13 @@ permits: decide when messages may be sent, under the limits that all processes w
 
 A budget is a key whose time to live is its backlog: each message extends it by one interval, and a missing key is a
 full budget. Ages are read from times to live as well. Idle keys therefore expire, and no clocks are compared.
+If the server's clock steps back, every time to live grows. A key with more left than it was given is discarded.
 
 KEYS   1 all         string  the budget of all messages; its value is the fraction of a ms added by rounding up
-       2 bulk        string  the budget of bulk messages
+       2 bulk        string  the budget of bulk messages; its value is the time to live that it was given
        3 throughput  string  the moving average of accepted messages per second
        4 backoff     string  the rate of the latest backoff; it expires when the limit is lifted
-       5.. chat      string  the budget of each message's chat
+       5.. chat      string  the budget of each message's chat, with a value like that of bulk
        last base     string  the prefix of these keys; it never exists, so no node runs this on a migrating slot
 ARGV   1 accepted    float   messages that Telegram accepted since the caller's last call
        2, 3          ms      the interval and burst allowance of all messages; an interval of 0 means no limit
@@ -25,20 +26,32 @@ local accepted = tonumber(ARGV[1])
 local interval, burst = tonumber(ARGV[2]), tonumber(ARGV[3])
 local bulk_interval, bulk_burst = tonumber(ARGV[4]), tonumber(ARGV[5])
 local METER_MS = 20000
+local MAX_BACKOFF_MS = 121000 -- the longest flood wait and the recovery in adaptive_rate.py, rounded up
 
-local function left(key)
-  return math.max(redis.call('PTTL', key), 0)
+local function left(key, longest)
+  local ttl = redis.call('PTTL', key)
+  -- Earlier releases write budgets with an empty value.
+  if ttl > 0 and ttl > (longest or tonumber(redis.call('GET', key)) or ttl) then
+    redis.call('DEL', key)
+    return 0
+  end
+  return math.max(ttl, 0)
+end
+
+local function set_backlog(key, ms)
+  redis.call('SET', key, ms, 'PX', ms)
 end
 
 local function number(key)
   return tonumber(redis.call('GET', key)) or 0
 end
 
-local throughput = number(THROUGHPUT) * math.exp((left(THROUGHPUT) - METER_MS) / 1000) + accepted
+local throughput = number(THROUGHPUT) * math.exp((left(THROUGHPUT, METER_MS) - METER_MS) / 1000) + accepted
 redis.call('SET', THROUGHPUT, tostring(throughput), 'PX', METER_MS)
-local reply = { tostring(throughput), tostring(number(BACKOFF)), redis.call('PTTL', BACKOFF) }
+local backoff = left(BACKOFF, MAX_BACKOFF_MS)
+local reply = { tostring(throughput), tostring(number(BACKOFF)), backoff > 0 and backoff or -2 }
 
-local all = interval > 0 and math.max(left(ALL) - number(ALL), 0) or 0
+local all = interval > 0 and math.max(left(ALL, METER_MS + burst + interval) - number(ALL), 0) or 0
 for place = 5, #KEYS - 1 do
   local at = 4 * place - 14
   local chat_interval, chat_burst = tonumber(ARGV[at]), tonumber(ARGV[at + 1])
@@ -50,9 +63,9 @@ for place = 5, #KEYS - 1 do
   elseif chat > chat_burst then
     verdict, wait = 1, chat - chat_burst
   else
-    redis.call('SET', KEYS[place], '', 'PX', chat + chat_interval)
+    set_backlog(KEYS[place], chat + chat_interval)
     if is_bulk then
-      redis.call('SET', BULK, '', 'PX', bulk + bulk_interval)
+      set_backlog(BULK, bulk + bulk_interval)
     end
     if interval > 0 then
       all = all + interval

@@ -108,7 +108,8 @@ class SharedBudgets:
     def hold(self, chat_id: int, wait_s: float) -> None:
         """Make all processes observe a chat's flood wait. Never waits and never fails."""
         _, burst_ms = _span(self._budgets.of(chat_id))
-        self._write(str(chat_id), "", math.ceil(wait_s * 1000) + burst_ms)
+        backlog_ms = math.ceil(wait_s * 1000) + burst_ms
+        self._write(str(chat_id), str(backlog_ms), backlog_ms)
 
     def back_off(self, rate: float, lifted_in_s: float) -> None:
         """Publish a backoff to all processes. Never waits and never fails."""

@@ -52,3 +52,11 @@ def test_a_message_from_before_gains_nothing():
 def test_a_pace_of_zero_lets_everything_pass_and_remembers_nothing():
     assert _run([0] * 100, per_second=0) == ["ok"] * 100
     assert step(Pace(), T0, 0, 3).pace == Pace()
+
+
+def test_a_time_remembered_from_a_wrong_clock_blocks_nobody():
+    assert _run([3600] * 3 + list(range(20))) == ["ok"] * 23
+
+
+def test_a_flood_is_still_limited_after_the_clock_steps_back():
+    assert _run([3600] + [0] * 5) == ["ok"] * 4 + ["told", "silent"]

@@ -148,3 +148,23 @@ async def test_a_queue_server_that_is_away_stops_no_message(desk: Desk, real_ser
         # then
         desk.clock.advance(60.0)
         await desk.settled(ref)
+
+
+async def test_budgets_recover_when_the_queue_servers_clock_steps_back(real_server_url: str) -> None:
+    bot_id, limit = time.time_ns(), Rate.smooth(27)
+    messages = [(7, Priority.REPLY), (8, Priority.BULK), (9, Priority.REPLY)]
+    async with sharing(real_server_url, 1, bot_id) as [shared], await emq.connect(real_server_url) as conn:
+        shared.hold(9, 30)
+        shared.back_off(27, 90)
+        await shared.close()
+        # A step back lengthens each key's time to live.
+        await shared.request(messages, Rate(1.0, 5), accepted=5)
+        for name in ("all", "bulk", "throughput", "backoff", 7, 8, 9):
+            await conn.command("PEXPIRE", f"codemojex:{{telegram.{bot_id}}}:{name}", 3_600_000)
+
+        grant = await shared.request(messages, limit)
+
+    assert grant is not None
+    assert [permit.granted for permit in grant.permits] == [True] * 3
+    assert grant.throughput <= 5
+    assert grant.lifted_in_s < 0
