@@ -80,7 +80,9 @@ class Groups:
 
     async def _membership(self, token: str, player: Actor) -> _Membership:
         key = token, player.id
-        if (cached := self._cache.get(key)) is not None and self._clock() < cached[0]:
+        cached, now = self._cache.get(key), self._clock()
+        # A later expiry means that the clock was set back.
+        if cached is not None and now < cached[0] <= now + MEMBER_TTL:
             return cached[1]
         if key not in self._lookups:
             self._lookups[key] = asyncio.create_task(self._look_up(token, player))

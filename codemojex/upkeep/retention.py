@@ -91,7 +91,7 @@ class _Scan(Generic[Key]):
 
     async def advance(self, now: datetime, before: datetime) -> None:
         """Delete the next rows that are older than ``before``."""
-        if self._started_at is None or now - self._started_at > _RESCAN:
+        if self._started_at is None or abs(now - self._started_at) > _RESCAN:
             self._started_at, self._after = now, self._first
         rows = guesses = 0
         try:

@@ -25,7 +25,7 @@ from codemojex.play.lifecycle import migration, schedules, settlement
 from codemojex.play.lifecycle.schedules import Opening, Scheduled
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
-from codemojex.play.upkeep import broadcasts, sweep
+from codemojex.play.upkeep import broadcasts, future_times, sweep
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
@@ -36,6 +36,7 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 _BATCH = 1_000
+_RESCHEDULED = 100  # in one transaction; some take a statement each
 _SELDOM = timedelta(minutes=10)
 # What the next round cures.
 _PASSING = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
@@ -105,6 +106,7 @@ class Sweeper:
         self._stop = asyncio.Event()
         # The queue last: while it does not answer, games end and players are told all the same.
         self._steps: list[tuple[Work, timedelta | None]] = [
+            (self._reschedule, _SELDOM),
             (self._settle, None),
             (self._begin, None),
             (self._tell, None),
@@ -167,7 +169,7 @@ class Sweeper:
 
     def _is_due(self, step: Work, every: timedelta | None, now: datetime) -> bool:
         taken_at = self._taken_at.get(step)
-        return every is None or taken_at is None or now - taken_at > every
+        return every is None or taken_at is None or abs(now - taken_at) > every
 
     async def _each(self, items: Sequence[T], do: Callable[[T], Awaitable[None]]) -> None:
         """Do something with each item until `stop`; one that fails holds up no other, and is raised at the end."""
@@ -182,6 +184,12 @@ class Sweeper:
                     worst = error
         if worst is not None:
             raise worst
+
+    async def _reschedule(self, now: datetime) -> None:
+        """Reschedule work that a wrong clock has dated in the future."""
+        batch = partial(future_times.reschedule, now=now, tz=self._pace.tz, limit=_RESCHEDULED)
+        while not self._stop.is_set() and (count := await self._store.transact(batch)):
+            log.warning("rescheduled work dated in the future", event_key="sweep.rescheduled", count=count)
 
     async def _tell(self, now: datetime) -> None:
         """Give scored guesses their notices where a crash left none.

@@ -109,7 +109,7 @@ def board(
     if view is None:
         raise LookupError(f"no game has the id {game_id}")
     known = None if kept is None else kept.get((game_id, view.open))
-    if known is not None and now is not None and now - known.at < _KEPT:
+    if known is not None and now is not None and abs(now - known.at) < _KEPT:
         mine = None if viewer_id is None else _standing(tx, view, known.table, viewer_id)
         own = None if viewer_id is None else among(tx, [game_id], [viewer_id], ()).get(game_id)
         if mine is not None and own is not None:
@@ -118,7 +118,7 @@ def board(
     table = standings(tx, [game_id])[game_id]
     rows = board_rows(view, table)
     if kept is not None and now is not None and len(rows) >= _CROWD:
-        for old in [key for key, each in kept.items() if now - each.at >= _KEPT]:
+        for old in [key for key, each in kept.items() if abs(now - each.at) >= _KEPT]:
             del kept[old]
         kept[game_id, view.open] = SharedBoard(now, rows, table)
     mine = None if viewer_id is None else _standing(tx, view, table, viewer_id)

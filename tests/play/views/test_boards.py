@@ -206,3 +206,4 @@ async def test_many_who_look_at_a_crowded_board_share_one_reading_and_see_their_
     assert soon.rows is first.rows
     assert soon.mine.guesses == 2
     assert len(later.rows) == 2
+    assert (await look(-3600)).rows is not later.rows  # the clock was set back

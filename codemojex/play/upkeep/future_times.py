@@ -1,0 +1,82 @@
+"""Reschedule work that was planned while the clock was ahead, and that would otherwise wait for that date."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from sqlalchemy import Connection, func, select, update
+
+from codemojex.play.admission.enqueued import mark_enqueued
+from codemojex.play.lifecycle.schedules import PAUSE, ScheduleKind, plan_daily
+from codemojex.play.outbox.outbox import WAITS
+from codemojex.play.rooms import rooms
+from codemojex.store import changes
+from codemojex.store.clock import database_time
+from codemojex.store.predicates import IS_OPEN, is_waiting
+from codemojex.store.schema import games, guesses, notices, reminders, schedules
+from codemojex.store.steady_time import MAX_STEP
+
+_NEXT_DAY = timedelta(days=2)  # reminders and daily posts are due by tomorrow, in any time zone
+
+
+def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
+    """Bring back up to ``limit`` rows of each kind from the future, and return how many there were."""
+    # While a jump is unconfirmed, either clock may be the right one.
+    future = max(now, database_time(tx)) + MAX_STEP
+    return (
+        _restart_timers(tx, now, future, limit)
+        + _redate_guesses(tx, now, future, limit)
+        + _redate_notices(tx, now, future, limit)
+        + _recheck_reminders(tx, now, future, limit)
+        + _start_rounds(tx, now, future, limit)
+        + _replan_posts(tx, now, future, limit, tz)
+    )
+
+
+def _restart_timers(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+    timed = games.c.state == IS_OPEN, games.c.closes_at > future, games.c.opened_at > future
+    query = select(games.c.id, games.c.opened_at, games.c.closes_at).where(*timed).limit(limit)
+    found = tx.execute(query.with_for_update(skip_locked=True, key_share=True)).all()
+    for game in found:
+        restarted = {"opened_at": now, "closes_at": now + (game.closes_at - game.opened_at)}
+        tx.execute(update(games).where(games.c.id == game.id).values(restarted))
+        changes.note(tx, changes.game(game.id))
+    return len(found)
+
+
+def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+    """Let the sweep notice if the queue has lost these guesses."""
+    since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
+    query = select(guesses.c.id).where(is_waiting(), guesses.c.scored_at.is_(None), since > future)
+    ids = sorted(tx.scalars(query.limit(limit)))
+    mark_enqueued(tx, ids, now)
+    return len(ids)
+
+
+def _redate_notices(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+    """Let the notifier find these messages if their wake-up was lost."""
+    query = select(notices.c.id).where(WAITS, notices.c.created_at > future).limit(limit)
+    these = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
+    return tx.execute(update(notices).where(these).values(created_at=now)).rowcount
+
+
+def _recheck_reminders(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+    """Make these reminders due for a check, which works out their proper time."""
+    query = select(reminders.c.player_id).where(reminders.c.due_at > future + _NEXT_DAY).limit(limit)
+    these = reminders.c.player_id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
+    return tx.execute(update(reminders).where(these).values(due_at=now)).rowcount
+
+
+def _start_rounds(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+    late = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future + PAUSE
+    these = schedules.c.room_id.in_(select(schedules.c.room_id).where(*late).limit(limit).correlate(None))
+    return tx.execute(update(schedules).where(*late, these).values(due_at=now)).rowcount
+
+
+def _replan_posts(tx: Connection, now: datetime, future: datetime, limit: int, tz: str) -> int:
+    late = schedules.c.kind == ScheduleKind.DAILY, schedules.c.due_at > future + _NEXT_DAY
+    room_ids = sorted(tx.scalars(select(schedules.c.room_id).where(*late).limit(limit)))
+    for room_id in room_ids:
+        if room := rooms.room(tx, room_id):
+            plan_daily(tx, room, now, tz)
+    return len(room_ids)
