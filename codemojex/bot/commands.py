@@ -18,6 +18,7 @@ from telegram.ext.filters import BaseFilter
 from codemojex.bot.filters import GROUP, IN_DISGUISE, PERSON, PRIVATE, Handler
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
+from codemojex.play.actions import chats
 from codemojex.play.context.rate_limits import Act
 
 Callback = Callable[[Turn], None]
@@ -61,6 +62,7 @@ class Command:
     admins: AdminLookup
     cost: Cost
     open_to_banned: bool
+    registers: bool
     takes_arguments: bool
     completions: Completions
 
@@ -86,6 +88,8 @@ class Command:
     def _handle(self, turn: Turn) -> None:
         if turn.args and not self.takes_arguments:
             raise UnknownArgument(turn.command, turn.args[0])
+        if self.registers and turn.private and turn.pressed is None:
+            chats.register(turn.ctx)
         self.callback(turn)
 
 
@@ -101,6 +105,7 @@ def command(
     admins: AdminLookup = AdminLookup.NEVER,
     cost: Cost = (Act.WORD,),
     open_to_banned: bool = False,
+    registers: bool = False,
     takes_arguments: bool = True,
     completions: Completions | None = None,
 ) -> Callable[[Callback], Command]:
@@ -114,6 +119,8 @@ def command(
         players_only: tell anonymous senders, whom ``senders`` excludes, that they cannot play.
         cost: the rate limits it counts against, or a function of the first argument that returns them.
         open_to_banned: banned players may use it in private.
+        registers: it stores a preference, so typing it in private registers the sender. Its buttons do not,
+            because they outlive ``/privacy forget``.
         takes_arguments: if False, any argument is refused.
         completions: groups of words for the terminal to offer, keyed by the arguments typed so far.
     """
@@ -129,6 +136,7 @@ def command(
         admins=admins,
         cost=cost,
         open_to_banned=open_to_banned,
+        registers=registers,
         takes_arguments=takes_arguments,
         completions=completions or {},
     )
@@ -153,6 +161,9 @@ class CommandTable:
             for name in each.names:
                 if self._by_name.setdefault(name, each) is not each:
                     raise ValueError(f"command names must be unique, but /{name} is declared twice")
+
+    def __iter__(self) -> Iterator[Command]:
+        return iter(self._commands)
 
     def find(self, name: str) -> Command | None:
         """Return the command with this name or alias, given without the slash."""

@@ -159,9 +159,12 @@ class MiniApp:
 
     async def reload(self) -> None:
         """Load the page: read the session, follow the link that opened the app, and open the event stream."""
+        first_load = not self.session
         with self._recorded("loads"):
             self.session = await self.client.call("GET", "api/session")
-        await self._show(self.session["game"] and self.session["game"]["id"])
+        game = self.session["game"]
+        joins = first_load and game and game["playing"] and not self.session["registered_at"]
+        await self._show(game and game["id"])
         match self.session["launch"]:
             case {"kind": "challenge", "code": code}:
                 await self._act("POST", f"api/challenges/{code}")
@@ -169,6 +172,8 @@ class MiniApp:
                 await self._act("POST", f"api/rooms/{code}/members")
             case {"kind": "daily"}:
                 await self.daily()
+            case {"kind": "group"} if joins:
+                await self.new_game()
             case _:
                 await self._game.rest()
 

@@ -143,6 +143,7 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
         "too_much": _too_much,
         "banned": _banned,
         "not_a_player": _simple("refused-not-a-player"),
+        "forgotten": _simple("refused-forgotten"),
         "game_running": _game_running,
         "nothing_to_give_up": _simple("refused-nothing-to-give-up"),
         "not_yours_to_give_up": _simple("refused-not-yours-to-give-up"),
@@ -206,6 +207,7 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
 STEPS: Mapping[str, tuple[str, ...]] = MappingProxyType(
     {
         "no_game": ("new", "daily"),
+        "forgotten": ("new", "daily"),
         "game_over": ("new", "daily"),
         "day_over": ("daily", "new"),
         "nothing_to_give_up": ("new", "daily"),

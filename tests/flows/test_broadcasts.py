@@ -12,7 +12,7 @@ async def test_a_broadcast_reaches_everybody_once_who_wants_news(game):
         await game.person(name, language=code) for name, code in (("Ada", "en"), ("Bo", "ru"), ("Cy", "en"))
     ]
     for each in (ada, bo, cy):
-        await each.says("/stats")
+        await each.starts()
     await cy.says("/settings news off")
     words = {code: texts_in(code).news(f"<{code}>") for code in ("en", "ru")}
 

@@ -95,6 +95,7 @@ async def test_codes_of_rooms_cannot_be_tried_one_after_the_other(game):
 async def test_exports_have_a_pace_of_their_own(game):
     # given
     ada = await game.person("Ada")
+    await ada.starts()
 
     # when
     await ada.says(*["/privacy export"] * 5)

@@ -33,7 +33,7 @@ def membership(turn: Turn) -> None:
 
 def write_access_allowed(turn: Turn) -> None:
     """Record that a Mini App user lets the bot message them, although they have not started it."""
-    chats.register(turn.ctx)
+    chats.allow_messages(turn.ctx)
 
 
 def migrated(turn: Turn) -> None:

@@ -27,6 +27,7 @@ def _lead_to_private(turn: Turn) -> None:
     order=20,
     in_groups=_lead_to_private,
     players_only=True,
+    registers=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
 )
 def daily_(turn: Turn) -> None:

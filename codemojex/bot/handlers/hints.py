@@ -17,7 +17,7 @@ def hint(turn: Turn) -> None:
         turn.reply(turn.texts.hint_in_private())
 
 
-@command("skip", menu=Menu.HIDDEN, senders=PRIVATE, takes_arguments=False)
+@command("skip", menu=Menu.HIDDEN, senders=PRIVATE, registers=True, takes_arguments=False)
 def skip(turn: Turn) -> None:
     """Turn off the tips for newcomers."""
     hints.skip_tips(turn.ctx)

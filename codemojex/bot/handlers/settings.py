@@ -29,6 +29,7 @@ _MAIN = ("level", "clock", "daily", "language")
     senders=PERSON | ANONYMOUS,
     players_only=True,
     admins=AdminLookup.ALWAYS,
+    registers=True,
     completions={"": (tuple(PERSONAL),), **{name: (tuple(each.words),) for name, each in PERSONAL.items()}},
 )
 def settings_(turn: Turn) -> None:

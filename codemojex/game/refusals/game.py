@@ -46,6 +46,12 @@ class NoSuchChallenge(GameRefused):
         self.code = code
 
 
+class NotRegistered(GameRefused):
+    """The person is not a stored player, usually because they were forgotten, and the request starts no game."""
+
+    reason = "forgotten"
+
+
 class CodeKnown(GameRefused):
     """This player has played the code that a friend has passed on."""
 

@@ -32,6 +32,7 @@ async def get_session(call: Call) -> web.Response:
     return json_response(
         {
             "player": {"id": person.id, "name": name},
+            "registered_at": session.registered_at,
             "language": spoken.code,
             "learning": session.learning,
             "game": session.game and serializers.game(session.game, spoken),

@@ -66,7 +66,7 @@ def accept(ctx: Context, code: str) -> Accepted | StillPlaying:
         NoSuchChallenge: there is no challenge with this code.
         CodeKnown: the player has already played this secret.
     """
-    ctx.player()
+    ctx.register()
     running = ctx.running(ctx.room())
     if running is not None and challenges.code_behind(ctx.tx, running.id) == code.upper():
         return _resume(ctx, running, same=True)
@@ -89,11 +89,11 @@ def rematch(ctx: Context, game_id: int) -> Accepted | RematchStarted | RematchPe
     Raises:
         NoSuchChallenge: the player has no rival in that game, or the rival was forgotten.
     """
-    player, room = ctx.player(), ctx.room()
-    rival_id = rivalries.rival_in(ctx.tx, game_id, player.id)
-    rivalry = None if rival_id is None else rivalries.between(ctx.tx, player.id, rival_id)
+    rival_id = rivalries.rival_in(ctx.tx, game_id, ctx.player_id())
+    rivalry = None if rival_id is None else rivalries.between(ctx.tx, ctx.actor.id, rival_id)
     if rivalry is None:
         raise NoSuchChallenge(str(game_id))
+    player, room = ctx.player(), ctx.room()
     if (running := ctx.running(room)) is not None:
         return _resume(ctx, running, same=rivalries.rival_in(ctx.tx, running.id, player.id) == rival_id)
     pending = rivalries.pending_rematches(ctx.tx, player.id, rivalry.rival_id)

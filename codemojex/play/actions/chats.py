@@ -14,15 +14,21 @@ from codemojex.play.rooms import rooms
 @action(private_only=True)
 def register(ctx: Context) -> None:
     """Store the player and their private chat, so that hints and the coach can reach them."""
-    ctx.player()
+    ctx.register()
+    ctx.room()
+
+
+@action(private_only=True)
+def allow_messages(ctx: Context) -> None:
+    """Store the private chat of a registered player who lets the bot write to them."""
     ctx.room()
 
 
 @action(private_only=True)
 def set_reachable(ctx: Context, *, reachable: bool) -> None:
-    """Record that the player has blocked or unblocked the bot."""
+    """Record that the player has blocked or unblocked the bot. This registers nobody."""
     if reachable:
-        ctx.player()
+        ctx.find_player()
     else:
         players.unreachable(ctx.tx, ctx.actor.id, ctx.now)
 

@@ -44,16 +44,16 @@ def ask(ctx: Context, *, agreed: bool = False, replaces: int | None = None) -> A
         BlindToCoach: the game's mode has no coach.
         NothingToReview: the player has neither an open nor a finished game.
     """
-    player, room = ctx.player(), ctx.watching()
+    player_id, room = ctx.player_id(), ctx.watching()
     game = ctx.running(room)
     if game is None:
         return _review(ctx, _last_game(ctx))
     _check_help_allowed(ctx, game, room)
     _check_mode(game)
-    if room.alone and not agreed and not coaching.is_helped(ctx.tx, game.id, player.id):
+    if room.alone and not agreed and not coaching.is_helped(ctx.tx, game.id, player_id):
         return NeedsConsent(game)
     edits = replaces if room.alone else None
-    return _store(ctx, Question(game.id, player.id, True, ctx.actor.topic_in(player.id), edits))
+    return _store(ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edits))
 
 
 @action(cost=_COST)
@@ -64,7 +64,7 @@ def review(ctx: Context, game_id: int | None = None) -> Asked:
         NothingToReview: the player did not guess in that game, or has not finished it.
         BlindToCoach: the game's mode has no coach.
     """
-    ctx.player()
+    ctx.find_player()
     return _review(ctx, _last_game(ctx) if game_id is None else games.game(ctx.tx, game_id))
 
 

@@ -37,7 +37,7 @@ def start(ctx: Context) -> GameView | Finished:
     Raises:
         DayOver: the request arrived after its day had ended.
     """
-    player, rules = ctx.player(), ctx.rules
+    player, rules = ctx.register(), ctx.rules
     ctx.room()  # results are sent to this chat, so it must be known
     game = daily.today(ctx.tx, ctx.at, rules.tz, ctx.now, rules.dice, secrets.token_hex(16), player)
     if daily.finished(ctx.tx, player.id, ctx.today):
@@ -50,14 +50,14 @@ def start(ctx: Context) -> GameView | Finished:
 @action()
 def enter_post(ctx: Context, message_id: int) -> None:
     """List the player on the group's daily post. Does nothing if the message is not such a post."""
-    player = ctx.player()
+    player = ctx.register()
     ctx.announce(*posts.enter(ctx.tx, ctx.rules.mint, ctx.now, ctx.actor.chat.id, message_id, player.id))
 
 
 @action(private_only=True)
 def reminder(ctx: Context) -> Reminder:
     """Return the player's reminder settings."""
-    return _reminder(ctx, _register(ctx))
+    return _reminder(ctx, _subscriber(ctx))
 
 
 @action(private_only=True)
@@ -69,7 +69,7 @@ def remind_at(ctx: Context, minute: int | None) -> Reminder:
     """
     if minute is not None:
         _check_minute(minute)
-    player_id = _register(ctx)
+    player_id = _subscriber(ctx)
     reminders.choose(ctx.tx, player_id, minute, ctx.now, ctx.rules.tz)
     return _reminder(ctx, player_id)
 
@@ -77,7 +77,7 @@ def remind_at(ctx: Context, minute: int | None) -> Reminder:
 @action(private_only=True)
 def stop_reminders(ctx: Context) -> Reminder:
     """Turn the player's reminders off."""
-    player_id = _register(ctx)
+    player_id = _subscriber(ctx)
     reminders.stop(ctx.tx, player_id)
     return _reminder(ctx, player_id)
 
@@ -91,7 +91,7 @@ def set_zone(ctx: Context, zone: str) -> Reminder:
     """
     if not zones.is_valid(zone):
         raise UnknownArgument("/daily", zone)
-    player_id = _register(ctx)
+    player_id = _subscriber(ctx)
     reminders.set_zone(ctx.tx, player_id, zone, ctx.now, ctx.rules.tz)
     return _reminder(ctx, player_id)
 
@@ -104,7 +104,7 @@ def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR) 
         likely: the zones to try, in order, if neither their current zone nor DAILY_TZ shows that time.
     """
     _check_minute(minute)
-    player_id = _register(ctx)
+    player_id = _subscriber(ctx)
     # Hardly anyone lives in UTC all year, so it is not a guess.
     known = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
     reminders.set_zone(
@@ -118,8 +118,8 @@ def _check_minute(minute: int) -> None:
         raise UnknownArgument("/daily", str(minute))
 
 
-def _register(ctx: Context) -> int:
-    """Store the player and the chat that reminders go to, and return the player's id."""
+def _subscriber(ctx: Context) -> int:
+    """Store the chat that reminders go to, and return the player's id. Raises as `Context.player` does."""
     player = ctx.player()
     ctx.room()
     return player.id

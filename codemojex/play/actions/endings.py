@@ -57,12 +57,13 @@ def give_up(
         replaces: a message in the actor's chat for the vote count to replace.
         reply_to: a message in the group for the vote count to reply to.
     """
-    player = None if ctx.actor.person is None and ctx.actor.admin else ctx.player()
-    room = ctx.room() if player is None else _room_of(ctx, game_id)
+    anonymous_admin = ctx.actor.person is None and ctx.actor.admin
+    room = ctx.room() if anonymous_admin else _room_of(ctx, game_id)
     game = ctx.running(room)
-    if game_id is not None and (game is None or game.id != game_id):
+    if game is None or game_id not in (None, game.id):
         raise NothingToGiveUp
-    if room.alone and not confirmed and game is not None and game.takes_guesses(ctx.now):
+    player = None if anonymous_admin else ctx.player_in(game)
+    if room.alone and not confirmed and game.takes_guesses(ctx.now):
         return GiveUp.NEEDS_CONFIRMATION
     result = votes.give_up(
         ctx.tx,
@@ -77,8 +78,7 @@ def give_up(
     if isinstance(result, SettledGame):
         ctx.announce(*result.notices)
         return GiveUp.ENDED
-    if game is not None:
-        _announce_vote(ctx, room, game, result, replaces, reply_to)
+    _announce_vote(ctx, room, game, result, replaces, reply_to)
     return GiveUp.VOTED
 
 

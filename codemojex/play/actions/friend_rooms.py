@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from codemojex.game.refusals import RoomNotYours, UnknownArgument
+from codemojex.game.refusals import NoSuchRoom, RoomNotYours, UnknownArgument
 from codemojex.play.actions.action import action
 from codemojex.play.actions.games import Resumed, Started, open_game
 from codemojex.play.context import Context
@@ -74,10 +74,10 @@ def start(ctx: Context, wishes: Wishes | None = None) -> Started | Resumed | Non
     Returns:
         None if the player is in no room.
     """
-    player = ctx.player()
-    room = members.joined(ctx.tx, player.id)
+    room = members.joined(ctx.tx, ctx.player_id())
     if room is None:
         return None
+    player = ctx.player()
     if (game := ctx.running(room)) is not None:
         daily.end(ctx.tx, player.id)
         ctx.deal(game, player.id)
@@ -98,7 +98,7 @@ def wait_for(ctx: Context, friends: int) -> Lobby | Started:
     """
     if friends != 0 and not 2 <= friends <= MAX_AWAITED:
         raise UnknownArgument("/invite", str(friends))
-    if members.joined(ctx.tx, ctx.player().id) is None:
+    if members.joined(ctx.tx, ctx.player_id()) is None:
         _enter_own(ctx)
     room = replace(_owned(ctx)[0], awaits=friends or None)
     members.wait_for(ctx.tx, room, room.awaits)
@@ -112,7 +112,7 @@ def change_code(ctx: Context, *, remove: int | None = None) -> Lobby | Started |
     Returns:
         None if the player is in no room.
     """
-    if members.joined(ctx.tx, ctx.player().id) is None:
+    if members.joined(ctx.tx, ctx.player_id()) is None:
         return None
     room, others = _owned(ctx)
     if remove is not None and remove in {other.player_id for other in others}:
@@ -128,7 +128,9 @@ def join(ctx: Context, code: str) -> Joined:
     Raises:
         NoSuchRoom: no room has this code.
     """
-    player = ctx.player()
+    if ctx.find_player() is None and not members.has_room(ctx.tx, code):
+        raise NoSuchRoom(code)  # before registering, because any word of six letters is tried as a code
+    player = ctx.register()
     before = members.joined(ctx.tx, player.id)
     room = members.join(ctx.tx, player, code, ctx.now)
     daily.end(ctx.tx, player.id)
@@ -148,7 +150,9 @@ def join(ctx: Context, code: str) -> Joined:
 @action(private_only=True)
 def leave(ctx: Context) -> Left:
     """Leave today's daily if the player is in it, and otherwise their room."""
-    player = ctx.player()
+    player = ctx.find_player()
+    if player is None:
+        return Left()
     if daily.begun(ctx.tx, player.id) == ctx.today:
         daily.end(ctx.tx, player.id)
         return Left(daily=True)
@@ -165,7 +169,7 @@ def leave_room(ctx: Context) -> Room | None:
 
 def _enter_own(ctx: Context) -> Room:
     """Open the player's room, creating it if necessary, and route their guesses there."""
-    room = members.open_link(ctx.tx, ctx.player(), ctx.now, ctx.rules.dice)
+    room = members.open_link(ctx.tx, ctx.register(), ctx.now, ctx.rules.dice)
     daily.end(ctx.tx, ctx.actor.id)
     return room
 

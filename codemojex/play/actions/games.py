@@ -20,7 +20,7 @@ from codemojex.play.outbox.outbox import Draft
 from codemojex.play.people import languages
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import games, members, preferences
-from codemojex.play.rooms.game_options import Wishes, complete_wishes
+from codemojex.play.rooms.game_options import Wishes, complete_wishes, options_for
 from codemojex.play.rooms.games import EndReason, GameOptions, GameView
 from codemojex.play.rooms.members import Membership
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -86,7 +86,7 @@ def start(
         BadOption, BadMinutes: the options are invalid. An open game is left as it is.
     """
     wishes.check()
-    player = ctx.player()
+    player = ctx.register()
     room, dormant = _room_to_open(ctx)
     if IfRunning.CORRECT_UNPLAYED in if_running and room.alone and _differs(ctx.running(room), wishes):
         discard_unplayed(ctx, room)
@@ -115,9 +115,10 @@ def start(
 def preview(ctx: Context, wishes: Wishes) -> GameOptions:
     """Return the options that `start` would use. Refuses non-admins and invalid options as `start` does."""
     wishes.check()
-    player = ctx.player()
+    player = ctx.find_player()
     room, _ = _room_to_open(ctx)
-    return complete_wishes(ctx.tx, wishes, room, player, ctx.rules.usual)
+    chosen_mode = None if player is None else player.mode
+    return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.usual, wishes)
 
 
 @action()

@@ -121,7 +121,7 @@ def submit_overheard(ctx: Context, typed: Typed) -> Submitted | None:
 
 def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source) -> Submitted:
     """Pass a guess to `Guesses.submit`, and enqueue it after the commit. The caller has checked permission."""
-    receipt = ctx.session.guesses.submit(game, ctx.player(), symbols, source)
+    receipt = ctx.session.guesses.submit(game, ctx.player_in(game), symbols, source)
     if not receipt.duplicate:
         ctx.effects.guesses.append(receipt.item)
     return Submitted(symbols, receipt)
@@ -159,7 +159,7 @@ def _is_meant(ctx: Context, symbols: tuple[str, ...], game: GameView) -> bool:
     intent = routing.intent(symbols, game.keyboard)
     if intent is not Intent.PARTIAL:
         return intent is Intent.GUESS
-    ctx.player()
+    ctx.find_player()
     return len(symbols) == ctx.pinned(game).count(None) and set(symbols) <= set(game.keyboard.chars)
 
 

@@ -22,9 +22,10 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
         None, without spending a hint, if the player asks in a group and has no private chat with the bot.
     """
     game = ctx.playing() if game_id is None else ctx.game(game_id)[0]
-    player, private = ctx.player(), ctx.actor.private
-    if not (private or ctx.actor.in_app) and not rooms.met_in_private(ctx.tx, player.id):
+    player_id, private = ctx.player_id(), ctx.actor.private
+    if not (private or ctx.actor.in_app) and not rooms.met_in_private(ctx.tx, player_id):
         return None
+    player = ctx.player_in(game)
     hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.dice)
     data = {"symbol": hint.symbol, "number": hint.number, "left": hint.left}
     data |= {"mode": str(game.mode), "in_group": not private}

@@ -32,7 +32,7 @@ class Composed:
 def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None) -> Composed:
     """Add a symbol to the player's draft, or remove some. See `drafts.tap` for arguments and refusals."""
     game, _ = ctx.game(game_id)
-    player = ctx.player()
+    player = ctx.player_in(game)
     draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
     ctx.redraw(game, Priority.DRAFT)
     return Composed(draft.symbols, drafts.pinned(ctx.tx, game, player.id))
@@ -47,7 +47,7 @@ def submit_draft(ctx: Context, game_id: int, version: int | None, update_id: int
         GuessRefused: the draft is incomplete, or `Guesses.submit` refused it.
     """
     game, room = ctx.game(game_id)
-    symbols, draft = drafts.ready(ctx.tx, game, ctx.player(), version, ctx.now)
+    symbols, draft = drafts.ready(ctx.tx, game, ctx.player_in(game), version, ctx.now)
     thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
     source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
     submitted = admit(ctx, game, symbols, source)

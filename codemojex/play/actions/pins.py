@@ -31,7 +31,7 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
     place, emoji = _place(position, game), words.symbol(symbol, game.keyboard.chars, vocabulary)
     if emoji.isalpha():  # an unknown name, rather than several symbols
         raise NotOnKeyboard(emoji)
-    slots = drafts.pin(ctx.tx, game, ctx.player(), place, emoji, ctx.now)
+    slots = drafts.pin(ctx.tx, game, ctx.player_in(game), place, emoji, ctx.now)
     ctx.redraw(game)
     return slots
 
@@ -40,7 +40,9 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
 def unpin(ctx: Context, position: str | None = None) -> Slots:
     """Free one position, or all of them."""
     game = ctx.playing()
-    slots = drafts.unpin(ctx.tx, game, ctx.player(), None if position is None else _place(position, game))
+    slots = drafts.unpin(
+        ctx.tx, game, ctx.player_in(game), None if position is None else _place(position, game)
+    )
     ctx.redraw(game)
     return slots
 

@@ -15,7 +15,12 @@ def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request 
 
     Args:
         confirmation: the message to send once the player is forgotten, when their language is no longer known.
+
+    Raises:
+        NotRegistered: there is nothing to export.
     """
-    in_progress = requests.ask(ctx.tx, Request(ctx.player().id, kind, confirmation), ctx.now)
+    # A person who is not registered may still have left traces, and the request that erases them needs a player.
+    player = ctx.register() if kind is RequestKind.FORGET else ctx.player()
+    in_progress = requests.ask(ctx.tx, Request(player.id, kind, confirmation), ctx.now)
     ctx.effects.requests = True
     return in_progress

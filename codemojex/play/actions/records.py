@@ -41,27 +41,27 @@ class Leaders:
 @action()
 def statistics(ctx: Context) -> StatsView:
     """Return the player's rating, streak and totals."""
-    return stats.stats(ctx.tx, ctx.player().id, ctx.today)
+    return stats.stats(ctx.tx, ctx.player_id(), ctx.today)
 
 
 @action()
 def history(ctx: Context, page: int = 1) -> History:
     """Return a page of the player's finished games. ``page`` is clamped to the range 1 to 1,000."""
     page = max(1, min(page, _LAST_PAGE))
-    games, more = stats.history(ctx.tx, ctx.player().id, page, private=ctx.actor.private)
+    games, more = stats.history(ctx.tx, ctx.player_id(), page, private=ctx.actor.private)
     return History(games, page, more)
 
 
 @action()
 def replay(ctx: Context, game_id: int) -> tuple[GameView, list[FeedLine]] | None:
     """Return a game that the player has finished, with their guesses; None for any other game."""
-    return stats.replay(ctx.tx, ctx.player().id, game_id, private=ctx.actor.private)
+    return stats.replay(ctx.tx, ctx.player_id(), game_id, private=ctx.actor.private)
 
 
 @action(private_only=True)
 def rivals(ctx: Context) -> list[Rivalry]:
     """Return the player's score against each of their five most recent rivals."""
-    return rivalries.latest(ctx.tx, ctx.player().id, _RIVALS)
+    return rivalries.latest(ctx.tx, ctx.player_id(), _RIVALS)
 
 
 @action()

@@ -125,9 +125,9 @@ def submit_plain(
     """
     tx, now = admission.tx, admission.now
     people = {message.person.id: message.person for message, _ in readings}
-    # Players are locked before games.
-    _meet(tx, [person for id, person in sorted(people.items()) if id not in snapshot.senders], now)
     submissions = [each for _, each in readings if isinstance(each, Submission)]
+    newcomers = {each.player_id for each in submissions} - snapshot.senders.keys()
+    _meet(tx, [people[id] for id in sorted(newcomers)], now)  # players are locked before games
     results = admission.submit_many(submissions) if submissions else []
     noted: set[int] = set()  # saving a player's rate limit also sets `seen_at`
     if admission.limits.per_second > 0:

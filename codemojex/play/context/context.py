@@ -9,7 +9,15 @@ from typing import Self
 
 from codemojex.game.calendar import local_day
 from codemojex.game.pins import Slots, no_pins
-from codemojex.game.refusals import DayOver, NoGame, NoSuchGame, NotAPlayer, NotYourGame
+from codemojex.game.refusals import (
+    DayOver,
+    GameOver,
+    NoGame,
+    NoSuchGame,
+    NotAPlayer,
+    NotRegistered,
+    NotYourGame,
+)
 from codemojex.play.admission import drafts, routing
 from codemojex.play.admission.senders import Sender, senders
 from codemojex.play.context.actor import Actor
@@ -20,7 +28,7 @@ from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Draft, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players, pseudonyms
-from codemojex.play.people.players import Player
+from codemojex.play.people.players import Person, Player
 from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -62,33 +70,78 @@ class Context:
         """The day of the request in DAILY_TZ, as YYYY-MM-DD."""
         return local_day(self.at, self.rules.tz)
 
-    def player(self) -> Player:
-        """Return the actor as a player, creating or updating their row.
+    def register(self) -> Player:
+        """Return the actor as a player, creating their row if necessary. Only an explicit start may call this.
 
         A player who was forgotten gets their guesses in open games back, so forgetting is no way to start over.
 
         Raises:
             NotAPlayer: the actor is anonymous.
         """
-        person, private = self.actor.person, self.actor.private and self.actor.reachable
-        if person is None:
-            raise NotAPlayer
-        player = self._cache.players.get((person.id, private))
-        if player is None or not player.is_told_as(person):
-            player = players.seen(self.tx, person, self.now, private=private)
-            if player.created_at == self.now:
-                pseudonyms.take_back(self.tx, person.id, self.rules.mark(person.id), self.now)
-            self._cache.players.pop((person.id, not private), None)  # it may hold an outdated name
-            self._cache.players[person.id, private] = player
+        if (player := self._cached_player()) is not None:
+            return player
+        player = players.seen(self.tx, self._person(), self.now, private=self._reachable_here)
+        if player.created_at == self.now:
+            pseudonyms.take_back(self.tx, player.id, self.rules.mark(player.id), self.now)
+        return self._cache_player(player)
+
+    def find_player(self) -> Player | None:
+        """Return the actor as a player and update their row, or return None if they are not registered.
+
+        Raises:
+            NotAPlayer: the actor is anonymous.
+        """
+        if (player := self._cached_player()) is not None:
+            return player
+        player = players.seen_again(self.tx, self._person(), self.now, private=self._reachable_here)
+        return None if player is None else self._cache_player(player)
+
+    def player(self) -> Player:
+        """Return what `find_player` does, but raise `NotRegistered` instead of returning None."""
+        player = self.find_player()
+        if player is None:
+            raise NotRegistered
         return player
 
+    def player_id(self) -> int:
+        """Call `find_player`, and return the actor's id whether or not they are registered."""
+        self.find_player()
+        return self.actor.id
+
+    def player_in(self, game: GameView) -> Player:
+        """Return the actor as a player who makes a move in a game. Raises as `check_may_join` does."""
+        if (player := self.find_player()) is not None:
+            return player
+        self.check_may_join(game)
+        return self.register()
+
+    def check_may_join(self, game: GameView) -> None:
+        """Check that a move in this game may register the actor. The first move in a group's game joins it.
+
+        Raises:
+            GameOver: the game has ended.
+            NotRegistered: it is not a group's game. Or the move comes from the Mini App of a forgotten player,
+                which may be resending an old one.
+        """
+        actor = self.actor
+        if actor.private or (actor.in_app and pseudonyms.has_left(self.tx, self.rules.mark(actor.id))):
+            raise NotRegistered
+        if not game.open:
+            raise GameOver
+
     def room(self) -> Room:
-        """Return the room of the actor's chat and topic, creating it if necessary."""
-        key = self.actor.chat.id, self.actor.thread_id
+        """Return the room of the actor's chat and topic, creating it if necessary.
+
+        The private room of a person who is not registered is empty, and is not stored.
+        """
+        actor = self.actor
+        key = actor.chat.id, actor.thread_id
         if key not in self._cache.rooms:
-            if self.actor.private and not self.actor.reachable:
+            if actor.private and self.find_player() is None:
+                return Room(0, RoomKind.PRIVATE, actor.chat.id, 0, "")
+            if actor.private and not actor.reachable:
                 self._mark_unreachable_if_new()
-            self._cache.rooms[key] = rooms.enter(self.tx, self.actor.chat, self.now)
+            self._cache.rooms[key] = rooms.enter(self.tx, actor.chat, self.now)
         return self._cache.rooms[key]
 
     def focus(self) -> Room:
@@ -97,10 +150,10 @@ class Context:
         Raises:
             DayOver: they go to a daily that has closed.
         """
-        player, room = self.player(), self.room()
+        player_id, room = self.player_id(), self.room()
         if not room.alone:
             return room
-        return routing.find_room(self.tx, player.id, room, self.at, self.rules.tz, self._sender())
+        return routing.find_room(self.tx, player_id, room, self.at, self.rules.tz, self._sender())
 
     def watching(self) -> Room:
         """Return `focus`, or the chat's own room for an anonymous actor or after the daily has closed."""
@@ -197,13 +250,33 @@ class Context:
                 cards.redraw(self.tx, self.rules.mint, self.now, game.id, actor.id, actor.thread_id, priority)
             )
 
+    @property
+    def _reachable_here(self) -> bool:
+        """Whether this request shows that the bot may write to the actor in private."""
+        return self.actor.private and self.actor.reachable
+
+    def _person(self) -> Person:
+        if self.actor.person is None:
+            raise NotAPlayer
+        return self.actor.person
+
+    def _cached_player(self) -> Player | None:
+        person = self._person()
+        player = self._cache.players.get((person.id, self._reachable_here))
+        return player if player is not None and player.is_told_as(person) else None
+
+    def _cache_player(self, player: Player) -> Player:
+        self._cache.players.pop((player.id, not self._reachable_here), None)  # it may hold an outdated name
+        self._cache.players[player.id, self._reachable_here] = player
+        return player
+
     def _uses_app(self, chat_id: int) -> bool:
         return self.actor.in_app and chat_id == self.actor.id
 
     def _mark_unreachable_if_new(self) -> None:
         """Keep a room that only the app has created from counting as a private chat that the bot can write to."""
         if not rooms.met_in_private(self.tx, self.actor.id):
-            players.unreachable(self.tx, self.player().id, self.now)
+            players.unreachable(self.tx, self.actor.id, self.now)
 
     def _may_play_in(self, room: Room) -> bool:
         if room.chat_id is not None:

@@ -79,8 +79,15 @@ def seen(tx: Connection, person: Person, now: datetime, *, private: bool = True)
     """
     told = told_of(person) | {"seen_at": now}
     met = tx.execute(_meet(tx.dialect.name, private), {"id": person.id, "created_at": now, **told})
-    row = met.one()
-    return Player(id=person.id, created_at=row.created_at, mode=row.mode, daily=row.daily, **told)
+    return Player(id=person.id, **met.one()._mapping, **told)
+
+
+def seen_again(tx: Connection, person: Person, now: datetime, *, private: bool) -> Player | None:
+    """Update a stored player as `seen` does. Return None, and store nothing, for an unknown person."""
+    told = told_of(person) | {"seen_at": now}
+    reachable = {"unreachable_at": None} if private else {}
+    row = tx.execute(_UPDATE, {"player": person.id, **told, **reachable}).one_or_none()
+    return None if row is None else Player(id=person.id, **row._mapping, **told)
 
 
 def known_player(tx: Connection, player_id: int) -> Player | None:
@@ -105,6 +112,8 @@ def reachable(tx: Connection, player_id: int) -> None:
     tx.execute(update(players).where(players.c.id == player_id).values(unreachable_at=None))
 
 
+_RETURNED = players.c.created_at, players.c.mode, players.c.daily
+_UPDATE = update(players).where(players.c.id == bindparam("player")).returning(*_RETURNED)
 _UNREACHABLE = (
     update(players)
     .where(players.c.id == bindparam("player"), players.c.unreachable_at.is_(None))
@@ -120,4 +129,4 @@ def _meet(dialect: str, private: bool) -> Any:
     if private:
         changed["unreachable_at"] = null()
     met = met.on_conflict_do_update(index_elements=["id"], set_=changed)
-    return met.returning(players.c.created_at, players.c.mode, players.c.daily)
+    return met.returning(*_RETURNED)

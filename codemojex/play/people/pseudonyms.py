@@ -2,7 +2,7 @@
 
 Being forgotten must not grant new guesses or hints. While a shared game is open, a mark links the pseudonym to the
 person. It is an HMAC of their id with a key that the database does not hold, so the rows reveal nothing. If the
-same person writes again, the same mark is computed and they continue where they were.
+same person plays again, the same mark is computed and they continue where they were.
 """
 
 from __future__ import annotations
@@ -66,6 +66,11 @@ def take_back(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
         for table in _SPENT:
             place = table.c.game_id == game_id, table.c.player_id == nobody
             tx.execute(update(table).where(*place).values(player_id=player_id))
+
+
+def has_left(tx: Connection, mark: str) -> bool:
+    """Return whether the forgotten player with this mark has something to restore."""
+    return tx.execute(_MARKED, {"mark": mark}).first() is not None
 
 
 def any_left(tx: Connection) -> bool:

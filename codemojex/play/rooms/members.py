@@ -75,6 +75,11 @@ def may_be_code(text: str) -> bool:
     return text.strip().isprintable()
 
 
+def has_room(tx: Connection, code: str) -> bool:
+    """Return whether `join` would find a room with ``code``."""
+    return may_be_code(code) and tx.execute(_coming_in(code.strip().upper())).first() is not None
+
+
 def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
     """Enter the room with ``code``, which is case-insensitive, and leave the previous one.
 

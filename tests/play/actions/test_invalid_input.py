@@ -92,6 +92,7 @@ async def test_a_page_number_is_clamped_before_it_reaches_the_outbox(runner):
 
 
 async def test_a_minute_outside_the_day_is_refused(runner):
+    await runner.run(ADA, daily.start)
     before = await runner.run(ADA, daily.remind_at, 1_439)
 
     for action in (daily.remind_at, daily.set_clock):

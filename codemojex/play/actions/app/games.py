@@ -17,6 +17,7 @@ from codemojex.game.refusals import (
     NoHintsLeft,
     NothingToGiveUp,
     NothingToShare,
+    NotRegistered,
     NotYourGame,
     VoteCounted,
 )
@@ -74,6 +75,7 @@ def start(ctx: Context, wishes: Wishes, in_group: bool = False) -> GameSnapshot:
     if in_group and ctx.actor.private:
         raise NotYourGame
     if in_group and (running := ctx.running(ctx.room())) is not None:
+        ctx.register()
         return snapshot(ctx, running.id)  # any member may join it, even where only admins start games
     with nullcontext(ctx) if in_group else in_private(ctx) as here:
         started = games.start(here, wishes, IfRunning.RESUME | IfRunning.CORRECT_UNPLAYED)
@@ -119,7 +121,7 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
         raise NoHintsLeft(given_hints.EACH)
     with at_seat(ctx, seat) as here:
         # Storing the player locks their row, so a repeated request sees the hint of the first.
-        taken = len(given_hints.given(ctx.tx, game_id, here.player().id))
+        taken = len(given_hints.given(ctx.tx, game_id, here.player_in(seat.game).id))
         if not 1 <= number <= taken + 1:
             raise HintOutOfOrder
         if number > taken:
@@ -129,14 +131,14 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
 
 @action(cost=(Act.TAP,))
 def save_notes(ctx: Context, game_id: int, notes: Notes) -> None:
-    """Replace the player's notes on an open game. Notes on a closed game are ignored.
+    """Replace the player's notes on an open game.
 
-    See `check_notes` for refusals.
+    Notes on a closed game, or from a person who is not registered, are ignored. See `check_notes` for refusals.
     """
     game = seat_in(ctx, game_id).game
     checked = check_notes(notes, game.keyboard)
-    if game.open:
-        stored_notes.save(ctx.tx, game_id, ctx.player().id, checked)
+    if game.open and (player := ctx.find_player()) is not None:
+        stored_notes.save(ctx.tx, game_id, player.id, checked)
 
 
 @action()
@@ -174,13 +176,18 @@ def share(ctx: Context, game_id: int) -> Shared:
 def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> bool:
     """Turn the reminder of the daily on or off, keeping a time chosen in the chat, and return whether it is on.
 
+    It stays off for a person who is not registered.
+
     Raises:
         UnknownArgument: there is no such time zone.
     """
     with in_private(ctx) as here:
-        chosen = (
-            daily_actions.reminder(here) if time_zone is None else daily_actions.set_zone(here, time_zone)
-        )
+        try:
+            chosen = (
+                daily_actions.reminder(here) if time_zone is None else daily_actions.set_zone(here, time_zone)
+            )
+        except NotRegistered:
+            return False
         if not enabled:
             return daily_actions.stop_reminders(here).at is not None
         chosen = daily_actions.remind_at(here, None if chosen.usual else chosen.minute)

@@ -9,7 +9,7 @@ from datetime import datetime
 from codemojex.game.parsing import check_guess, without_selectors
 from codemojex.game.refusals import GameRefused, GuessRefused, KeyReused
 from codemojex.play.actions.action import action
-from codemojex.play.actions.app.access import refusal_of, seats_of
+from codemojex.play.actions.app.access import at_seat, refusal_of, seats_of
 from codemojex.play.admission import app_keys
 from codemojex.play.admission.app_keys import Admitted
 from codemojex.play.admission.guesses import Receipt, Submission
@@ -57,7 +57,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
 
     Returns:
         For each guess, its receipt or one of these refusals: `UnderMaintenance`, `Banned`, `NoSuchGame`,
-        `NotYourGame`, `KeyReused`, or those of `Guesses.submit`.
+        `NotYourGame`, `NotRegistered`, `KeyReused`, or those of `Guesses.submit`.
     """
     if not guesses:
         return []
@@ -73,7 +73,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
         for index, (guess, seat, key) in enumerate(zip(guesses, seats, keys, strict=True)):
             if index in results or key in batch:
                 continue
-            checked = _check(session, guess, seat, admitted.get(key))
+            checked = _check(session, guess, seat, admitted.get(key), guess.actor.id in known)
             if isinstance(checked, Seat):
                 submission = Submission(
                     guess.game_id, guess.actor.id, "".join(_symbols(guess)), sources[index]
@@ -100,7 +100,7 @@ def _symbols(guess: AppGuess) -> tuple[str, ...]:
 
 
 def _check(
-    session: Session, guess: AppGuess, seat: Seat | GameRefused, first: Admitted | None
+    session: Session, guess: AppGuess, seat: Seat | GameRefused, first: Admitted | None, registered: bool
 ) -> Seat | Receipt | Refusal:
     """Return the seat if the guess is to be submitted, and otherwise its result."""
     if first is not None:
@@ -109,7 +109,9 @@ def _check(
     if isinstance(seat, Seat):
         try:
             check_guess(_symbols(guess), seat.game.keyboard)
-        except GuessRefused as refusal:
+            if not registered:
+                at_seat(Context(session, guess.actor), seat).check_may_join(seat.game)
+        except (GuessRefused, GameRefused) as refusal:
             return refusal
     return seat
 
@@ -119,7 +121,7 @@ def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, Sen
     for actor in sorted(actors, key=lambda actor: actor.id):
         sender = known.get(actor.id)
         if sender is None or actor.person is None or sender.told != players.told_of(actor.person):
-            Context(session, actor).player()
+            Context(session, actor).register()
 
 
 def _follow(session: Session, seat: Seat, known: dict[int, Sender]) -> None:

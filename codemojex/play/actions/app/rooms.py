@@ -7,7 +7,6 @@ from codemojex.play.actions import chats, friend_rooms
 from codemojex.play.actions.action import action
 from codemojex.play.actions.app.access import in_private, snapshot
 from codemojex.play.context import Context
-from codemojex.play.people import players
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.views.app import rooms
 from codemojex.play.views.snapshots import GameSnapshot, RoomSnapshot
@@ -30,16 +29,16 @@ def join(ctx: Context, code: str) -> RoomSnapshot:
         NoSuchRoom: no room has this code.
     """
     with in_private(ctx) as here:
-        chats.register(here)
         friend_rooms.join(here, code)
+        chats.register(here)
     return _room(ctx)
 
 
 @action()
 def leave(ctx: Context) -> None:
     """Leave the player's room, if they are in one."""
-    if players.is_known(ctx.tx, ctx.actor.id):
-        with in_private(ctx) as here:
+    with in_private(ctx) as here:
+        if here.find_player() is not None:
             friend_rooms.leave_room(here)
 
 
@@ -51,7 +50,7 @@ def start(ctx: Context, wishes: Wishes) -> GameSnapshot:
         NotInRoom: the player is in no room.
     """
     with in_private(ctx) as here:
-        chats.register(here)
+        here.room()  # the game's results may be sent to this chat
         started = friend_rooms.start(here, wishes)
     if started is None:
         raise NotInRoom

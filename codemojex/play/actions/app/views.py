@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from datetime import datetime
 from enum import StrEnum
 
 from codemojex.game.keyboards import Level
@@ -17,6 +18,7 @@ from codemojex.play.admission import routing
 from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.daily import daily
+from codemojex.play.people import players
 from codemojex.play.people.languages import language_for
 from codemojex.play.rooms import games, group_links, preferences, rivalries, rooms
 from codemojex.play.rooms.game_options import options_for
@@ -50,6 +52,7 @@ class AppSession:
     """What the app needs when it opens.
 
     Attributes:
+        registered_at: when the player was stored; None if they have never played or were forgotten.
         language: the one chosen in /settings, otherwise Telegram's.
         learning: the player has guessed in no other game in private, and has not turned tips off.
         game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
@@ -57,6 +60,7 @@ class AppSession:
         level, mode: what a new game would get in the actor's chat.
     """
 
+    registered_at: datetime | None
     language: str
     learning: bool
     game: GameSnapshot | None
@@ -89,7 +93,9 @@ def session(ctx: Context) -> AppSession:
     room = rooms.find(tx, actor.chat) or Room(0, kind, actor.chat.id, actor.thread_id, "")  # none is created
     current = _current_game(ctx, room)
     options = options_for(tx, room, actor.id, chosen.get("mode"), ctx.rules.usual)
+    player = players.known_player(tx, actor.id)
     return AppSession(
+        registered_at=None if player is None else player.created_at,
         language=chosen.get("language")
         or language_for(None if actor.person is None else actor.person.language),
         learning=card_views.is_learning(tx, actor.id, None if current is None else current.id),

@@ -45,6 +45,7 @@ refused-stale-draft = That guess was already sent. Use the buttons on the latest
 
 refused-banned = You've been banned from this game. You can still export or delete your data with /privacy.
 refused-too-much = Not so fast! Wait a moment and try again.
+refused-forgotten = I have no data about you. To start playing, send /new or /daily.
 refused-not-a-player = To play, send messages as yourself, not anonymously or as a channel.
 refused-admins-only = Only admins can change this group's settings.
 refused-opened-by-admins = Only admins can start games in this group.

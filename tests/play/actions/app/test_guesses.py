@@ -82,12 +82,14 @@ async def test_keys_belong_to_one_player_and_survive_a_groups_migration(app):
 
 async def test_a_key_that_reaches_two_processes_at_once_admits_one_guess(crowd, dispatched):
     first, second = (App(new_runner(crowd, dispatched), dispatched) for _ in range(2))
-    game_id = await first.daily()
+    game_id = await first.group()
     _, [symbols, *_] = await first.codes(game_id)
 
     # Bo is not stored yet, so there is no row of his to lock.
     sent = [
-        each.submit(actor, game_id, symbols, "same-key") for actor in (ADA, BO) for each in (first, second)
+        each.submit(in_group(actor), game_id, symbols, "same-key")
+        for actor in (ADA, BO)
+        for each in (first, second)
     ]
     receipts = await asyncio.gather(*sent)
 

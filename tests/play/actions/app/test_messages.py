@@ -179,6 +179,7 @@ async def test_a_player_who_never_allowed_messages_is_unreachable_until_they_wri
 
 async def test_turning_the_reminder_on_makes_a_player_reachable(app):
     stranger = replace(ADA, reachable=False)
+    await app.solo(stranger)
 
     assert await app.run(stranger, games.set_reminder, True, "Europe/Berlin")
 

@@ -14,7 +14,7 @@ from codemojex.game.keyboards import Level
 from codemojex.game.modes import Feedback, Mode
 from codemojex.game.notes import Notes
 from codemojex.game.refusals import NotYourGame
-from codemojex.play.actions import settings
+from codemojex.play.actions import chats, settings
 from codemojex.play.actions.app import games, rooms, views
 from codemojex.play.actions.app.games import EntryStatus
 from codemojex.play.actions.app.views import DailyState
@@ -128,7 +128,7 @@ async def test_only_a_games_own_players_can_use_it(app):
 
 
 async def test_the_daily_ends_for_each_player_when_they_finish_it(app):
-    game_id = await app.daily()
+    [game_id] = {await app.daily(actor) for actor in (ADA, BO, CY)}
     secret, wrong = await app.codes(game_id)
 
     lost = await app.guess(BO, game_id, *wrong)
@@ -187,6 +187,7 @@ async def test_reading_a_session_stores_nothing(app):
 
 
 async def test_a_session_follows_settings_and_earlier_games(app):
+    await app.run(in_chat(ADA), chats.register)
     await app.run(in_chat(ADA), settings.change, "language", "ru")
     await app.run(in_chat(ADA), settings.change, "mode", "classic")
     await app.guess(ADA, await app.solo(), SECRET)
