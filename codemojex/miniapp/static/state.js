@@ -5,7 +5,7 @@
 /** @import { Game, Notes, Review, Room, Session, Stats } from "./types.js" */
 
 /** @typedef {"games" | "levels" | "menu" | "help" | "stats" | "rivals" | "hint" | "give-up" | "replace" | "leave"} Sheet */
-/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "link" | "gone" | "unreachable" | "wait"} ProblemKind */
+/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "link" | "gone" | "forgotten" | "unreachable" | "wait"} ProblemKind */
 /** @typedef {{ level?: string, mode?: string }} GameOptions */
 
 const initial = {

@@ -83,6 +83,7 @@
 /**
  * @typedef {object} Session
  * @property {{ id: number, name: string }} player
+ * @property {string | null} registered_at
  * @property {string} language
  * @property {boolean} learning
  * @property {Game | null} game

@@ -6,6 +6,7 @@ import { retryBriefly } from "../net/retry.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce } from "../ui/effects.js";
+import { forget } from "./account.js";
 
 /** @import { ProblemKind } from "../state.js" */
 
@@ -16,7 +17,7 @@ const FATAL = {
   auth_missing: "outside",
   auth_invalid: "expired",
   auth_expired: "expired",
-  forgotten: "gone",
+  forgotten: "forgotten",
   banned: "banned",
   not_a_member: "not-member",
 };
@@ -50,7 +51,8 @@ export function explain(error) {
  */
 export function reportIfFatal(error) {
   const kind = FATAL[error.reason];
-  if (kind) update({ problem: { kind, detail: error.message }, sheet: null });
+  if (kind === "forgotten") forget();
+  else if (kind) update({ problem: { kind, detail: error.message }, sheet: null });
   return kind !== undefined;
 }
 

@@ -6,6 +6,7 @@ import { isLongLimit, retry } from "../net/retry.js";
 import { load, selectPlayer } from "../platform/storage.js";
 import { clientLanguage, initData, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
+import { adoptSession, wasForgotten } from "./account.js";
 import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
 import { enter } from "./games.js";
 import { resumeSendingGuesses } from "./guesses.js";
@@ -29,8 +30,10 @@ export async function launch() {
     await loadStrings(session.language);
     commonHeaders["Accept-Language"] = session.language;
     selectPlayer(session.player.id);
+    adoptSession(session);
     update({ session, room: session.room, tips: session.learning && load("tips", true) });
     update({ seenDuels: load("seenDuels", []) });
+    if (wasForgotten(session)) return update({ problem: { kind: "forgotten" } });
     resumeSavingNotes();
     resumeSendingGuesses();
     await retry(() => openFirstScreen(session), showOutage);
@@ -46,12 +49,13 @@ export async function launch() {
 }
 
 /** @param {Session} session */
-async function openFirstScreen({ launch: link, game, room, group }) {
+async function openFirstScreen({ launch: link, game, room, group, registered_at: registeredAt }) {
   if (await reopenAfterReload()) return;
   if (link?.kind === "challenge")
     await enter("POST", `api/challenges/${encodeURIComponent(link.code ?? "")}`);
   else if (link?.kind === "room") await enterRoom(link.code ?? "");
   else if (link?.kind === "daily") await enter("POST", "api/daily");
+  else if (group && game?.playing && !registeredAt) await enter("POST", "api/games", { group: true });
   else if (game) open(game);
   // A new game would start the clock for other people too, so it takes a tap.
   else if (group) update({ screen: "group" });

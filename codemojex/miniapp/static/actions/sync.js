@@ -9,6 +9,7 @@ import { haptic, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce, reducedMotion } from "../ui/effects.js";
 import { describeGuess } from "../wording.js";
+import { adoptSession, forget } from "./account.js";
 import { loadReview, loadStats } from "./ending.js";
 import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
 import { openNotebook } from "./notebook.js";
@@ -43,6 +44,8 @@ export function connect() {
   closeStream();
   closeStream = openStream(state.game ? `api/events?game=${state.game.id}` : "api/events", {
     onEvent(name, data) {
+      // A new stream cannot report that the player was forgotten while there was none.
+      if (state.connection !== "online") refreshSession(false);
       update({ connection: "online" });
       if (name === "game") receive(/** @type {Game} */ (data));
       if (name === "room") receiveRoom(/** @type {Room | null} */ (data));
@@ -51,6 +54,7 @@ export function connect() {
       if (reportIfFatal(error)) return closeStream();
       if (error.transient) return update({ connection: isMaintenance(error) ? "maintenance" : "offline" });
       update({ game: null, sheet: null, problem: { kind: "gone", detail: explain(error) } });
+      refreshSession(false); // they may have lost the game by being forgotten
     },
   });
 }
@@ -136,6 +140,9 @@ export async function refreshSession(follow) {
   /** @type {Session | null} */
   const session = await request("GET", "api/session").catch(() => null);
   if (!session || refresh !== latestRefresh) return;
+  const registeredAt = state.session?.registered_at;
+  if (registeredAt && registeredAt !== session.registered_at) return forget();
+  if (session.registered_at) adoptSession(session);
   const { game } = session;
   const started = game && !game.ending && game.id !== state.session?.game?.id && game.id !== viewing;
   update({ session });

@@ -32,3 +32,14 @@ export function save(name, value) {
     // Blocked or full: the value lasts only until the page is closed.
   }
 }
+
+/** Delete all of the player's values. */
+export function clear() {
+  try {
+    for (const key of Object.keys(localStorage)) {
+      if (key.startsWith(`${prefix}:`)) localStorage.removeItem(key);
+    }
+  } catch {
+    // Blocked, so nothing was stored.
+  }
+}

@@ -21,6 +21,7 @@ export function problem({ kind, detail = "" }) {
     "not-member": ["🔒", t("not-member-title"), t("not-member-text")],
     link: ["🔗", t("link-title"), detail],
     gone: ["🧩", t("gone-title"), detail],
+    forgotten: ["🧹", t("forgotten-title"), t("forgotten-text")],
     unreachable: ["📡", t("unreachable-title"), t("unreachable-text")],
     wait: ["⏳", t("wait-title"), t("wait-text")],
   };
@@ -41,7 +42,7 @@ export function problem({ kind, detail = "" }) {
 function action(kind) {
   if (kind === "unreachable" || kind === "maintenance")
     return button("primary", t("try-again"), () => location.reload());
-  if ((kind === "link" || kind === "gone") && state.session)
+  if ((kind === "link" || kind === "gone" || kind === "forgotten") && state.session)
     return button("primary", t("play"), state.room ? showRoom : play);
   return canClose() && button("primary", t("close"), close);
 }

@@ -1,0 +1,86 @@
+"""After ``/privacy forget``, the page clears the device and registers the player again only if they tap Play."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.async_api import expect
+
+from tests.miniapp.page.app import FAR, SECRET, App
+from tests.miniapp.test_registration import is_registered
+
+pytestmark = pytest.mark.game(secret=SECRET)
+
+
+async def stored_keys(app: App) -> list[str]:
+    return await app.frame.evaluate("Object.keys(localStorage).filter((key) => key.startsWith('codemojex:'))")
+
+
+async def test_an_open_page_clears_the_device_and_waits_for_a_tap(game, phones):
+    phone, ada = await phones.of("Ada"), await game.person("Ada")
+    phone.expected.append("403")
+    app = await phone.launches()
+    await app.guesses(FAR)
+    assert f"codemojex:{ada.id}:draft" in await stored_keys(app)
+
+    await ada.says("/privacy forget yes")
+
+    await expect(app.title).to_have_text("Your data has been deleted")
+    await app.check("problem-forgotten")
+    async with phone.page.expect_response("**/api/session"):
+        await app.frame.evaluate("setTimeout(() => location.reload())")
+    await expect(app.title).to_have_text("Your data has been deleted")
+    assert await stored_keys(app) == []
+    assert not await is_registered(game, ada.id)
+
+    await app.taps("Play")
+    await app.guesses(FAR)
+    assert await is_registered(game, ada.id)
+
+
+async def test_a_page_that_was_offline_does_not_restore_the_player(game, phones):
+    phone, ada = await phones.of("Ada"), await game.person("Ada")
+    phone.expected += ["net::ERR_", "403"]
+    await phone.page.route("**/api/events*", lambda route: route.abort())
+    app = await phone.launches()
+    await app.switches_to("Daily puzzle")
+    await expect(app.header).to_contain_text("Daily")
+    await phone.page.route("**/api/games/*/guesses", lambda route: route.abort())
+    await game.rest()
+    await app.composes(game.games[-1].secret)
+    await app.submit.tap()
+    assert f"codemojex:{ada.id}:outbox" in await stored_keys(app)
+
+    await ada.says("/privacy forget yes")
+    await phone.page.unroute_all()
+
+    await expect(app.title).to_have_text("Your data has been deleted")
+    assert await stored_keys(app) == []
+    assert not await is_registered(game, ada.id)
+
+
+@pytest.mark.parametrize("in_between", [(), ("/new",)], ids=["unregistered", "registered again"])
+async def test_the_next_launch_clears_a_device_that_was_closed(game, phones, in_between):
+    phone, ada = await phones.of("Ada"), await game.person("Ada")
+    await ada.says("/new")
+    app = await phone.launches()
+    old = f"codemojex:{ada.id}:seenDuels"
+    await app.frame.evaluate("(key) => localStorage.setItem(key, '[1]')", old)
+    await phone.closes_app()
+
+    await ada.says("/privacy forget yes", *in_between)
+    app = await phone.launches()
+
+    assert old not in await stored_keys(app)
+
+
+async def test_opening_a_groups_game_again_joins_it(game, phones):
+    group = await game.group("Fruit", "Ada", "Bo")
+    await group.bo.says("/new")
+    await group.ada.guesses(FAR)
+    await group.ada.alone.says("/privacy forget yes")
+    phone = await phones.of("Ada", chat="Fruit")
+
+    app = await phone.launches(phone.log.get_by_text("Open app").last)
+
+    await app.cracks(SECRET)
+    assert [each.player_id for each in await group.guessed()] == [group.ada.id] * 2
