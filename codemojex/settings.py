@@ -41,6 +41,7 @@ _TELEGRAM_API = "https://api.telegram.org"
 _ALL_INTERFACES = ("0.0.0.0", "::")  # noqa: S104
 _QUEUE_NAME = re.compile(r"[A-Za-z0-9._-]{1,128}")
 WEBHOOK_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
+_BOT_ID = re.compile(r"\s*([0-9]{1,18}):")
 _WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
 _SQLITE_URL = re.compile(r"sqlite[+\w]*:///(?P<path>[^?]+)")
@@ -110,8 +111,13 @@ def _is_proxy(value: str | None) -> str | None:
     return value
 
 
+def is_queue_name(value: str) -> bool:
+    """Return whether ``value`` is a valid name for a queue."""
+    return bool(_QUEUE_NAME.fullmatch(value)) and value != "emq"
+
+
 def _is_queue_name(value: str) -> str:
-    if not _QUEUE_NAME.fullmatch(value) or value == "emq":
+    if not is_queue_name(value):
         raise ValueError("must be 1 to 128 characters from A-Z a-z 0-9 . _ - and must not be emq")
     return value
 
@@ -309,6 +315,12 @@ class Settings(BaseSettings):
     def coach_queue(self) -> str:
         """The name of the queue for coach requests."""
         return f"{self.guess_queue}.coach"
+
+    @property
+    def bot_id(self) -> int | None:
+        """The bot id with which TELEGRAM_TOKEN begins; None without a token of that form."""
+        found = _BOT_ID.match(self.telegram_token.get_secret_value()) if self.telegram_token else None
+        return int(found[1]) if found else None
 
     @property
     def home(self) -> Path:

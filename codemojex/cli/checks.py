@@ -104,7 +104,8 @@ def repair(
 
     Running bots and workers make the same repairs every ten minutes. Safe on a live system, and safe to repeat.
     """
-    from codemojex.process.connections import open_connections
+    from codemojex.cli.queue_access import require_own_queues
+    from codemojex.process.connections import open_connections, with_own_folder
     from codemojex.store.clock import SharedClock
     from codemojex.upkeep import repair as repairs
     from emq.cli.shell import say_json
@@ -112,9 +113,11 @@ def repair(
     settings = load_admin_settings()
 
     async def find() -> list[repairs.Repair]:
-        async with open_connections(settings) as opened:
-            now = (await SharedClock.of(opened.store))()
-            return await repairs.repair(opened.store, opened.queue, settings, now, apply=apply)
+        own = await with_own_folder(settings)
+        async with open_connections(own) as opened:
+            await require_own_queues(own)
+            now = (await SharedClock.resume(opened.store))()
+            return await repairs.repair(opened.store, opened.queue, own, now, apply=apply)
 
     found = runtime.run(find)
     if as_json:

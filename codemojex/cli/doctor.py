@@ -21,6 +21,7 @@ from codemojex.cli.storage_checks import check_previous_database, storage_findin
 from codemojex.cli.support_checks import check_queue_version, check_support
 from codemojex.game.calendar import local_day
 from codemojex.process import connections
+from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import BadSettings, Settings, UnknownName, misspelt_names, settings_file, unread_names
 from codemojex.store import deployment, indexes, revision
@@ -88,14 +89,13 @@ async def _database(settings: Settings) -> list[Finding]:
         )
     if free is not None:
         findings.append(connections_finding(free))
-    bot_id = settings.telegram_token and settings.token().partition(":")[0]
-    if owner is not None and bot_id and bot_id != str(owner):
+    if owner is not None and settings.bot_id not in (None, owner):
         cure = "use the token of the database's bot, or set DATABASE_URL to another database"
         findings.append(
             Finding(
                 "owner",
                 Level.FAILED,
-                f"the database belongs to bot {owner}, but the token to bot {bot_id}",
+                f"the database belongs to bot {owner}, but the token to bot {settings.bot_id}",
                 cure,
             )
         )
@@ -121,6 +121,7 @@ def connections_finding(free: int) -> Finding:
 
 
 async def _queue(settings: Settings) -> list[Finding]:
+    settings = await connections.with_own_folder(settings, create=False)
     if settings.redis_url is None and not (settings.home / "queue").exists():
         try:
             program = look_up(None)[0]
@@ -132,6 +133,10 @@ async def _queue(settings: Settings) -> list[Finding]:
             findings = [await check_queue_version(conn, embedded=server is not None)]
             if findings[0].level is Level.FAILED:
                 return findings
+            try:
+                await QueueOwners(conn, settings).check(await connections.claimant_of(settings))
+            except ForeignQueue as error:
+                return [*findings, Finding("queue owner", Level.FAILED, error.cause, error.fix)]
             lanes = await GuessLanes.of(conn, settings)
             others = map(conn.queue, (settings.notify_queue, settings.coach_queue))
             findings += [await _one_queue(queue) for queue in (*lanes.queues, *others)]

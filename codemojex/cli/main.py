@@ -336,13 +336,17 @@ def queue(
     words: Annotated[list[str] | None, typer.Argument(autocompletion=_verbs)] = None,
 ) -> None:
     """Run an `emq` command against the configured queue server."""
-    from codemojex.process.connections import queue_address
+    from codemojex.cli.queue_access import queues_changed_by, require_own_queues
+    from codemojex.process.connections import queue_address, with_own_folder
     from emq.cli.main import app
 
     words = words or []
     if {"-h", "--help", "--version"} & set(words) or not words:
         raise SystemExit(app(words, prog_name=context.command_path, standalone_mode=False))
-    with queue_address(read_settings()) as url:
+    settings = runtime.run(lambda: with_own_folder(read_settings()))
+    with queue_address(settings) as url:
+        if names := queues_changed_by(words):
+            runtime.run(lambda: require_own_queues(settings, names))
         os.environ["REDIS_URL"] = url  # emq reads its URL from here
         code = app(words, prog_name=context.command_path, standalone_mode=False)
     raise SystemExit(code)
@@ -361,9 +365,16 @@ def console(
     Access from another machine needs CONSOLE_TOKEN, or the token printed at startup.
     """
     settings = load_admin_settings()
+    from codemojex.cli.queue_access import require_own_queues
+    from codemojex.process.connections import with_own_folder
     from codemojex.process.console import serve_console
 
-    runtime.run(lambda: serve_console(settings, listen, as_json))
+    async def serve() -> None:
+        own = await with_own_folder(settings)
+        await require_own_queues(own)  # the console's buttons change jobs
+        await serve_console(own, listen, as_json)
+
+    runtime.run(serve)
 
 
 if __name__ == "__main__":

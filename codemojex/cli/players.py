@@ -217,11 +217,14 @@ def _on_the_queue(work: Callable[..., Awaitable[T]]) -> T:
     settings = read_admin_settings()
 
     async def ask() -> T:
-        from codemojex.process.connections import open_queue_server
+        from codemojex.cli.queue_access import require_own_queues
+        from codemojex.process.connections import open_queue_server, with_own_folder
         from codemojex.scoring.guess_lanes import GuessLanes
 
-        async with open_queue_server(settings) as (queue, _):
-            return await work(await GuessLanes.of(queue, settings))
+        own = await with_own_folder(settings)
+        async with open_queue_server(own) as (queue, _):
+            await require_own_queues(own)
+            return await work(await GuessLanes.of(queue, own))
 
     return asyncio.run(ask())
 

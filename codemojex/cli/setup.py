@@ -58,6 +58,7 @@ def init(
 
     Settings from the environment are saved too, so that later commands use the same servers.
     Existing lines are kept. For a new database, retention periods are added.
+    If another bot uses the default data folder, this bot gets its own.
     """
     from codemojex.cli.doctor import examine, say
     from codemojex.cli.findings import Level
@@ -67,6 +68,11 @@ def init(
     username = _save_settings(file, saved, token, replace)
     progress = partial(echo, err=as_json)
     progress(f"Saved the settings for @{username} in {file.path}")
+    if folder := runtime.run(lambda: _separate_home(read_settings())):
+        _open_file().update({"CODEMOJEX_HOME": str(folder)})
+        progress(
+            f"Another bot uses the default data folder: wrote CODEMOJEX_HOME={folder} to {file.path.name}."
+        )
     left_behind = _prepare_database(saved, progress)
     findings = runtime.run(lambda: examine(read_settings()))
     ok = all(finding.level is not Level.FAILED for finding in findings)
@@ -148,6 +154,23 @@ def _verify(settings: Settings, token: str) -> tuple[str, str]:
     return token, ask_telegram(settings.model_copy(update={"telegram_token": SecretStr(token)}), username)
 
 
+async def _separate_home(settings: Settings) -> Path | None:
+    """Return a new data folder for the bot if its database would otherwise be in another bot's default folder."""
+    from codemojex.process import data_folder
+    from codemojex.process.connections import claimant_of
+
+    # An exported variable overrides the file, even if it is empty.
+    is_chosen = "codemojex_home" in settings.model_fields_set or "CODEMOJEX_HOME" in os.environ
+    if is_chosen or settings.database_url is not None or settings.bot_id is None:
+        return None
+    home, claimant = settings.make_home(), await claimant_of(settings)
+    if claimant.bot_id == settings.bot_id and (
+        not claimant.is_new or data_folder.reserve(home, claimant) == home
+    ):
+        return None
+    return data_folder.make_subfolder(home, settings.bot_id)
+
+
 def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
     """Create or upgrade the schema. Return the redacted URL of a database whose data is being left behind."""
     from codemojex.logs import start_logs
@@ -178,7 +201,7 @@ async def _previous_database(settings: Settings, saved: Mapping[str, str]) -> st
     ).store_url
     for url in filter(None, (saved.get("DATABASE_URL"), default)):
         try:
-            if (await usage_of(url)).players:
+            if (await usage_of(url)).has_players_of(settings.bot_id):
                 return url
         except MalformedDatabaseUrl:
             continue

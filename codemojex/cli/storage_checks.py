@@ -49,7 +49,8 @@ async def check_previous_database(settings: Settings) -> list[Finding]:
     """Warn if DATABASE_URL names an empty database while the default SQLite file has players."""
     default = settings.model_copy(update={"database_url": None})
     try:
-        if not (await usage_of(default.store_url)).players or (await usage_of(settings.store_url)).players:
+        previous = await usage_of(default.store_url)
+        if not previous.has_players_of(settings.bot_id) or (await usage_of(settings.store_url)).players:
             return []
     except StoreError:
         return []  # the database check reports a problem with the one in use

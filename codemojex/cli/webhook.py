@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.bot_api import ask_telegram
 from codemojex.cli.common import Json
@@ -54,8 +55,9 @@ def webhook_info(as_json: Json = False) -> None:
 def set_webhook(as_json: Json = False) -> None:
     """Register WEBHOOK_URL with Telegram, as the bot does at startup. Pending updates are kept."""
     from codemojex.bot.webhook import KEPT_IN, WebhookAddress, register
+    from codemojex.process.connections import with_own_folder
 
-    settings = read_settings()
+    settings = runtime.run(lambda: with_own_folder(read_settings(), webhook=True, create=False))
     if settings.webhook_url is None:
         raise BadSettings("WEBHOOK_URL is not set. Set it to the address where Telegram reaches this bot.")
     if settings.webhook_secret is None and not (settings.home / KEPT_IN).exists():

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from codemojex.local.saved_games import TERMINAL_PLAYER_ID
 from codemojex.local.web.storage import PERSON_IDS
-from codemojex.process.connections import usage_of
+from codemojex.process.claimant import Claimant
+from codemojex.process.connections import check_queues, usage_of
+from codemojex.process.queue_owners import ForeignQueue
 from codemojex.settings import BadSettings, Settings
 from codemojex.store.urls import database_url, shown
 from codemojex.store.usage import Usage
@@ -19,11 +21,22 @@ async def isolating_overrides(exported: Settings) -> dict[str, str]:
     if exported.database_url is None and exported.redis_url is None:
         return {}
     if await usage_of(exported.store_url, (TERMINAL_PLAYER_ID, *PERSON_IDS)) == Usage():
-        return {}
-    if exported.database_url is not None:
+        if not await _queues_are_taken(exported):
+            return {}
+    elif exported.database_url is not None:
         raise BadSettings(
             f"DATABASE_URL names a real bot's database ({shown(database_url(exported.database_url))}); "
             "to play locally, run `DATABASE_URL= REDIS_URL= codemojex play`."
         )
-    # The bot uses the SQLite file in the home folder, and probably this queue server.
+    # A bot uses this queue server, or has its SQLite file in the home folder and therefore probably does.
     return {"guess_queue": f"play.{exported.guess_queue}", "notify_queue": f"play.{exported.notify_queue}"}
+
+
+async def _queues_are_taken(exported: Settings) -> bool:
+    if exported.redis_url is None:
+        return False
+    try:
+        await check_queues(exported, Claimant(None, is_new=True, is_stopped=True))
+    except ForeignQueue:
+        return True
+    return False

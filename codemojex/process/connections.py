@@ -14,6 +14,9 @@ from typing import TYPE_CHECKING
 import emq
 from codemojex.play.upkeep.audit import NOTICE_PATIENCE, AuditReport
 from codemojex.play.upkeep.audit import audit as audit_of
+from codemojex.process import data_folder
+from codemojex.process.claimant import Claimant, read_claimant
+from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import BadSettings, Settings
 from codemojex.store import deployment, revision
@@ -83,6 +86,53 @@ async def usage_of(url: str, ignored_players: Collection[int] = ()) -> Usage:
         if revision.is_missing(store.url):
             return Usage()
         return await store.read(lambda tx: read_usage(tx, ignored_players))
+
+
+async def claimant_of(settings: Settings) -> Claimant:
+    """Describe the deployment of ``settings``. If its database is unavailable, only the token identifies it."""
+    with contextlib.suppress(StoreError):
+        async with contextlib.aclosing(open_store(settings.store_url)) as store:
+            if revision.is_missing(store.url):
+                return Claimant(settings.bot_id, is_new=True, is_stopped=True)
+            return await store.read(lambda tx: read_claimant(tx, settings.bot_id))
+    return Claimant(settings.bot_id)
+
+
+async def with_own_folder(settings: Settings, *, webhook: bool = False, create: bool = True) -> Settings:
+    """Return settings whose home is this bot's own data folder, if it needs one. The database stays the same.
+
+    Call this before opening the queue server, except for a simulated bot, whose id changes at each start.
+
+    Args:
+        webhook: the caller needs the webhook secret too.
+        create: take the folder, instead of only finding it.
+    """
+    needs_secret = webhook and settings.webhook_url is not None and settings.webhook_secret is None
+    if settings.redis_url is not None and not needs_secret:
+        return settings
+    claimant = await claimant_of(settings)
+    if create:
+        folder = data_folder.reserve(settings.make_home(), claimant)
+    else:
+        folder = data_folder.locate(settings.home, claimant) or settings.home
+    if folder == settings.home:
+        return settings
+    return settings.model_copy(update={"codemojex_home": folder, "database_url": settings.store_url})
+
+
+async def check_queues(settings: Settings, claimant: Claimant, names: Collection[str] | None = None) -> None:
+    """Connect to the queue server and call `QueueOwners.check`. A failure of the server is left to its next user.
+
+    Raises:
+        ForeignQueue: a queue belongs to another deployment.
+    """
+    try:
+        async with open_queue_server(settings) as (queue, _):
+            await QueueOwners(queue, settings).check(claimant, names)
+    except ForeignQueue:
+        raise
+    except (BadSettings, emq.EmqError):
+        return
 
 
 @contextlib.asynccontextmanager
@@ -205,6 +255,7 @@ async def examine(
 
 async def _examined(store: Store, settings: Settings, now: datetime, since: datetime | None) -> AuditReport:
     report = await _audited(store, now, since)
+    settings = await with_own_folder(settings, create=False)
     if settings.redis_url is None and (report.holds or not (settings.home / "queue").exists()):
         return replace(
             report,
@@ -235,6 +286,7 @@ async def _with_queue(store: Store, settings: Settings, now: datetime, report: A
     async with contextlib.AsyncExitStack() as stack:
         async with asyncio.timeout(_ANSWER_S):
             queue, _ = await stack.enter_async_context(open_queue_server(settings))
+            await QueueOwners(queue, settings).check(await claimant_of(settings))
             lanes = await GuessLanes.of(queue, settings)
             paused = await lanes.paused()
         if paused and not report.holds:

@@ -14,7 +14,8 @@ from dataclasses import asdict, dataclass
 import structlog
 
 from codemojex.background.runtime import reduced_gc
-from codemojex.process.connections import open_connections
+from codemojex.process.connections import Connections, open_connections
+from codemojex.process.queue_guard import open_guarded
 from codemojex.process.supervisor import Part, Supervisor
 from codemojex.process.watchdog import watchdog_fed
 from codemojex.process.wiring import App, Overrides
@@ -88,7 +89,7 @@ async def run(
                 event_key="startup.schema_checked",
                 found=await asyncio.to_thread(revision.upgrade, settings.store_url, settings.daily_tz),
             )
-        opening = asyncio.create_task(open_parts(stack, settings, roles, overrides or Overrides()))
+        opening = asyncio.create_task(_open_own_parts(stack, settings, roles, overrides or Overrides()))
         if not await _before_stop(opening, stopping):
             return
         app, parts = opening.result()
@@ -108,12 +109,32 @@ async def run(
         log.info("stopped", event_key="process.stopped")
 
 
+async def _open_own_parts(
+    stack: contextlib.AsyncExitStack, settings: Settings, roles: Roles, overrides: Overrides
+) -> tuple[App, list[Part]]:
+    """Like `open_parts`, but in the bot's own data folder, and only on queues that no other deployment uses."""
+    guard = await open_guarded(stack, settings, webhook=roles.bot, simulated=overrides.simulated)
+    app, parts = await _make_parts(stack, guard.settings, roles, overrides, guard.connections)
+    await guard.claim()
+    return app, [Part("queue guard", guard.run, guard.stop), *parts]
+
+
 async def open_parts(
     stack: contextlib.AsyncExitStack, settings: Settings, roles: Roles, overrides: Overrides
 ) -> tuple[App, list[Part]]:
     """Connect to everything and make the parts; what is opened is closed with ``stack``."""
     open_ = await stack.enter_async_context(open_connections(settings))
-    app = App(settings, open_, overrides, overrides.clock or await SharedClock.of(open_.store))
+    return await _make_parts(stack, settings, roles, overrides, open_)
+
+
+async def _make_parts(
+    stack: contextlib.AsyncExitStack,
+    settings: Settings,
+    roles: Roles,
+    overrides: Overrides,
+    open_: Connections,
+) -> tuple[App, list[Part]]:
+    app = App(settings, open_, overrides, overrides.clock or await SharedClock.resume(open_.store))
     bot: list[Part] = []
     outbound: list[Part] = []
     if roles.bot or roles.notifier:

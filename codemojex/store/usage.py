@@ -17,6 +17,10 @@ class Usage:
     bot_id: int | None = None
     players: int = 0
 
+    def has_players_of(self, bot_id: int | None) -> bool:
+        """Return whether there are players who may be those of ``bot_id``. None stands for an unknown bot."""
+        return self.players > 0 and (bot_id is None or self.bot_id in (None, bot_id))
+
 
 def read_usage(tx: Connection, ignored_players: Collection[int] = ()) -> Usage:
     """Return who uses the database. It may have no tables yet."""

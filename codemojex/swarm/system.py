@@ -21,7 +21,9 @@ from pydantic import SecretStr
 from codemojex.background.runtime import reduced_gc
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
+from codemojex.process.claimant import Claimant
 from codemojex.process.connections import usage_of
+from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.settings import BadSettings, Settings, read_settings
 from codemojex.store import revision
 from codemojex.swarm.member import MINIAPP_PORT, STARTED
@@ -203,6 +205,12 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
         if (await usage_of(settings.store_url)).bot_id is not None:
             raise BadSettings("--database belongs to a real bot; give the swarm a database of its own.")
         queue, server = await stack.enter_async_context(connections.open_queue_server(settings))
+        try:
+            await QueueOwners(queue, settings).check(Claimant(None, is_stopped=True))
+        except ForeignQueue as error:
+            raise BadSettings(
+                f"--redis is in use: {error.cause}. Give the swarm a server of its own."
+            ) from None
         if server is not None:
             # The members are processes of their own and join this one's.
             settings = settings.model_copy(update={"redis_url": server.url})

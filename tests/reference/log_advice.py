@@ -9,6 +9,7 @@ _SECRET = "Give all bots the same `WEBHOOK_SECRET`. Requests from strangers need
 _BUG = "Report it as a bug."
 
 ADVICE = {
+    "emq.http.listener_full": "Limit connections per address at the proxy, or raise the [open-file limit](limits.md#listeners).",
     "admins.lookup_failed": "The sender is treated as an ordinary member this time, and can try again.",
     "burst.database_unavailable": _DATABASE,
     "burst.queue_unavailable": _QUEUE,
@@ -31,6 +32,7 @@ ADVICE = {
     "polling.updates_repeated": _BOT_API,
     "polling.webhook_conflict": _SHARED_TOKEN,
     "process.part_crashed": _BUG,
+    "queue.owner_unknown": "Free memory on the queue server, or give its user access to the keys of all three queues.",
     "queue.shards_unknown": _QUEUE_OR_ACL,
     "rate_limit.backoff": "Normal under load. If it repeats, set `TELEGRAM_MAX_RATE` just below `per_second`.",
     "rate_limit.local": f"{_QUEUE_OR_ACL} It does not matter with a single sending process.",
@@ -44,6 +46,7 @@ ADVICE = {
     "settings.unknown_in_environment": "Check the spelling; `meant` has the closest setting.",
     "settings.unknown_in_file": "Check the spelling; `meant` has the closest setting.",
     "startup.telegram_unreachable": "Check the network, or `TELEGRAM_API_URL`.",
+    "startup.waiting_for_bot": "Start the bot with the same settings, or set `TELEGRAM_TOKEN` for this worker.",
     "sweep.lost_guesses_enqueued": "Check the queue server's persistence and `maxmemory-policy`.",
     "update.invalid": _BOT_API,
     "update.quarantined": f"`codemojex updates list` has the error. {_BUG}",

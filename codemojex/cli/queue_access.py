@@ -1,0 +1,35 @@
+"""Keep commands that change jobs away from the queues of other deployments."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from codemojex.process.connections import check_queues, claimant_of
+from codemojex.settings import Settings, is_queue_name
+
+# Any other subcommand of `emq`, including a future one, counts as changing the queues that it names.
+_HARMLESS = {
+    "queues", "stats", "watch", "peek", "browse", "job", "dead", "lanes", "repeats", "server", "native",
+}  # fmt: skip
+
+
+async def require_own_queues(settings: Settings, names: Collection[str] | None = None) -> None:
+    """Check that ``names``, by default the configured queues, belong to no other deployment.
+
+    Without a token or a database there is no deployment to compare with, and every queue is allowed, as with `emq`.
+    An unavailable server is left for the command to report.
+
+    Raises:
+        ForeignQueue: one of them does.
+    """
+    claimant = await claimant_of(settings)
+    if claimant.bot_id is not None or claimant.has_database:
+        await check_queues(settings, claimant, names)
+
+
+def queues_changed_by(words: Sequence[str]) -> list[str]:
+    """Return the words of an `emq` command line that may name a queue that it changes on the configured server."""
+    verb, *arguments = words
+    if verb in _HARMLESS or any(word.partition("=")[0] == "--url" for word in arguments):
+        return []
+    return [word for word in arguments if is_queue_name(word) and not word.startswith("--")]

@@ -1,0 +1,42 @@
+"""What a database says about the deployment that wants to use a data folder or a queue."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from sqlalchemy import Connection, inspect
+
+from codemojex.ops.roles import read_roles
+from codemojex.store import schema
+from codemojex.store.heartbeats import Role
+from codemojex.store.usage import Usage, read_usage
+
+
+@dataclass(frozen=True, slots=True)
+class Claimant:
+    """A deployment. It is identified by its bot's id, which survives a new token, a restore and a new database.
+
+    Earlier releases recorded no owner of a folder or queue. The other attributes help to infer one.
+
+    Attributes:
+        bot_id: the bot that owns the database, else the token's. None if neither is known.
+        has_database: the database exists and could be read.
+        is_new: no bot or player has used the database, so the deployment cannot have any jobs.
+        is_stopped: it certainly has no running worker. This is unknown for release 2272a5b, which sends no heartbeats.
+    """
+
+    bot_id: int | None
+    has_database: bool = False
+    is_new: bool = False
+    is_stopped: bool = False
+
+
+def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
+    """Describe the deployment of a database at any schema revision."""
+    usage = read_usage(tx)
+    roles = read_roles(tx) if inspect(tx).has_table(schema.heartbeats.name) else []
+    is_new = usage == Usage()
+    is_running = any(status.live for status in roles)
+    workers_report = any(status.role is Role.WORKER and status.processes for status in roles)
+    is_stopped = not is_running and (is_new or workers_report)
+    return Claimant(usage.bot_id or token_bot_id, has_database=True, is_new=is_new, is_stopped=is_stopped)

@@ -1,0 +1,68 @@
+"""Give each bot that uses one CODEMOJEX_HOME its own folder for the embedded queue and the webhook secret.
+
+The first bot keeps the top folder, whose file `owner` holds its id. Every other bot gets `bots/<bot id>`.
+A folder from an earlier release has no such file and never gets one: all existing deployments stay in it, because
+several may share it under different queue names.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+from pathlib import Path
+
+from codemojex.process.claimant import Claimant
+
+_OWNER = "owner"
+_CONTENTS = ("queue", "webhook.secret")
+
+
+def locate(home: Path, claimant: Claimant) -> Path | None:
+    """Return the claimant's folder, without changing anything. None means that its bot must be known first."""
+    own = None if claimant.bot_id is None else _subfolder(home, claimant.bot_id)
+    if own is not None and own.is_dir():
+        return own
+    if _is_from_earlier_release(home):
+        return own if claimant.is_new and claimant.is_stopped else home
+    owner = _parse((home / _OWNER).read_bytes()) if (home / _OWNER).exists() else None
+    return home if owner in (None, claimant.bot_id) else own
+
+
+def reserve(home: Path, claimant: Claimant) -> Path:
+    """Take and return the claimant's folder in ``home``, which must exist. An unknown bot gets ``home`` itself."""
+    if not _is_from_earlier_release(home):
+        _claim(home, claimant.bot_id)
+    if claimant.bot_id is None or locate(home, claimant) == home:
+        return home
+    return make_subfolder(home, claimant.bot_id)
+
+
+def make_subfolder(home: Path, bot_id: int) -> Path:
+    """Create and return a separate folder for a bot, which uses it from then on."""
+    folder = _subfolder(home, bot_id)
+    folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+    return folder
+
+
+def _subfolder(home: Path, bot_id: int) -> Path:
+    return home / "bots" / str(bot_id)
+
+
+def _is_from_earlier_release(home: Path) -> bool:
+    # Another process may be creating the owner file and then the contents, so look for them in the opposite order.
+    return any((home / name).exists() for name in _CONTENTS) and not (home / _OWNER).exists()
+
+
+def _claim(home: Path, bot_id: int | None) -> None:
+    """Record the owner, unless there is one. An empty file marks a free folder that is not an earlier release's."""
+    with os.fdopen(os.open(home / _OWNER, os.O_RDWR | os.O_CREAT, 0o600), "r+b") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        if bot_id is not None and _parse(file.read()) is None:
+            file.seek(0)
+            file.truncate()
+            file.write(b"%d\n" % bot_id)
+
+
+def _parse(contents: bytes) -> int | None:
+    digits = contents.strip()[:20]
+    return int(digits) if digits.isdigit() else None
