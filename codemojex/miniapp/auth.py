@@ -1,21 +1,22 @@
 """Authentication by initData, the launch data that Telegram signs with a key derived from the bot's token.
 
 Anyone who has a player's initData can act as that player until it expires. It is therefore never stored or logged,
-and the library's exceptions, which quote it, never leave this module.
+and no exception quotes it.
 """
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
+import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
-
-import init_data_py
-from init_data_py.errors import InvalidInitDataError
+from datetime import UTC, datetime, timedelta
+from typing import Any
 
 from codemojex.miniapp.errors import ApiError
+from codemojex.miniapp.init_data import secret_key, verified_fields
 from codemojex.play.actions.types import Person
 
 LIFETIME = timedelta(hours=48)
@@ -29,6 +30,7 @@ MAX_BYTES = 8 * 1024
 
 _MAX_REMEMBERED = 10_000  # launches; verifying each request again took a twelfth of the bot's CPU time
 _MAX_ID = 2**53 - 1  # Telegram's ids have at most 52 bits
+_UNIX_TIME = re.compile("[0-9]{1,11}")
 _UNSTORABLE = re.compile("[\0\ud800-\udfff]")
 
 
@@ -53,11 +55,18 @@ class Authenticator:
 
     Args:
         clock: the game's clock.
+        confirm_time: receives each verified ``auth_date``, which may confirm that the system clock's jump was real.
     """
 
-    def __init__(self, token: str, clock: Callable[[], datetime]) -> None:
-        self._key = init_data_py.hash_token(token)
+    def __init__(
+        self,
+        token: str,
+        clock: Callable[[], datetime],
+        confirm_time: Callable[[datetime], None] = lambda _: None,
+    ) -> None:
+        self._key = secret_key(token)
         self._clock = clock
+        self._confirm_time = confirm_time
         self._launches: dict[bytes, Launch] = {}  # by the digest of their initData
 
     def authenticate(self, header: str | None) -> Launch:
@@ -80,37 +89,42 @@ class Authenticator:
         """Verify launch data, except for its expiry. A client sends the same data with every request."""
         digest = hashlib.sha256(raw.encode(errors="surrogatepass")).digest()
         if digest not in self._launches:
-            data = self._verified(raw)
-            if data is None:
+            fields = verified_fields(raw, self._key)
+            if fields is None:
                 raise ApiError("auth_invalid", "initData is malformed, or was not signed for this bot")
-            if data.issued_at > self._clock() + CLOCK_SKEW:
+            issued_at = _date(fields.get("auth_date", ""))
+            self._confirm_time(issued_at)
+            if issued_at > self._clock() + CLOCK_SKEW:
                 raise ApiError("auth_invalid", "auth_date is in the future; check the server's clock")
             if len(self._launches) >= _MAX_REMEMBERED:
                 self._launches.clear()
-            self._launches[digest] = _launch_of(data)
+            self._launches[digest] = _launch_of(fields, issued_at)
         return self._launches[digest]
 
-    def _verified(self, raw: str) -> init_data_py.InitData | None:
-        try:
-            # The library checks the age first, and so would report forged data as merely expired.
-            data = init_data_py.validate_by_hash(raw, self._key, token_hashed=True, expires_in=None)
-        except (InvalidInitDataError, RecursionError, UnicodeError):
-            return None
-        # Fields are signed as lines, so a line break would let one field swallow the next.
-        return None if any("\n" in key or "\n" in value for key, value in data.pairs) else data
 
-
-def _launch_of(data: init_data_py.InitData) -> Launch:
-    user = data.user
-    if user is None or user.is_bot or not 0 < user.id <= _MAX_ID:
+def _launch_of(fields: Mapping[str, str], issued_at: datetime) -> Launch:
+    user = _object(fields.get("user", ""))
+    id, first_name = user.get("id"), user.get("first_name")
+    if type(id) is not int or not 0 < id <= _MAX_ID or not isinstance(first_name, str) or user.get("is_bot"):
         raise ApiError("auth_invalid", "initData must name a user who is not a bot")
-    reachable = user.allows_write_to_pm is True
-    return Launch(_person(user), data.start_param or "", reachable, data.issued_at + LIFETIME)
+    optional = (_text(user.get(name)) for name in ("last_name", "username", "language_code"))
+    person = Person(id, _text(first_name) or "", *optional)
+    reachable = user.get("allows_write_to_pm") is True
+    return Launch(person, fields.get("start_param", ""), reachable, issued_at + LIFETIME)
 
 
-def _person(user: init_data_py.User) -> Person:
-    first_name = _text(user.first_name) or ""
-    return Person(user.id, first_name, _text(user.last_name), _text(user.username), _text(user.language_code))
+def _date(text: str) -> datetime:
+    if not _UNIX_TIME.fullmatch(text):
+        raise ApiError("auth_invalid", "auth_date must be a Unix time")
+    return datetime.fromtimestamp(int(text), UTC)
+
+
+def _object(text: str) -> dict[str, Any]:
+    """Return a JSON object, or an empty one if ``text`` is anything else."""
+    with contextlib.suppress(ValueError, RecursionError):
+        if isinstance(value := json.loads(text), dict):
+            return value
+    return {}
 
 
 def _text(value: object) -> str | None:

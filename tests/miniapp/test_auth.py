@@ -26,7 +26,7 @@ def authenticate(header: str | None, age: timedelta = timedelta(0)) -> Launch:
 def reason(header: str | None, age: timedelta = timedelta(0)) -> str:
     with pytest.raises(ApiError) as raised:
         authenticate(header, age)
-    assert raised.value.__context__ is None, "the library's exceptions quote the launch data"
+    assert raised.value.__context__ is None, "a parser's exception may quote the launch data"
     return raised.value.reason
 
 

@@ -143,6 +143,7 @@ COMPARED = {
     "codemojex/bot/webhook.py": "_check_secret",
     "codemojex/local/access.py": "check",
     "codemojex/local/telegram/bot_api.py": "answer",
+    "codemojex/miniapp/init_data.py": "verified_fields",
     "emq/console/server.py": "_let_in",
 }
 

@@ -1,0 +1,34 @@
+"""Verify the signature of initData, by the algorithm that Telegram publishes for Mini Apps."""
+
+from __future__ import annotations
+
+import hmac
+from urllib.parse import parse_qsl
+
+_MAX_FIELDS = 64  # Telegram sends about ten
+
+
+def secret_key(token: str) -> bytes:
+    """Return the key with which Telegram signs the initData of the bot with this token."""
+    return hmac.digest(b"WebAppData", token.encode(), "sha256")
+
+
+def verified_fields(init_data: str, key: bytes) -> dict[str, str] | None:
+    """Return the fields of initData other than its hash, or None unless exactly those were signed with ``key``."""
+    try:
+        pairs = parse_qsl(
+            init_data,
+            keep_blank_values=True,
+            strict_parsing=True,
+            errors="strict",
+            max_num_fields=_MAX_FIELDS,
+        )
+        fields = dict(pairs)
+        claimed = fields.pop("hash", "").encode()
+        signed = "\n".join(f"{name}={fields[name]}" for name in sorted(fields)).encode()
+    except ValueError:
+        return None
+    # The signed text must have only one reading. Otherwise a field could swallow its neighbour, or part of its value.
+    ambiguous = len(pairs) != len(fields) + 1 or signed.count(b"\n") >= len(fields) or "=" in "".join(fields)
+    authentic = hmac.compare_digest(hmac.digest(key, signed, "sha256").hex().encode(), claimed)
+    return fields if authentic and not ambiguous else None
