@@ -1,154 +1,186 @@
-"""Shared setup for the HTTP servers. A rejected request is answered at once, and its body is not read.
+"""An aiohttp server that keeps to a budget. Every HTTP server of the game is one.
 
-By default, aiohttp would read and decompress a rejected body only to discard it.
+`emq.http` limits the connections and the headers. A handler does its cheap checks first, and then calls `read_body`.
+The body of a rejected request is neither read nor decompressed; its connection is closed instead.
 """
 
 from __future__ import annotations
 
 import asyncio
-import os
 import socket
 from collections.abc import Awaitable, Callable
-from typing import Any
+from functools import partial
+from http import HTTPStatus
+from typing import Any, cast
 
 from aiohttp import web
-from aiohttp.http import HttpProcessingError
-from aiohttp.web_request import BaseRequest
+from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
 
 from codemojex.settings import BadSettings
+from emq.http.budget import HEAD_BYTES, MAX_HEADERS, Budget, Refusal, last_response
+from emq.http.connection import Connection
+from emq.http.listener import Listener, bind
 
-HEADER_BYTES = 64 * 1024
-"""One request header. Browsers send the cookies of every application on a host, whatever its port."""
+__all__ = ["URL_BYTES", "Budget", "HttpServer", "Refusal", "accept_upgrade", "media_type", "read_body"]
 
-MAX_HEADERS = 64
-"""The number of headers in a request to a `public_runner`."""
+URL_BYTES = 8_190
 
-# Longer than common proxies keep an idle connection, so that they do not reuse one that is being closed.
-_IDLE_S = 130.0
-# After a restart, every client reconnects at once.
-_BACKLOG = 2_048
-# uvloop accepts one connection per descriptor in each iteration of the event loop. A busy loop has few iterations, so
-# with a single descriptor new connections would wait for seconds while open ones are served.
-_DESCRIPTORS = 16
-
-# No legitimate client compresses its requests.
-_AS_IT_COMES: dict[str, Any] = {"auto_decompress": False, "lingering_time": 0.0, "access_log": None}
+Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
+Refuse = Callable[[Refusal], web.Response]
 
 
-def app_runner(app: web.Application, stop_s: float, *, header_bytes: int = HEADER_BYTES) -> web.AppRunner:
-    """Return a runner for ``app`` that gives requests in flight ``stop_s`` seconds at shutdown."""
-    app.on_response_prepare.append(_part)
-    return web.AppRunner(app, shutdown_timeout=stop_s, max_field_size=header_bytes, **_AS_IT_COMES)
+def _plain_refusal(refusal: Refusal) -> web.Response:
+    # The webhook, the metrics and the local servers document status 400 for oversized headers.
+    oversized = refusal.status == HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
+    return web.Response(status=400 if oversized else refusal.status, text=f"{refusal}\n")
 
 
-def server_runner(
-    handle: Callable[[BaseRequest], Awaitable[web.StreamResponse]],
-    make_request: Callable[..., BaseRequest],
-    stop_s: float,
-) -> web.ServerRunner:
-    """Return a runner for one handler function, which is cancelled if its client disconnects."""
-
-    async def answer(request: BaseRequest) -> web.StreamResponse:
-        response = await handle(request)
-        await _part(request, response)
-        return response
-
-    server = web.Server(
-        answer,
-        request_factory=make_request,
-        handler_cancellation=True,
-        max_field_size=HEADER_BYTES,
-        **_AS_IT_COMES,
-    )
-    return web.ServerRunner(server, shutdown_timeout=stop_s)
-
-
-def public_runner(
-    handle: Callable[[BaseRequest], Awaitable[web.StreamResponse]],
-    malformed: Callable[[HttpProcessingError], web.StreamResponse],
-    stop_s: float,
-) -> web.ServerRunner:
-    """Return a runner for a handler whose requests carry credentials. It is cancelled if its client disconnects.
+class HttpServer:
+    """Serves an application, or one handler that is cancelled if its client disconnects.
 
     Args:
-        malformed: returns the response to a request that is not valid HTTP. By default, aiohttp would log a
-            traceback that quotes the offending header.
+        stop_s: how long `close` waits for requests in flight. aiohttp waits that long again after cancelling them.
+        refuse: returns the response to a request that is malformed or exceeds the budget, including when the handler
+            raises `Refusal`.
+
+    Attributes:
+        listener: None unless the server is listening.
     """
 
-    async def answer(request: BaseRequest) -> web.StreamResponse:
-        response = await handle(request)
-        await _part(request, response)
+    def __init__(
+        self, app: web.Application | Handler, budget: Budget, stop_s: float, refuse: Refuse = _plain_refusal
+    ) -> None:
+        self.listener: Listener | None = None
+        self._budget = budget
+        self._refuse = refuse
+        self._runner: web.BaseRunner
+        if isinstance(app, web.Application):
+            self._runner = web.AppRunner(app, shutdown_timeout=stop_s)
+        else:
+            request = partial(
+                web.BaseRequest, loop=asyncio.get_running_loop(), client_max_size=budget.body_bytes
+            )
+            server = web.Server(app, request_factory=request, handler_cancellation=True)
+            self._runner = web.ServerRunner(server, shutdown_timeout=stop_s)
+
+    async def listen(self, host: str, port: int, variable: str | None = None) -> tuple[str, int]:
+        """Start serving, and return the host and port in use. Port 0 picks a free one.
+
+        Args:
+            variable: the setting that names the address.
+
+        Raises:
+            BadSettings: the address is unavailable. Without a ``variable``, the error is an `OSError`.
+        """
+        try:
+            sockets = await bind(host, port)
+        except OSError as error:
+            if variable is None:
+                raise
+            raise BadSettings(
+                f"{variable}: cannot listen on {host}:{port} ({error.strerror}). Choose a free address."
+            ) from error
+        return await self.serve(sockets)
+
+    async def serve(self, sockets: list[socket.socket]) -> tuple[str, int]:
+        """Start serving on sockets that are already listening, and return the first one's host and port."""
+        await self._runner.setup()
+        parser = partial(_Parser, cast(web.Server, self._runner.server), self._refuse)
+        self.listener = Listener(sockets, self._budget, parser, self._render)
+        return self.listener.address
+
+    async def close(self) -> None:
+        """Stop listening, let the requests in flight finish, and close every connection."""
+        listener, self.listener = self.listener, None
+        if listener is not None:
+            await listener.stop()
+            await self._runner.cleanup()
+            await listener.close()
+
+    def _render(self, refusal: Refusal) -> bytes:
+        response = self._refuse(refusal)
+        return last_response(response.status, cast(bytes, response.body), response.headers)
+
+
+class _Parser(web.RequestHandler):
+    """aiohttp's side of a `Connection`."""
+
+    __slots__ = ("_refuse",)
+
+    def __init__(self, server: web.Server, refuse: Refuse) -> None:
+        options: dict[str, Any] = {"auto_decompress": False, "lingering_time": 0.0, "access_log": None}
+        options |= {"max_line_size": URL_BYTES, "max_field_size": HEAD_BYTES, "max_headers": MAX_HEADERS + 2}
+        super().__init__(server, loop=asyncio.get_running_loop(), **options)
+        self._refuse = refuse
+
+    async def finish_response(
+        self, request: web.BaseRequest, resp: web.StreamResponse, start_time: float | None
+    ) -> tuple[web.StreamResponse, bool]:
+        if self.transport is not None and not (
+            _connection(self.transport).finish() and request.content.is_eof()
+        ):
+            resp.force_close()
+        return await super().finish_response(request, resp, start_time)
+
+    def handle_error(
+        self,
+        request: web.BaseRequest,
+        status: int = 500,
+        exc: BaseException | None = None,
+        message: str | None = None,
+    ) -> web.StreamResponse:
+        """Refuse a bad request silently. aiohttp would log a traceback that quotes a header, and so a secret."""
+        if isinstance(exc, LineTooLong):
+            exc = Refusal(
+                HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, f"the URL must be at most {URL_BYTES:,} bytes"
+            )
+        elif isinstance(exc, HttpProcessingError):
+            exc = Refusal(HTTPStatus.BAD_REQUEST, "the request must be valid HTTP")
+        if not isinstance(exc, Refusal):
+            return super().handle_error(request, status, exc, message)
+        response = self._refuse(exc)
+        response.force_close()
         return response
 
-    class Connection(web.RequestHandler):
-        __slots__ = ()
 
-        def handle_error(
-            self,
-            request: BaseRequest,
-            status: int = 500,
-            exc: BaseException | None = None,
-            message: str | None = None,
-        ) -> web.StreamResponse:
-            if not isinstance(exc, HttpProcessingError):
-                return super().handle_error(request, status, exc, message)
-            response = malformed(exc)
-            response.force_close()
-            return response
+def media_type(request: web.BaseRequest) -> str:
+    """Return the request's ``Content-Type`` in lowercase, without parameters.
 
-    class Server(web.Server):
-        def __call__(self) -> web.RequestHandler:
-            return Connection(
-                self,
-                loop=asyncio.get_running_loop(),
-                keepalive_timeout=_IDLE_S,
-                max_field_size=HEADER_BYTES,
-                max_headers=MAX_HEADERS,
-                **_AS_IT_COMES,
-            )
-
-    return web.ServerRunner(Server(answer, handler_cancellation=True), shutdown_timeout=stop_s)
+    Never use ``request.content_type``. Its parser is recursive, and takes seconds for a header of a few kilobytes.
+    """
+    return request.headers.get("Content-Type", "").partition(";")[0].strip().lower()
 
 
-async def listen(
-    runner: web.BaseRunner, host: str, port: int, variable: str, *, public: bool = False
-) -> None:
-    """Make ``runner``, which must be set up, listen on ``host`` and ``port``. Port 0 picks a free one.
-
-    Args:
-        variable: the setting that names the address.
-        public: expect many new connections a second.
+async def read_body(request: web.BaseRequest, budget: Budget) -> bytes:
+    """Return the body of a request, which is empty if it has none.
 
     Raises:
-        BadSettings: the address is unavailable.
+        Refusal: the body is too large, too slow or incomplete.
     """
+    if not request.body_exists:
+        return b""
+    body, limit = bytearray(), budget.body_bytes
+    declared = request.content_length or 0
     try:
-        if public:
-            await _listen_many_times(runner, host, port)
-        else:
-            await web.TCPSite(runner, host, port, backlog=_BACKLOG).start()
-    except OSError as error:
-        # The text of a bind error repeats the address. A lookup error has no system error number.
-        cause = (
-            error.strerror
-            if isinstance(error, socket.gaierror) or not error.errno
-            else os.strerror(error.errno)
-        )
-        raise BadSettings(
-            f"{variable}: cannot listen on {host}:{port} ({cause}). Choose a free address."
-        ) from error
+        async with asyncio.timeout(budget.body_s):
+            while max(declared, len(body)) <= limit and (chunk := await request.content.readany()):
+                body += chunk
+    except TimeoutError:
+        raise Refusal(
+            HTTPStatus.REQUEST_TIMEOUT, f"the body must arrive within {budget.body_s:g} seconds"
+        ) from None
+    except (HttpProcessingError, web.RequestPayloadError, OSError):
+        raise Refusal(HTTPStatus.BAD_REQUEST, "the body is incomplete or wrongly framed") from None
+    if max(declared, len(body)) > limit:
+        raise Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"the body must be at most {limit:,} bytes")
+    return bytes(body)
 
 
-async def _listen_many_times(runner: web.BaseRunner, host: str, port: int) -> None:
-    found = await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM)
-    for family, _, _, _, address in dict.fromkeys(found):
-        with socket.create_server(address, family=family) as bound:
-            for _ in range(_DESCRIPTORS):
-                await web.SockSite(runner, bound.dup(), backlog=_BACKLOG).start()
+def accept_upgrade(request: web.BaseRequest) -> None:
+    """Exempt the connection of an accepted WebSocket from the limits on requests."""
+    if request.transport is not None:
+        _connection(request.transport).upgrade()
 
 
-async def _part(request: BaseRequest, response: web.StreamResponse) -> None:
-    """Close the connection after this response if the request's body was not fully read."""
-    if not request.content.is_eof():
-        response.force_close()
-        response.headers["Connection"] = "close"
+def _connection(transport: asyncio.Transport) -> Connection:
+    return cast(Connection, transport.get_protocol())

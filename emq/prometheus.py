@@ -4,17 +4,27 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
+import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator
+from http import HTTPStatus
 from typing import Any
 
-from prometheus_client import CollectorRegistry, ProcessCollector, start_http_server
+from prometheus_client import CollectorRegistry, ProcessCollector, make_wsgi_app
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 from prometheus_client.registry import Collector
 
-from .errors import MalformedArgument
+from .http import server
+from .http.budget import Budget, Refusal
 from .queue.metrics import Metric
 
 ANSWER_WITHIN_S = 5.0
+MAX_CONNECTIONS = 32
+
+_ACCEPT_CHARS = 1_000
+_IRREGULAR_VERSION = re.compile(r"version=(?![0-9]+(\.[0-9]+)*\s*([;,]|$))")
+
+log: logging.Logger = logging.getLogger("emq.prometheus")
 
 
 @contextlib.asynccontextmanager
@@ -31,22 +41,44 @@ async def serving(
     Raises:
         MalformedArgument: the address is in use or unavailable.
     """
-    loop = asyncio.get_running_loop()
 
-    def ask() -> Iterable[Metric]:
-        return asyncio.run_coroutine_threadsafe(figures(), loop).result(ANSWER_WITHIN_S)
+    async def handle(exchange: server.Exchange) -> None:
+        try:
+            async with asyncio.timeout(ANSWER_WITHIN_S):
+                metrics = list(await figures())
+        except Exception as error:
+            log.warning("cannot collect metrics: %r", error, extra={"event_key": "emq.metrics.scrape_failed"})
+            raise Refusal(HTTPStatus.INTERNAL_SERVER_ERROR, "cannot collect metrics; see the log") from error
+        await exchange.send(*_response(exchange, registry(lambda: metrics)))
 
-    try:
-        server, _ = start_http_server(port, host, registry(ask))
-    except OSError as error:
-        raise MalformedArgument(
-            f"cannot listen on {host}:{port} ({error.strerror}): choose a free port"
-        ) from error
-    try:
-        yield server.server_port
-    finally:
-        await asyncio.to_thread(server.shutdown)
-        server.server_close()
+    async with server.serving(handle, host, port, Budget(MAX_CONNECTIONS), {}) as at:
+        yield at
+
+
+def _response(exchange: server.Exchange, metrics: CollectorRegistry) -> tuple[int, bytes, dict[str, str]]:
+    """Return the status, body and headers from the library's application, which negotiates the format."""
+    started: list[tuple[int, dict[str, str]]] = []
+    environ = {
+        "REQUEST_METHOD": exchange.method,
+        "PATH_INFO": exchange.url.path,
+        "QUERY_STRING": exchange.url.query,
+        "HTTP_ACCEPT": usable_accept(exchange.headers.get("accept", "")),
+        "HTTP_ACCEPT_ENCODING": exchange.headers.get("accept-encoding", ""),
+    }
+    chunks = make_wsgi_app(metrics)(
+        environ, lambda line, headers: started.append((int(line[:3]), dict(headers)))
+    )
+    [(status, headers)] = started
+    return status, b"".join(chunks), headers
+
+
+def usable_accept(header: str) -> str:
+    """Return an ``Accept`` header if prometheus-client can choose a format from it; otherwise an empty one.
+
+    The library raises an error for a version that is not a number, and copies the version into the response's headers.
+    """
+    usable = len(header) <= _ACCEPT_CHARS and not _IRREGULAR_VERSION.search(header)
+    return header if usable else ""
 
 
 def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:

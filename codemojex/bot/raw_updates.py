@@ -157,6 +157,8 @@ def is_id(value: object) -> TypeGuard[int]:
 MAX_BYTES = 1 << 20
 # A message that quotes a message is about a dozen levels deep.
 MAX_DEPTH = 64
+# The quotes and the text outside strings, which is what costs time to parse. A player can lengthen only the strings.
+MAX_SYNTAX_BYTES = 64 << 10
 
 
 class Unreadable(ValueError):
@@ -173,8 +175,10 @@ def read_update(body: bytes) -> RawUpdate:
     """Parse a request body as an update.
 
     Raises:
-        Unreadable: it is not a JSON object, is nested too deeply, or has no valid ``update_id``.
+        Unreadable: it is not a JSON object, is too complex, or has no valid ``update_id``.
     """
+    if len(body) > MAX_SYNTAX_BYTES and _has_too_much_syntax(body):
+        raise Unreadable("nested too deeply, or has too many values")
     try:
         raw = json.loads(body)
     except RecursionError:
@@ -186,6 +190,12 @@ def read_update(body: bytes) -> RawUpdate:
     if not _is_flat(raw):
         raise Unreadable("nested too deeply")
     return raw
+
+
+def _has_too_much_syntax(body: bytes) -> bool:
+    unescaped = body.replace(b"\\\\", b"").replace(b'\\"', b"")
+    quotes = unescaped.count(b'"')
+    return quotes > MAX_SYNTAX_BYTES or quotes + sum(map(len, unescaped.split(b'"')[::2])) > MAX_SYNTAX_BYTES
 
 
 def _is_flat(raw: object) -> bool:

@@ -28,7 +28,8 @@ from codemojex.background.retry import Retry, rest, should_log
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate, Unreadable, is_json, read_update
-from codemojex.http_server import app_runner, listen
+from codemojex.http_server import Budget, HttpServer, media_type, read_body
+from codemojex.open_files import file_shares
 from codemojex.settings import WEBHOOK_SECRET, Settings
 from codemojex.store.engine import StoreDown, concerns_all
 from codemojex.telegram_http import pause_s, trouble
@@ -60,9 +61,6 @@ def kept_secret(path: Path) -> str:
 KEPT_IN = "webhook.secret"
 """The file in the home folder that holds the secret if WEBHOOK_SECRET is unset."""
 SECRET_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - the header's name
-
-HEADER_BYTES = 8 * 1024
-"""One request header. This port is public, and Telegram sends no cookies."""
 
 _BATCH = 100
 _HELD = 1_000
@@ -148,6 +146,7 @@ class Webhook:
         self._handle = handle
         self._address = address
         self._gathering: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH, concerns_all)
+        self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_S)
         self._inside = 0
         self._lost = 0
         self._set_at = 0.0
@@ -161,16 +160,15 @@ class Webhook:
             BadSettings: the listen address is unavailable.
             InvalidToken: Telegram rejects the token.
         """
-        app = web.Application(client_max_size=MAX_BYTES)
+        app = web.Application()
         app.router.add_post(self._address.path, self._answer)
-        runner = app_runner(app, _STOP_S, header_bytes=HEADER_BYTES)
-        await runner.setup()
+        server = HttpServer(app, self._budget, _STOP_S)
         try:
-            await listen(runner, self._address.host, self._address.port, "WEBHOOK_LISTEN")
+            await server.listen(self._address.host, self._address.port, "WEBHOOK_LISTEN")
             await self._announce()
             await self._stop.wait()
         finally:
-            await runner.cleanup()
+            await server.close()
             await self._gathering.close()
 
     def stop(self) -> None:
@@ -237,7 +235,7 @@ class Webhook:
     async def _answer(self, request: web.Request) -> web.Response:
         """Return 200 once the update is committed. Any other status makes Telegram resend it."""
         self._check_secret(request.headers.get(SECRET_HEADER))
-        if not is_json(request.content_type):
+        if not is_json(media_type(request)):
             raise web.HTTPUnsupportedMediaType(text="the content type must be JSON")
         if self._inside >= _HELD:
             raise web.HTTPServiceUnavailable(text="too many concurrent requests")
@@ -269,11 +267,7 @@ class Webhook:
             raise web.HTTPForbidden(text="wrong secret")
 
     async def _read(self, request: web.Request) -> RawUpdate:
-        try:
-            async with asyncio.timeout(_BODY_S):
-                body = await request.read()
-        except TimeoutError:
-            raise web.HTTPRequestTimeout(text="timed out reading the body") from None
+        body = await read_body(request, self._budget)
         try:
             return read_update(body)
         except Unreadable as error:

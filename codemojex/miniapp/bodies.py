@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import TypeVar
 
 from aiohttp import web
-from aiohttp.http import HttpProcessingError
 from pydantic import BaseModel, ConfigDict, ValidationError
 
+from codemojex.http_server import Budget, Refusal, media_type, read_body
 from codemojex.miniapp.errors import ApiError
 
 MAX_BYTES = 4 * 1024
@@ -24,29 +23,17 @@ class Body(BaseModel):
 _B = TypeVar("_B", bound=Body)
 
 
-async def read_body(request: web.BaseRequest) -> bytes:
+async def read_json(request: web.BaseRequest, budget: Budget) -> bytes:
     """Return the body of a request, which is empty if it has none.
 
     Raises:
         ApiError: the body is too large, too slow, incomplete or not declared as JSON.
     """
-    if not request.body_exists:
-        return b""
-    too_large = ApiError("too_large", f"the body must be at most {MAX_BYTES} bytes")
-    if (request.content_length or 0) > MAX_BYTES:
-        raise too_large
-    body = b""
     try:
-        async with asyncio.timeout(TIMEOUT_S):
-            while len(body) <= MAX_BYTES and (chunk := await request.content.read(MAX_BYTES + 1)):
-                body += chunk
-    except TimeoutError:
-        raise ApiError("request_timeout", f"the body must arrive within {TIMEOUT_S:g} seconds") from None
-    except (HttpProcessingError, web.RequestPayloadError, OSError):
-        raise ApiError("bad_request", "the body is incomplete or wrongly framed") from None
-    if len(body) > MAX_BYTES:
-        raise too_large
-    if body and (request.content_type != "application/json" or "Content-Encoding" in request.headers):
+        body = await read_body(request, budget)
+    except Refusal as refusal:
+        raise ApiError.of(refusal) from None
+    if body and (media_type(request) != "application/json" or "Content-Encoding" in request.headers):
         raise ApiError("unsupported_media_type", "the body must be uncompressed application/json")
     return body
 

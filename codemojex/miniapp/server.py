@@ -8,14 +8,14 @@ from collections.abc import Awaitable, Callable
 
 import structlog
 from aiohttp import web
-from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
 
 from codemojex.background.retry import should_log
 from codemojex.game.refusals import GameRefused, GuessRefused
-from codemojex.http_server import HEADER_BYTES, MAX_HEADERS, listen, public_runner
+from codemojex.http_server import Budget, HttpServer, Refusal
 from codemojex.locales import DEFAULT, LANGUAGES
+from codemojex.miniapp import bodies
 from codemojex.miniapp.auth import Authenticator, Launch
-from codemojex.miniapp.bodies import Body, parse_body, read_body
+from codemojex.miniapp.bodies import Body, parse_body, read_json
 from codemojex.miniapp.call import Call, Services
 from codemojex.miniapp.errors import ApiError, Rejection, error_response
 from codemojex.miniapp.router import Router, method_not_allowed
@@ -40,20 +40,26 @@ _STOP_S = 2.0
 class MiniAppServer:
     """Serves the page and the API.
 
+    Args:
+        connections: how many may be open at once.
+
     Attributes:
         stats: the counters for metrics.
         site: the public files.
         address: the host and port of the listener, with the real port if 0 was configured; None unless listening.
     """
 
-    def __init__(self, services: Services, authenticator: Authenticator, site: Site) -> None:
+    def __init__(
+        self, services: Services, authenticator: Authenticator, site: Site, connections: int
+    ) -> None:
         self.services = services
         self.stats = services.stats
         self.address: tuple[str, int] | None = None
         self.site = site
         self._authenticator = authenticator
         self._router = Router(ROUTES)
-        self._runner = public_runner(self._respond, self._malformed, _STOP_S / 2)  # aiohttp waits twice
+        self._budget = Budget(connections, bodies.MAX_BYTES, bodies.TIMEOUT_S)
+        self._http = HttpServer(self._respond, self._budget, _STOP_S / 2, self._refuse)
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
         self._outages = 0
         self._stop = asyncio.Event()
@@ -64,10 +70,9 @@ class MiniAppServer:
         Raises:
             BadSettings: the address is unavailable.
         """
-        await self._runner.setup()
-        await listen(self._runner, host, port, "MINIAPP_LISTEN", public=True)
-        self.address = host, self._runner.addresses[0][1]
-        log.info("Mini App listening", event_key="miniapp.listening", host=host, port=self.address[1])
+        _, port = await self._http.listen(host, port, "MINIAPP_LISTEN")
+        self.address = host, port
+        log.info("Mini App listening", event_key="miniapp.listening", host=host, port=port)
 
     async def run(self) -> None:
         """Serve until `stop`, then `close`."""
@@ -82,7 +87,7 @@ class MiniAppServer:
         """Stop listening, and give the requests in flight two seconds to finish."""
         self.address = None
         deadline = time.monotonic() + _STOP_S
-        await self._runner.cleanup()
+        await self._http.close()
         if self._in_flight:  # their connections are closed
             await asyncio.wait(self._in_flight, timeout=max(0, deadline - time.monotonic()))
         for task in self._in_flight:
@@ -119,12 +124,13 @@ class MiniAppServer:
         try:
             launch = self._authenticator.authenticate(request.headers.get("Authorization"))
             route, params = self._router.resolve(request.method, path)
-            content = await read_body(request)
+            self.services.runner.screen(launch.person.id)
+            content = await read_json(request, self._budget)
             if content and not route.takes_body:
                 parse_body(content, Body)
             if len(self._in_flight) >= MAX_IN_FLIGHT:
                 raise ApiError("unavailable", "too many concurrent requests")
-        except ApiError as error:
+        except (ApiError, GameRefused) as error:
             return NO_ROUTE if route is None else route.name, self._reject(error, _language(request, launch))
         spoken = _language(request, launch)
 
@@ -175,14 +181,8 @@ class MiniAppServer:
         self.stats.errors[error.reason] += 1
         return error_response(error, spoken)
 
-    def _malformed(self, cause: HttpProcessingError) -> web.Response:
-        if isinstance(cause, LineTooLong):
-            error = ApiError("headers_too_large", f"the URL or a header is too long ({HEADER_BYTES} bytes)")
-        else:
-            error = ApiError(
-                "bad_request", f"the request must be valid HTTP with at most {MAX_HEADERS} headers"
-            )
-        response = self._reject(error, language(DEFAULT))
+    def _refuse(self, refusal: Refusal) -> web.Response:
+        response = self._reject(ApiError.of(refusal), language(DEFAULT))
         self.stats.responses[NO_ROUTE, response.status] += 1
         return response
 

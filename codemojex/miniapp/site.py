@@ -48,7 +48,8 @@ class File:
 
     def response(self, request: web.BaseRequest) -> web.Response:
         """Return the file, compressed if the client accepts that, or 304 if the client's copy is current."""
-        if any(tag.value in (self._tag, "*") for tag in request.if_none_match or ()):
+        cached = request.headers.get("If-None-Match", "")
+        if cached == "*" or f'"{self._tag}"' in cached:
             return web.Response(status=304, headers=self._headers)
         headers = {**self._headers, "Content-Type": self._type}
         if _ACCEPTS_GZIP.search(request.headers.get("Accept-Encoding", "")):

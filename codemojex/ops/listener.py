@@ -14,13 +14,14 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 from prometheus_client.exposition import choose_encoder
 
-from codemojex.http_server import app_runner, listen
+from codemojex.http_server import Budget, HttpServer
+from codemojex.open_files import file_shares
 from codemojex.ops import readiness
 from codemojex.ops.parts import Parts
 from codemojex.ops.prober import Prober
 from codemojex.redaction import redacted, secrets_of
 from codemojex.settings import Settings
-from emq.prometheus import registry
+from emq.prometheus import registry, usable_accept
 
 log = structlog.get_logger(__name__)
 
@@ -42,18 +43,16 @@ async def listening(
         BadSettings: the address is unavailable.
     """
     listener = Listener(stopping, secrets_of(settings))
-    runner = app_runner(listener.app(), _STOP_S)
-    await runner.setup()
+    server = HttpServer(listener.app(), Budget(file_shares().ops), _STOP_S)
     try:
-        await listen(runner, *address, "OPS_LISTEN")
-        host, port = runner.addresses[0][:2]
+        host, port = await server.listen(*address, "OPS_LISTEN")
         shown = f"[{host}]" if ":" in host else host
         log.info(
             "health and metrics server listening", event_key="ops.listening", address=f"http://{shown}:{port}"
         )
         yield listener
     finally:
-        await runner.cleanup()
+        await server.close()
 
 
 class Listener:
@@ -119,7 +118,7 @@ class Listener:
         told = registry(lambda: figures)
         if prober is not None:
             told.register(prober.durations)
-        encode, kind = choose_encoder(request.headers.get("Accept", ""))
+        encode, kind = choose_encoder(usable_accept(request.headers.get("Accept", "")))
         return web.Response(body=encode(told), headers={"Content-Type": kind, **_UNSTORED})
 
     def _state(self) -> str:

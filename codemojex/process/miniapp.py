@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from functools import partial
 
 from telegram import Bot
 
@@ -14,9 +15,11 @@ from codemojex.miniapp.push.limits import stream_capacity
 from codemojex.miniapp.server import MiniAppServer
 from codemojex.miniapp.site import Site
 from codemojex.miniapp.stats import MiniAppStats
+from codemojex.open_files import file_shares
 from codemojex.play.actions.runner import Runner
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
+from codemojex.store.clock import confirm_time
 
 
 async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runner, bot: Bot) -> list[Part]:
@@ -29,12 +32,14 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
     if settings.miniapp_url is None or settings.miniapp_on is None:
         return []
     stats = MiniAppStats()
-    hub = Hub(runner, stats, stream_capacity())
+    connections = file_shares().miniapp
+    hub = Hub(runner, stats, stream_capacity(connections))
     app.store.listeners.append(hub.wake)
     app.changes.subscribe(hub.wake, hub.wake_all)
     services = Services(runner, bot, Groups(runner, bot), hub, stats)
     site = Site(settings.miniapp_url, app.overrides.miniapp_host)
-    server = MiniAppServer(services, Authenticator(settings.token(), app.clock), site)
+    authenticator = Authenticator(settings.token(), app.clock, partial(confirm_time, app.clock))
+    server = MiniAppServer(services, authenticator, site, connections)
     for part in (runner, hub, services.groups, server):  # closed in reverse order
         stack.push_async_callback(part.close)
     await server.listen(*settings.miniapp_on)

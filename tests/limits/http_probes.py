@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from urllib.parse import urlsplit
 
 import pytest
-from aiohttp import web
+from aiohttp import ClientSession, web
 from aiohttp.test_utils import RawTestServer
 
 from codemojex.bot.webhook import SECRET_HEADER
@@ -61,18 +61,65 @@ async def local_page() -> AsyncIterator[str]:
 @contextlib.asynccontextmanager
 async def mini_app() -> AsyncIterator[str]:
     """Serve a Mini App without a game behind it: an oversized request must not get that far."""
-    services = SimpleNamespace(stats=MiniAppStats())
+    services = SimpleNamespace(stats=MiniAppStats(), runner=SimpleNamespace(screen=lambda _: None))
     authenticator = Authenticator("1:x", lambda: datetime.fromtimestamp(0, UTC))
-    server = MiniAppServer(services, authenticator, MiniAppSite("https://game.example"))
+    server = MiniAppServer(services, authenticator, MiniAppSite("https://game.example"), 8)
     await server.listen("127.0.0.1", 0)
     yield f"http://127.0.0.1:{server.address[1]}/api/games"
     await server.close()
 
 
-@exceeds("emq.console.server.HEADER_BYTES")
-async def console_headers(case: Case) -> None:
-    async with console.serving(console.Site(None)) as url:
-        assert await flood(url, case.limit) == 431
+async def assert_each_listener_refuses(status: int, **request) -> None:
+    async with console.serving(console.Site(None)) as url, mini_app() as app_url:
+        assert await flood(url, **request) == await flood(app_url, **request) == status
+    async with local_page() as url, LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+        assert await flood(url, **request) == await flood(webhook.url, **request) == 400
+
+
+async def post_form(form: str) -> int:
+    async with console.serving(console.Site(None)) as url, ClientSession() as http:
+        return (await http.post(url, data=form)).status
+
+
+@exceeds("emq.http.budget.HEAD_BYTES")
+async def all_headers(case: Case) -> None:
+    await assert_each_listener_refuses(431, cookie_bytes=case.limit)
+
+
+@exceeds("emq.http.budget.HEADER_BYTES")
+async def one_header(case: Case) -> None:
+    await assert_each_listener_refuses(431, headers=f"X: {'x' * case.limit}\r\n")
+
+
+@exceeds("emq.http.budget.MAX_HEADERS")
+async def header_count(case: Case) -> None:
+    await assert_each_listener_refuses(400, headers="X: 1\r\n" * case.limit)
+
+
+@exceeds("codemojex.http_server.URL_BYTES")
+async def long_url(case: Case) -> None:
+    async with mini_app() as url:
+        assert await flood(url + "x" * case.limit) == 431
+
+
+@exceeds("emq.http.budget.MAX_CHUNKS")
+async def chunk_count(case: Case) -> None:
+    async def chunks():
+        for _ in range(case.limit + 1):
+            yield b" "
+
+    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+        assert (await post(webhook, chunks())).status_code == 413
+
+
+@exceeds("emq.console.forms.MAX_FIELDS")
+async def form_fields(case: Case) -> None:
+    assert await post_form("a=1&" * case.limit + "a=1") == 413
+
+
+@exceeds("emq.console.forms.MAX_ESCAPES")
+async def form_escapes(case: Case) -> None:
+    assert await post_form("a=" + "%" * (case.limit + 1)) == 413
 
 
 @exceeds("emq.console.server.BODY_BYTES")
@@ -81,22 +128,10 @@ async def console_body(case: Case) -> None:
         assert await flood(url) == 413
 
 
-@exceeds("codemojex.http_server.HEADER_BYTES")
-async def page_header(case: Case) -> None:
-    async with local_page() as url:
-        assert await flood(url, case.limit) == 400
-
-
 @exceeds("codemojex.local.web.site.BODY_BYTES")
 async def page_body(case: Case) -> None:
     async with local_page() as url:
         assert await flood(url) == 413
-
-
-@exceeds("codemojex.bot.webhook.HEADER_BYTES")
-async def webhook_header(case: Case) -> None:
-    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
-        assert await flood(webhook.url, case.limit) == 400
 
 
 @exceeds("codemojex.bot.raw_updates.MAX_BYTES")
@@ -113,10 +148,11 @@ async def webhook_nesting(case: Case) -> None:
             assert (await post(webhook, body)).status_code == 400
 
 
-@exceeds("codemojex.http_server.MAX_HEADERS")
-async def mini_app_headers(case: Case) -> None:
-    async with mini_app() as url:
-        assert await flood(url, headers="X: 1\r\n" * case.limit) == 400
+@exceeds("codemojex.bot.raw_updates.MAX_SYNTAX_BYTES")
+async def webhook_values(case: Case) -> None:
+    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+        body = b'{"update_id": 1, "message": [%b0]}' % (b"0," * (case.limit // 2))
+        assert (await post(webhook, body)).status_code == 400
 
 
 @exceeds("codemojex.miniapp.auth.MAX_BYTES")

@@ -10,24 +10,42 @@ from pkgutil import resolve_name
 
 import pytest
 
+from codemojex.open_files import FileShares
+from emq import prometheus
+from emq.console import server as console
 from tests.servers import Kind, ServerProcess
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs/reference/limits.md").read_text("utf-8")
+SIZES, LISTENERS, *_ = (ROOT / "docs/reference/limits.md").read_text("utf-8").split("\n## ")
 UNITS = {"": 1, "bytes": 1, "characters": 1, "KiB": 2**10, "MiB": 2**20}
 DOCUMENTED = {
     constant: int(number.replace(",", "")) * UNITS[unit]
     for number, unit, constant in re.findall(
-        r"^\|[^|]+\| ([\d,]+) ?(\w*) \|.+\| `(.+)` \|$", PAGE, re.MULTILINE
+        r"^\|[^|]+\| ([\d,]+) ?(\w*) \|.+\| `(.+)` \|$", SIZES, re.MULTILINE
     )
 }
 
 
 def test_table_matches_the_constants() -> None:
-    rows = re.findall(r"^\| (?!\*\*|Input \|)", PAGE, re.MULTILINE)
+    rows = re.findall(r"^\| (?!\*\*|Input \|)", SIZES, re.MULTILINE)
 
     assert len(DOCUMENTED) == len(rows)
     assert {constant: resolve_name(constant) for constant in DOCUMENTED} == DOCUMENTED
+
+
+def test_connection_table_matches_the_code() -> None:
+    rows = re.findall(r"^\|[^|]+\| ([\d,]+) \| (\d+) \| (\d+) \|", LISTENERS, re.MULTILINE)
+
+    for column, files in zip(zip(*rows, strict=True), (2**20, 1_024, 256), strict=True):
+        shares = FileShares.of(files)
+        limits = (
+            shares.miniapp,
+            shares.webhook,
+            shares.ops,
+            console.MAX_CONNECTIONS,
+            prometheus.MAX_CONNECTIONS,
+        )
+        assert column == tuple(f"{limit:,}" for limit in limits)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux applies RLIMIT_DATA to all allocations")

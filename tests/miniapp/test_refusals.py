@@ -11,8 +11,10 @@ from urllib.parse import parse_qsl, urlencode
 import pytest
 from sqlalchemy import select
 
+from bench.worst_requests.listeners import status_of
 from codemojex.local.telegram.init_data import sign
 from codemojex.miniapp import auth
+from codemojex.play.actions import runner
 from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
 from codemojex.play.rooms import group_links
@@ -327,3 +329,30 @@ async def test_every_route_that_writes_is_rate_limited(game):
                 break
         assert response.status == 429, request
         assert int(response.headers["Retry-After"]) > 0
+
+
+async def status_without_a_body(api, player):
+    """Announce a body that never comes. A server that waits for it answers 408."""
+    head = f"POST /api/games HTTP/1.1\r\nHost: x\r\nAuthorization: tma {api.init_data(player)}\r\n"
+    return await status_of(api.port, f"{head}Content-Length: 10\r\n\r\n".encode())
+
+
+async def test_a_banned_player_is_refused_before_the_body_is_read(game, api, monkeypatch):
+    monkeypatch.setattr(runner, "GATE_MAX_AGE_S", 3_600)
+    ada = await game.person("Ada")
+    mark = mark_of(ada.id, game.app.settings.token().encode())
+    await game.app.store.transact(lambda tx: access.ban(tx, ada.id, mark, game.clock()))
+    await api.server.services.runner.load_gate()
+
+    assert await status_without_a_body(api, ada) == 403
+
+
+@pytest.mark.game(acts_per_second=0.001, guesses_per_second=0.001)
+async def test_malformed_requests_count_against_a_limit_that_is_checked_before_the_body_is_read(game, api):
+    ada, bob = await game.person("Ada"), await game.person("Bob")
+
+    statuses = [(await api.request(ada, "POST", "api/games", data=b"text")).status for _ in range(200)]
+
+    assert set(statuses[:100]) == {415}
+    assert statuses[-1] == await status_without_a_body(api, ada) == 429
+    assert (await api.request(bob, "POST", "api/games")).status == 200

@@ -9,7 +9,6 @@ _SECRET = "Give all bots the same `WEBHOOK_SECRET`. Requests from strangers need
 _BUG = "Report it as a bug."
 
 ADVICE = {
-    "emq.http.listener_full": "Limit connections per address at the proxy, or raise the [open-file limit](limits.md#listeners).",
     "admins.lookup_failed": "The sender is treated as an ordinary member this time, and can try again.",
     "burst.database_unavailable": _DATABASE,
     "burst.queue_unavailable": _QUEUE,
@@ -19,6 +18,7 @@ ADVICE = {
     "clock.skew": "Run NTP.",
     "delay_notice.failed": _DATABASE,
     "delay_notice.sent": f"Enqueueing has failed for three seconds. {_QUEUE}",
+    "emq.http.listener_full": "Limit connections at the proxy, or raise the [open-file limit](limits.md#listeners).",
     "heartbeat.write_failed": "Check the database. Until then, this process appears as lost.",
     "miniapp.button_rejected": "Set `MINIAPP_URL` to a public HTTPS address. The message was sent without the button.",
     "miniapp.database_unavailable": _DATABASE,

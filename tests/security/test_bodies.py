@@ -14,9 +14,8 @@ import pytest
 from aiohttp import web
 
 from codemojex.game.keyboards import keyboard
-from codemojex.http_server import app_runner, server_runner
+from codemojex.http_server import Budget, HttpServer
 from codemojex.local.telegram import LocalTelegram
-from codemojex.local.telegram.server import _request
 from codemojex.local.web import People, Site, Symbols
 from codemojex.ops.listener import Listener
 from tests.bot.test_webhook import Book, listening
@@ -26,11 +25,11 @@ PART = bytes(1_000_000)
 
 
 @contextlib.asynccontextmanager
-async def _served(runner: web.BaseRunner) -> AsyncIterator[int]:
-    await runner.setup()
-    await web.TCPSite(runner, "127.0.0.1", 0).start()
-    yield runner.addresses[0][1]
-    await runner.cleanup()
+async def _served(app) -> AsyncIterator[int]:
+    server = HttpServer(app, Budget(8, LENGTH - 1), 1.0)
+    _, port = await server.listen("127.0.0.1", 0)
+    yield port
+    await server.close()
 
 
 @contextlib.asynccontextmanager
@@ -40,7 +39,7 @@ async def _webhook() -> AsyncIterator[int]:
 
 
 def _operators() -> AbstractAsyncContextManager[int]:
-    return _served(app_runner(Listener(asyncio.Event()).app(), 1.0))
+    return _served(Listener(asyncio.Event()).app())
 
 
 @contextlib.asynccontextmanager
@@ -104,10 +103,8 @@ def _app() -> web.Application:
     return app
 
 
-@pytest.mark.parametrize(
-    "how", [lambda: app_runner(_app(), 1.0), lambda: server_runner(_count, _request, 1.0)]
-)
-async def test_what_is_packed_stays_packed(how: Callable[[], web.BaseRunner]) -> None:
+@pytest.mark.parametrize("how", [_app, lambda: _count])
+async def test_what_is_packed_stays_packed(how) -> None:
     packed = zlib.compress(bytes(4_000_000))
     async with _served(how()) as port, httpx.AsyncClient(verify=False) as http:
         answer = await http.post(

@@ -20,6 +20,7 @@ import orjson
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
+from codemojex.http_server import media_type
 from codemojex.local.telegram import (
     account_methods,
     chat_methods,
@@ -142,6 +143,7 @@ METHODS: dict[str, Method] = {
 
 Raw = dict[str, Any]
 _TOKEN = re.compile(r"\d{1,19}:[A-Za-z0-9_-]{20,}")
+_CONTENT_TYPE_CHARS = 160
 _JSON = "application/json"
 
 
@@ -337,9 +339,11 @@ async def _parameters(request: BaseRequest) -> Raw:
     found: Raw = dict(request.query) if request.query_string else {}
     if not request.body_exists:
         return found
-    kind = request.content_type
+    kind = media_type(request)
     try:
         if kind == "multipart/form-data":
+            if len(request.headers["Content-Type"]) > _CONTENT_TYPE_CHARS:  # `post` parses it slowly
+                raise bad_request("can't parse the form")
             for name, value in (await request.post()).items():
                 found[name] = value if isinstance(value, str) else _upload(value)
             return attach(found)

@@ -58,6 +58,7 @@ from typing import Any
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
+from codemojex.http_server import media_type
 from codemojex.local.access import Access
 from codemojex.local.telegram.bot_api import Request
 from codemojex.local.telegram.faults import Fault, FaultKind
@@ -319,7 +320,7 @@ class Control:
                 self._telegram.faults.heal()
                 self._telegram.release()
                 return {"ok": True}
-            case "POST" if request.body_exists and request.content_type != "application/json":
+            case "POST" if request.body_exists and media_type(request) != "application/json":
                 raise _Wrong(415, "a control request is JSON")
             case "POST":
                 return await self._act(

@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-import asyncio
 import secrets
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Any
 
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
-from codemojex.http_server import server_runner
+from codemojex.http_server import Budget, HttpServer
 from codemojex.local.access import Access, is_loopback
 from codemojex.local.telegram.control_api import Control
 from codemojex.local.telegram.faults import Fault
 from codemojex.local.telegram.files import MAX_BYTES
 from codemojex.local.telegram.simulator import Simulator
 from codemojex.local.telegram.world import Options
+
+_BUDGET = Budget(connections=10_000, body_bytes=MAX_BYTES)
 
 
 class LocalTelegram(Simulator):
@@ -42,7 +42,7 @@ class LocalTelegram(Simulator):
     ) -> None:
         super().__init__(token, state, faults, options)
         self._control = Control(self, Access(secrets.token_urlsafe(18))) if control else None
-        self._runner: web.ServerRunner | None = None
+        self._server: HttpServer | None = None
 
     @property
     def control_url(self) -> str:
@@ -53,19 +53,15 @@ class LocalTelegram(Simulator):
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> None:
         """Listen; port 0 takes a free one. Whatever the address, each door asks for its token."""
-        if self._runner is not None:
+        if self._server is not None:
             raise RuntimeError("the local Telegram runs already")
         self._api.closing.clear()
-        runner = server_runner(self._handle, _request, 1.0)
-        await runner.setup()
-        self._runner = runner
-        site = web.TCPSite(runner, host, port)
+        self._server = HttpServer(self._handle, _BUDGET, 1.0)
         try:
-            await site.start()
+            _, taken = await self._server.listen(host, port)
         except OSError:
             await self.stop()
             raise
-        taken = runner.addresses[0][1]
         self._url = f"http://{host}:{taken}"
         if self._control is not None:
             self._control.access.open(taken, anywhere=not is_loopback(host))
@@ -73,12 +69,12 @@ class LocalTelegram(Simulator):
 
     async def stop(self) -> None:
         """Answer what is held, close every connection; people and updates stay as they are."""
-        if self._runner is not None:
+        if self._server is not None:
             self._api.closing.set()
             self.world.updates.hang_up()
             await self.world.courier.close()
-            runner, self._runner = self._runner, None
-            await runner.cleanup()
+            server, self._server = self._server, None
+            await server.close()
             await self._api.abandon()
 
     async def __aenter__(self) -> LocalTelegram:
@@ -94,9 +90,3 @@ class LocalTelegram(Simulator):
         if self._control is not None and request.path.startswith("/control/"):
             return await self._control.answer(request)
         return web.Response(status=404, text="The Bot API is at /bot<token>/<method>.\n")
-
-
-def _request(message: Any, payload: Any, protocol: Any, writer: Any, task: Any) -> BaseRequest:
-    """A request whose body may be as large as the largest file."""
-    loop = asyncio.get_running_loop()
-    return BaseRequest(message, payload, protocol, writer, task, loop, client_max_size=MAX_BYTES)

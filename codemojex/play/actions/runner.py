@@ -13,7 +13,7 @@ from typing import Any, ParamSpec, TypeVar
 from sqlalchemy import Connection
 
 from codemojex.game.admission import Rate
-from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.game.refusals import Banned, GameRefused, GuessRefused
 from codemojex.play.actions.action import Action
 from codemojex.play.actions.app import guesses as app_guesses
 from codemojex.play.actions.app.guesses import AppGuess
@@ -91,6 +91,19 @@ class Runner:
         at = self.charge(guess.actor, app_guesses.submit.cost)
         return _accepted(await self._guesses.run(guess.actor.id, replace(guess, at=at)))
 
+    def screen(self, player_id: int) -> None:
+        """Refuse a flooding or banned player before their request is read. This runs no query.
+
+        The action repeats the check for a ban, which is skipped here unless the bans were read recently.
+
+        Raises:
+            TooMuch, Banned: the request is refused.
+        """
+        self._charge(player_id, [Act.REQUEST])
+        recent = time.monotonic() - self._gate_loaded_at <= GATE_MAX_AGE_S
+        if recent and self._gate.closed_at is None and self._gate.refuses(player_id, self.rules.mark):
+            raise Banned(tell=True)
+
     def charge(self, actor: Actor, cost: Sequence[Act]) -> datetime:
         """Count a request against the actor's rate limits, and return its time.
 
@@ -99,12 +112,7 @@ class Runner:
         Raises:
             TooMuch: a limit is exceeded.
         """
-        at, check = self.rules.clock(), self._limiter.begin()
-        try:
-            check.charge(actor.id, cost, at)
-        finally:
-            self._limiter.keep(check)
-        return at
+        return self._charge(actor.id, cost)
 
     async def read(self, work: Callable[[Session], R], *, durable: bool = False) -> R:
         """Run ``work`` on a snapshot of the database. It must not write, and it checks access itself.
@@ -144,6 +152,14 @@ class Runner:
         self._limiter.keep(session.rates)
         self.after.dispatch(session.effects)
         return result
+
+    def _charge(self, player_id: int, cost: Sequence[Act]) -> datetime:
+        at, check = self.rules.clock(), self._limiter.begin()
+        try:
+            check.charge(player_id, cost, at)
+        finally:
+            self._limiter.keep(check)
+        return at
 
     async def _commit(self, apply: Callable[[Session, Sequence[T]], R], requests: Sequence[T]) -> R:
         gate = await self._recent_gate()

@@ -35,6 +35,8 @@ class Act(StrEnum):
     """Anything that looks like a guess. This limit only protects the database; admission has a stricter one."""
     MISTAKE = "mistake"
     """A refused guess."""
+    REQUEST = "request"
+    """Any request to the Mini App, including a malformed one. A player reaches the limit for its action first."""
 
 
 _GUESSES = Rate(1.0, 3)
@@ -50,7 +52,7 @@ def rates(per_second: float, guesses: Rate = _GUESSES) -> Mapping[Act, Rate]:
         per_second: the sustained rate of commands; 0 disables all limits.
         guesses: the rate at which guesses are admitted.
     """
-    return {
+    limits = {
         Act.WORD: Rate(per_second, 10),
         Act.TAP: Rate(per_second * 5, 30),
         Act.CODE: Rate(per_second / 30, 5),
@@ -59,6 +61,9 @@ def rates(per_second: float, guesses: Rate = _GUESSES) -> Mapping[Act, Rate]:
         Act.GUESS: Rate(guesses.per_second * 5 if per_second else 0.0, guesses.burst * 10),
         Act.MISTAKE: Rate(per_second, 10),
     }
+    actions = [limits[act] for act in (Act.WORD, Act.TAP, Act.GUESS)]
+    sustained = sum(rate.per_second for rate in actions) if all(rate.per_second for rate in actions) else 0.0
+    return {**limits, Act.REQUEST: Rate(2 * sustained, 2 * sum(rate.burst for rate in actions))}
 
 
 @dataclass(slots=True)

@@ -1,0 +1,50 @@
+"""Divide the process's limit on open files, so that no listener can take those of the database or of Telegram."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from dataclasses import astuple, dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class FileShares:
+    """How many files each part of a process may have open. The defaults are the most that each one needs.
+
+    Attributes:
+        reserved: for the database, the queue server and the logs.
+        telegram: connections to the Bot API.
+        webhook, ops, miniapp: connections to each listener.
+    """
+
+    reserved: int = 256
+    telegram: int = 640
+    webhook: int = 256
+    ops: int = 64
+    miniapp: int = 10_000
+
+    @classmethod
+    def of(cls, files: int) -> FileShares:
+        """Return the shares of a process that may open this many files."""
+        most = cls()
+        reserved, telegram = min(most.reserved, files // 4), min(most.telegram, files // 4)
+        webhook, ops = min(most.webhook, files // 8), min(most.ops, files // 16)
+        rest = files - reserved - telegram - webhook - ops
+        return cls(reserved, telegram, webhook, ops, min(most.miniapp, rest))
+
+
+def file_shares() -> FileShares:
+    """Raise the soft limit on open files as far as needed and allowed, and return this process's shares."""
+    if sys.platform == "win32":
+        return FileShares()
+    import resource
+
+    needed = sum(astuple(FileShares()))
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    files, ceiling = (needed if limit == resource.RLIM_INFINITY else min(limit, needed) for limit in limits)
+    while files < ceiling:
+        with contextlib.suppress(ValueError, OSError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (ceiling, limits[1]))
+            return FileShares.of(ceiling)
+        ceiling //= 2  # macOS has a lower ceiling than it reports
+    return FileShares.of(files)

@@ -1,0 +1,249 @@
+"""A protocol that stands between a socket and an HTTP parser, and passes on only what the budget allows.
+
+The parser gets one request at a time, and only once its headers are complete and within their limits. The server must
+call `Connection.finish` when it has the response.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from http import HTTPStatus
+from typing import cast
+
+from ..limits import KIB
+from .budget import (
+    HEAD_BYTES,
+    HEAD_S,
+    HEADER_BYTES,
+    IDLE_S,
+    LARGE_HEAD_BYTES,
+    MAX_CHUNKS,
+    MAX_HEADERS,
+    MAX_LARGE_HEADS,
+    Budget,
+    Refusal,
+)
+
+_END_OF_HEAD = re.compile(rb"\n\r?\n")
+# Only for counting the body's bytes. The parser rejects a request whose framing is ambiguous.
+_FRAMING = re.compile(rb"\n(?:content-length:[ \t]*0*(\d{1,19})|transfer-encoding:)", re.IGNORECASE)
+_CHUNK_FRAMING_BYTES = 8
+_CLOSE_S = 1.0
+
+
+def too_many_connections() -> Refusal:
+    """Return the refusal of a listener that is full."""
+    return Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server has too many connections; try again")
+
+
+@dataclass(slots=True)
+class Connections:
+    """The connections of one listener.
+
+    Attributes:
+        render: encodes the response to a refused request.
+        waiting: those that wait for their client, longest first. They can be closed without interrupting any work.
+        large: those with more than `LARGE_HEAD_BYTES` of headers.
+    """
+
+    budget: Budget
+    render: Callable[[Refusal], bytes]
+    open: set[Connection] = field(default_factory=set)
+    waiting: dict[Connection, None] = field(default_factory=dict)
+    large: set[Connection] = field(default_factory=set)
+
+
+class _State(Enum):
+    HEAD = auto()  # new, or receiving headers
+    REQUEST = auto()  # the parser has the headers
+    IDLE = auto()  # answered, and open for another request
+    CLOSING = auto()
+    UPGRADED = auto()
+
+
+class Connection(asyncio.Protocol):
+    """One client's connection.
+
+    Args:
+        parser: the protocol that parses and answers requests.
+    """
+
+    _transport: asyncio.Transport
+
+    def __init__(self, parser: asyncio.Protocol, connections: Connections) -> None:
+        self._parser = parser
+        self._connections = connections
+        self._loop = asyncio.get_running_loop()
+        self._state = _State.HEAD
+        self._deadline: asyncio.TimerHandle | None = None
+        self._buffer = bytearray()  # the start of the next request
+        self._body_left = 0
+        self._chunk_lines_left: int | None = None  # None unless the body is chunked
+        self._reusable = True
+
+    def finish(self) -> bool:
+        """End the current request. Return False if the server must close the connection after the response."""
+        if self._state is _State.CLOSING or self._transport.is_closing():
+            return False
+        reusable = self._reusable and not self._body_left and self._state is _State.REQUEST
+        self._state = _State.IDLE if reusable else _State.CLOSING
+        self._wait_for_client(IDLE_S)
+        if reusable and self._buffer:
+            self._loop.call_soon(self.data_received, b"")  # after the response has been written
+        return reusable
+
+    def upgrade(self) -> None:
+        """Pass on all further data unchecked, because the server has accepted a WebSocket."""
+        self._state = _State.UPGRADED
+
+    def evict(self) -> None:
+        """Close a waiting connection to make room for a new one."""
+        self._close(too_many_connections() if self._state in (_State.HEAD, _State.REQUEST) else None)
+
+    def abort(self) -> None:
+        """Close the connection, and discard any unsent data."""
+        self._transport.abort()
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)
+        self._wait_for_client(HEAD_S)
+        self._parser.connection_made(transport)
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self._state = _State.CLOSING
+        self._set_deadline(None)
+        self._connections.open.discard(self)
+        self._connections.large.discard(self)
+        self._connections.waiting.pop(self, None)
+        self._parser.connection_lost(exc)
+
+    def data_received(self, data: bytes) -> None:
+        try:
+            if self._state is _State.UPGRADED:
+                self._parser.data_received(data)
+            elif self._state is _State.REQUEST:
+                if body := self._take_body(data):
+                    self._parser.data_received(body)
+            elif self._state is not _State.CLOSING:
+                self._receive_head(data)
+        except Refusal as refusal:
+            self._close(refusal)
+
+    def eof_received(self) -> bool | None:
+        return self._parser.eof_received()
+
+    def pause_writing(self) -> None:
+        self._parser.pause_writing()
+
+    def resume_writing(self) -> None:
+        self._parser.resume_writing()
+
+    def _receive_head(self, data: bytes) -> None:
+        searched = len(self._buffer) if self._state is _State.HEAD else 0
+        self._buffer += data
+        if self._buffer.startswith((b"\r", b"\n")):  # HTTP allows blank lines before a request
+            self._buffer = self._buffer.lstrip(b"\r\n")
+        if not self._buffer:
+            return
+        if not self._buffer[:1].isalpha():
+            raise Refusal(HTTPStatus.BAD_REQUEST, "the request must be plain HTTP")
+        end = _END_OF_HEAD.search(self._buffer, max(0, searched - 2), HEAD_BYTES)
+        self._check_size(end.end() if end else len(self._buffer))
+        if end:
+            head, rest = bytes(self._buffer[: end.end()]), bytes(self._buffer[end.end() :])
+            self._buffer.clear()
+            self._begin(head)
+            self._parser.data_received(head + self._take_body(rest))
+        elif self._state is _State.IDLE:
+            self._state = _State.HEAD
+            self._set_deadline(HEAD_S)
+
+    def _check_size(self, head_bytes: int) -> None:
+        if head_bytes > HEAD_BYTES:
+            raise Refusal(
+                HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
+                f"the headers must total at most {HEAD_BYTES // KIB} KiB; clear this host's cookies",
+            )
+        large = self._connections.large
+        if head_bytes > LARGE_HEAD_BYTES and self not in large:
+            if len(large) >= MAX_LARGE_HEADS:
+                raise too_many_connections()
+            large.add(self)
+            self._reusable = False  # the parser keeps a request's headers until the next request
+
+    def _begin(self, head: bytes) -> None:
+        _check_headers(head)
+        self._state = _State.REQUEST
+        self._set_deadline(None)
+        self._body_left = 0
+        if framing := _FRAMING.search(head):
+            limit = self._connections.budget.body_bytes
+            if framing[1] is None:
+                self._body_left = limit + (MAX_CHUNKS + 1) * _CHUNK_FRAMING_BYTES
+                self._chunk_lines_left = 2 * (MAX_CHUNKS + 1)
+            else:
+                # The one extra byte shows the server that the body is too large.
+                self._body_left = min(int(framing[1]), limit + 1)
+            if framing[1] is None or self._body_left > limit:
+                self._reusable = False  # where this request ends is not tracked
+
+    def _take_body(self, data: bytes) -> bytes:
+        """Return the part of ``data`` that belongs to the current request, and keep the rest for later."""
+        body, rest = data[: self._body_left], data[self._body_left :]
+        self._body_left -= len(body)
+        if self._chunk_lines_left is not None:
+            self._chunk_lines_left -= body.count(b"\r\n")
+            if self._chunk_lines_left < 0 or rest:
+                raise Refusal(
+                    HTTPStatus.REQUEST_ENTITY_TOO_LARGE,
+                    f"the body must be at most {self._connections.budget.body_bytes:,} bytes, "
+                    f"in at most {MAX_CHUNKS:,} chunks",
+                )
+        if not self._body_left:
+            self._connections.waiting.pop(self, None)
+        if len(self._buffer) + len(rest) > LARGE_HEAD_BYTES:
+            self._reusable = False  # a client that pipelines requests must resend the unanswered ones
+        if self._reusable:
+            self._buffer += rest
+        return body
+
+    def _wait_for_client(self, seconds: float) -> None:
+        self._connections.waiting.pop(self, None)
+        self._connections.waiting[self] = None
+        self._set_deadline(seconds)
+
+    def _set_deadline(self, seconds: float | None) -> None:
+        if self._deadline is not None:
+            self._deadline.cancel()
+        self._deadline = None if seconds is None else self._loop.call_later(seconds, self._expire)
+
+    def _expire(self) -> None:
+        # Browsers and proxies open connections in advance, and would take a response as that of their next request.
+        late = Refusal(HTTPStatus.REQUEST_TIMEOUT, f"the headers must arrive within {HEAD_S:g} seconds")
+        self._close(late if self._state is _State.HEAD and self._buffer else None)
+
+    def _close(self, refusal: Refusal | None) -> None:
+        self._state = _State.CLOSING
+        self._buffer.clear()
+        if refusal is None or self._transport.is_closing():
+            self.abort()
+            return
+        self._transport.write(self._connections.render(refusal))
+        self._transport.close()
+        self._set_deadline(_CLOSE_S)  # closing waits for a client that does not read
+
+
+def _check_headers(head: bytes) -> None:
+    if head.count(b"\n") > MAX_HEADERS + 2:
+        raise Refusal(HTTPStatus.BAD_REQUEST, f"the request must have at most {MAX_HEADERS} headers")
+    if len(head) > HEADER_BYTES and any(
+        len(line) > HEADER_BYTES and line[:7].lower() != b"cookie:" for line in head.splitlines()
+    ):
+        raise Refusal(
+            HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
+            f"the URL and each header must be at most {HEADER_BYTES // KIB} KiB",
+        )

@@ -1,0 +1,165 @@
+"""Accept connections, but never more than the budget allows.
+
+An event loop's own server accepts a connection before it can be refused, so a burst can take all of the process's
+files. uvloop's also accepts only one per iteration, which keeps a busy process's new clients waiting for seconds.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import errno
+import logging
+import os
+import socket
+from collections.abc import Callable
+from itertools import islice
+
+from .budget import Budget, Refusal
+from .connection import Connection, Connections, too_many_connections
+
+log: logging.Logger = logging.getLogger("emq.http")
+
+_BACKLOG = 2_048  # after a restart, every client reconnects at once
+_BATCH_SIZE = 32
+_POLL_S = 0.05
+
+
+async def bind(host: str, port: int) -> list[socket.socket]:
+    """Return a listening socket for each address of ``host``. Port 0 picks a free one.
+
+    Raises:
+        OSError: the address is unavailable. ``strerror`` is the cause alone.
+    """
+    found = await asyncio.get_running_loop().getaddrinfo(
+        host or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
+    )
+    sockets, code = [], 0
+    for family, _, _, _, address in dict.fromkeys(found):
+        try:
+            sockets.append(socket.create_server(address, family=family, backlog=_BACKLOG))
+        except OSError as error:
+            code = error.errno or errno.EINVAL
+            # "localhost" may resolve to an IPv6 address on a machine without IPv6.
+            if code not in (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
+                break
+    else:
+        if sockets:
+            return sockets
+    for each in sockets:
+        each.close()
+    raise OSError(code, os.strerror(code))
+
+
+class Listener:
+    """Accepts connections on ``sockets`` from its creation until `stop`.
+
+    When it is full, the connections that have waited longest for their clients make room. If the server is working
+    for all of them, a new client gets status 503.
+
+    Args:
+        parser: returns the protocol that parses and answers the requests of one connection.
+        render: encodes the response to a refused request.
+
+    Attributes:
+        address: the host and port of the first socket.
+    """
+
+    def __init__(
+        self,
+        sockets: list[socket.socket],
+        budget: Budget,
+        parser: Callable[[], asyncio.Protocol],
+        render: Callable[[Refusal], bytes],
+    ) -> None:
+        self.address: tuple[str, int] = sockets[0].getsockname()[:2]
+        self.connections = Connections(budget, render)
+        self._sockets = sockets
+        self._parser = parser
+        self._loop = asyncio.get_running_loop()
+        self._opening: set[asyncio.Task[None]] = set()
+        self._times_full = 0
+        self._polling = False
+        for each in sockets:
+            each.setblocking(False)
+            self._watch(each)
+
+    async def stop(self) -> None:
+        """Release the address. Open connections stay open."""
+        sockets, self._sockets = self._sockets, []
+        for each in sockets:
+            if not self._polling:
+                self._loop.remove_reader(each.fileno())
+            each.close()
+        await asyncio.gather(*self._opening)
+
+    async def close(self) -> None:
+        """Release the address, and close every connection."""
+        await self.stop()
+        for connection in list(self.connections.open):
+            connection.abort()
+        await asyncio.sleep(0)  # transports close in the next iteration
+
+    def _watch(self, listening: socket.socket) -> None:
+        if listening not in self._sockets:
+            return
+        try:
+            self._loop.add_reader(listening.fileno(), self._accept, listening)
+        except NotImplementedError:  # the default event loop on Windows can only poll
+            self._polling = True
+            self._accept(listening)
+            self._loop.call_later(_POLL_S, self._watch, listening)
+
+    def _accept(self, listening: socket.socket) -> None:
+        limit = self.connections.budget.connections
+        room = limit - len(self.connections.open)
+        if not room and (self.connections.waiting or self._opening):
+            self._log_full()
+            for connection in list(islice(self.connections.waiting, min(limit // 16 + 1, _BATCH_SIZE))):
+                connection.evict()
+            return  # their files are free by the next call
+        for _ in range(min(room, _BATCH_SIZE) or _BATCH_SIZE):
+            try:
+                client, _ = listening.accept()
+            except (BlockingIOError, ConnectionError):
+                return
+            except OSError:  # such as having no free file; the client waits in the backlog
+                if not self._polling:
+                    self._loop.remove_reader(listening.fileno())
+                    self._loop.call_later(_POLL_S, self._watch, listening)
+                return
+            client.setblocking(False)
+            if room:
+                self._admit(client)
+            else:
+                self._refuse(client)
+
+    def _admit(self, client: socket.socket) -> None:
+        connection = Connection(self._parser(), self.connections)
+        self.connections.open.add(connection)
+        task = self._loop.create_task(self._open(connection, client))
+        self._opening.add(task)
+        task.add_done_callback(self._opening.discard)
+
+    async def _open(self, connection: Connection, client: socket.socket) -> None:
+        try:
+            await self._loop.connect_accepted_socket(lambda: connection, client)
+        except OSError:  # the client has already reset the connection
+            self.connections.open.discard(connection)
+            client.close()
+
+    def _refuse(self, client: socket.socket) -> None:
+        self._log_full()
+        with client, contextlib.suppress(OSError):
+            client.send(self.connections.render(too_many_connections()))
+            client.recv(1 << 16)  # closing with unread data would reset the connection
+
+    def _log_full(self) -> None:
+        self._times_full += 1
+        if self._times_full.bit_count() == 1:  # the 1st, 2nd, 4th, 8th ... time
+            log.warning(
+                "the listener on port %d has reached its limit of %d connections",
+                self.address[1],
+                self.connections.budget.connections,
+                extra={"event_key": "emq.http.listener_full"},
+            )
