@@ -33,7 +33,9 @@ GAMES = [
     if (kind != "daily" or mode is Mode.PEGS) and (kind in ("room", "group") or mode.spec.reveals)
 ]
 # Ids and times, which can differ between any two runs.
-_VOLATILE = re.compile(r'"(fingerprint|closes_at|next_at|prepared_id|game_id|id)": ("[^"]*"|\d+)')
+_VOLATILE = re.compile(
+    r'"(fingerprint|registered_at|closes_at|next_at|prepared_id|game_id|id)": ("[^"]*"|\d+)'
+)
 
 
 def visible(mode, secret, guess):
