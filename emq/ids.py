@@ -30,6 +30,7 @@ from typing import Literal
 
 from .clock import now as monotonic
 from .compat.calls import argument_aliases
+from .digits import quoted, read_number
 from .errors import EmqError, MalformedArgument, MalformedId, NodeLapsed
 
 EPOCH_MS = 1_704_067_200_000
@@ -130,7 +131,7 @@ def encode(namespace: str, snowflake: int) -> str:
         MalformedId: the namespace or the snowflake is invalid.
     """
     if not 0 <= snowflake <= MAX_SNOWFLAKE:
-        raise MalformedId(f"a snowflake must be from 0 to 2**63 - 1, not {snowflake}")
+        raise MalformedId(f"a snowflake must be from 0 to 2**63 - 1, not {quoted(snowflake)}")
     first, last = divmod(snowflake, _LAST_FOUR)
     return _first_ten(namespace, first) + _PAIRS[last // 3844] + _PAIRS[last % 3844]
 
@@ -207,7 +208,7 @@ def group(namespace: str, of: int | str) -> str:
     number = _numbered(of) if isinstance(of, str) and of else of
     if type(number) is not int or not -_BOUND <= number < _BOUND:
         raise MalformedArgument(
-            f"a group key must be an integer of at most 62 bits or a non-empty string, not {of!r:.40}; "
+            f"a group key must be an integer of at most 62 bits or a non-empty string, not {quoted(of)}; "
             "convert other values with str()"
         )
     return encode(namespace, 2 * number if number >= 0 else -2 * number - 1)
@@ -252,7 +253,7 @@ def unix_ms() -> int:
 
 def _checked(node: int) -> int:
     if not 0 <= node <= MAX_NODE:
-        raise EmqError(f"a node id must be from 0 to {MAX_NODE}, not {node}")
+        raise EmqError(f"a node id must be from 0 to {MAX_NODE}, not {quoted(node)}")
     return node
 
 
@@ -343,7 +344,7 @@ class Minter:
         """
         if type(count) is not int or not 0 <= count <= MOST_AT_ONCE:
             raise MalformedArgument(
-                f"count must be an integer from 0 to {MOST_AT_ONCE:,}, not {count!r:.40}; call again for more"
+                f"count must be an integer from 0 to {MOST_AT_ONCE:,}, not {quoted(count)}; call again for more"
             )
         with self._lock:
             turn, node = self._turn(), self._node
@@ -406,8 +407,8 @@ def _configured_node() -> int | None:
     text = os.environ.get("EMQ_NODE", "").strip()
     if not text:
         return None
-    if text.isascii() and text.isdigit() and int(text) <= MAX_NODE:
-        return int(text)
+    if (node := read_number(text)) is not None and node <= MAX_NODE:
+        return node
     raise EmqError(f"EMQ_NODE must be a number from 0 to {MAX_NODE} or unset, not {text!r:.40}")
 
 

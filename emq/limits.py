@@ -28,7 +28,7 @@ FLOW_DEPTH = 5_000
 FLOW_JOBS = 1_000_000
 
 _LONGEST_CHARACTER = 4  # bytes of UTF-8
-_MARKER = re.compile(rb"\[truncated from (\d[\d,]*) bytes\]\Z")
+_MARKER = re.compile(rb"\[truncated from (\d[\d,]{0,25}) bytes\]\Z")
 
 
 def require_length(text: str, limit: int, what: str) -> None:

@@ -144,9 +144,10 @@ def _probe_init_data(token: str) -> str:
     """Return launch data that is of no use if it leaks: it names the bot's own id, and is about to expire."""
     from codemojex.local.telegram.init_data import sign
     from codemojex.miniapp.auth import LIFETIME
+    from emq.digits import read_number
 
     bot_id = token.partition(":")[0]
-    user = {"id": int(bot_id) if bot_id.isdecimal() else 0, "first_name": "doctor"}
+    user = {"id": read_number(bot_id) or 0, "first_name": "doctor"}
     return sign(token, user, auth_date=time.time() - (LIFETIME - _PROBE_LIFETIME).total_seconds())
 
 

@@ -295,7 +295,7 @@ def _plain(name: str, value: object) -> str:
     return "\n".join(map(str, value)) if isinstance(value, list) else str(value)
 
 
-_FAILURE = re.compile(r"^(\d+) (\d+)", re.MULTILINE)
+_FAILURE = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
 
 
 SHOWN_LANES = 10

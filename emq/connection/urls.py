@@ -22,6 +22,7 @@ from enum import Enum
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+from ..digits import read_number
 from ..errors import MalformedUrl
 
 SOCKET_TIMEOUT_S = 5.0
@@ -85,15 +86,15 @@ def _positive(text: str) -> float:
 
 
 def _count(text: str) -> int:
-    if not text.isascii() or not text.isdigit() or int(text) < 1:
+    if not (count := read_number(text)):
         raise ValueError
-    return int(text)
+    return count
 
 
 def _db(text: str) -> int:
-    if not text.isascii() or not text.isdigit():
+    if (db := read_number(text)) is None:
         raise ValueError
-    return int(text)
+    return db
 
 
 def _protocol(text: str) -> int:
@@ -208,9 +209,9 @@ def _networked(
             raise MalformedUrl(f"{shown} has no service name: write redis+sentinel://host:port/service")
         service, *path = path
     if path:
-        if len(path) > 1 or not path[0].isdigit():
+        if len(path) > 1 or (db := read_number(path[0])) is None:
             raise MalformedUrl(f"the path of {shown} must be empty or a database number, such as /0")
-        options.setdefault("db", int(path[0]))
+        options.setdefault("db", db)
     if kind is Kind.CLUSTER and options.pop("db", 0):
         raise MalformedUrl(f"{shown} is a cluster, which has only database 0: remove the number")
     return _endpoint(kind, shown, options, tls=tls, hosts=hosts, service=unquote(service))
@@ -223,10 +224,11 @@ def _host(text: str, default_port: int) -> tuple[str, int]:
         port = port.removeprefix(":")
     elif ":" in text:
         host, _, port = text.rpartition(":")
-    if not host or (port and (not port.isascii() or not port.isdigit() or not 0 < int(port) < 65_536)):
+    number = read_number(port) if port else default_port
+    if not host or not number or number > 65_535:
         # Do not quote it: without its @host, this may be "user:password".
         raise MalformedUrl(f"the URL needs a host and a port number, such as 127.0.0.1:{default_port}")
-    return unquote(host), int(port) if port else default_port
+    return unquote(host), number
 
 
 def _endpoint(

@@ -8,6 +8,7 @@ from typing import Any, Literal
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pairs
+from ..digits import quoted
 from ..errors import Gone, MalformedArgument
 from ..ids import gate, is_valid, parse
 from ..keys import Keyspace
@@ -219,7 +220,7 @@ class Admin:
     async def throughput(self, seconds: float = 1.0) -> Throughput:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
         if not 0 < seconds <= 3_600:
-            raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {seconds!r}")
+            raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {quoted(seconds)}")
         before, began = await self.counts(), asyncio.get_running_loop().time()
         await asyncio.sleep(seconds)
         after, took = await self.counts(), asyncio.get_running_loop().time() - began

@@ -8,6 +8,7 @@ from typing import Literal, overload
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
+from ..digits import quoted
 from ..durations import as_ms
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
@@ -370,7 +371,7 @@ class Lanes(QueueVerbs):
         """
         if type(jobs_a_turn) is not int or not 1 <= jobs_a_turn <= HEAVIEST:
             raise MalformedArgument(
-                f"a weight must be an integer from 1 to {HEAVIEST:,}, not {jobs_a_turn!r:.40}"
+                f"a weight must be an integer from 1 to {HEAVIEST:,}, not {quoted(jobs_a_turn)}"
             )
         await self._conn.run(
             script("lane_weight"), (self._keys.gweight, self._keys.base), (gate_group(group), jobs_a_turn)

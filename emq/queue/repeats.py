@@ -11,6 +11,7 @@ from zoneinfo import ZoneInfo
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, ServerError, Word, checked
+from ..digits import read_number
 from ..errors import EmqError, MalformedArgument, ServerRefused
 from ..escaping import sanitize_record
 from ..ids import gate_group, mint
@@ -284,7 +285,7 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
         name.decode(errors="replace"),
         payload,
         next_ms,
-        int(every) if every.isdigit() else 0,
+        read_number(every) or 0,
         cron.decode(errors="replace"),
         group.decode(errors="replace"),
         overlap != b"0",
@@ -322,9 +323,10 @@ def _after(cron: str, now_ms: int) -> int:
         # In the hour that clocks go through twice, times of the first pass are named in the second as well.
         found = (int(time.timestamp() * 1_000) for time in CronSim(" ".join(fields), now))
         return next(ms for ms in found if ms > now_ms)
-    except CronSimError as error:
+    except (CronSimError, ValueError) as error:  # cronsim passes a field of any length to int()
         raise MalformedArgument(
-            f"{' '.join(fields)!r:.60} is not a valid cron expression ({error}): use five fields such as '0 9 * * 1-5'"
+            f"{' '.join(fields)!r:.60} is not a valid cron expression ({error!s:.60}): "
+            "use five fields such as '0 9 * * 1-5'"
         ) from error
     except StopIteration as error:
         raise MalformedArgument(f"{' '.join(fields)!r:.60} never matches any future time") from error

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import cast
 
+from ..digits import quoted
 from ..errors import (
     MalformedArgument,
     MalformedPayload,
@@ -23,7 +24,7 @@ from ..results import (
 def positive(number: int, what: str) -> int:
     """Return ``number``, which must be an integer above 0."""
     if type(number) is not int or not 0 < number < 10**15:
-        raise MalformedArgument(f"{what} must be an integer above 0 and below 10**15, not {number!r:.40}")
+        raise MalformedArgument(f"{what} must be an integer above 0 and below 10**15, not {quoted(number)}")
     return number
 
 
@@ -31,7 +32,7 @@ def whole(number: int, what: str) -> int:
     """Return ``number``, which must be an integer of at least 0."""
     if type(number) is not int or not 0 <= number < 10**15:
         raise MalformedArgument(
-            f"{what} must be an integer of at least 0 and below 10**15, not {number!r:.40}"
+            f"{what} must be an integer of at least 0 and below 10**15, not {quoted(number)}"
         )
     return number
 

@@ -8,6 +8,7 @@ from typing import Any, Literal, TypeVar
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pack_script
+from ..digits import quoted
 from ..errors import (
     EmptyPipeline,
     Gone,
@@ -499,6 +500,6 @@ def _with_result(token: str, result: bytes) -> bytes:
 def _digits(token: int) -> str:
     if type(token) is not int:
         raise MalformedArgument(
-            f"a fencing token must be the integer that the claim returned, not {token!r:.40}"
+            f"a fencing token must be the integer that the claim returned, not {quoted(token)}"
         )
     return str(token)

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from ..digits import read_number
 from ..ids import is_valid, parse
 
 
@@ -73,8 +74,8 @@ class Rate:
 
 def rate_of(kept: bytes | None) -> Rate | None:
     """Parse a stored rate limit, which has the form 'jobs ms'."""
-    jobs, _, per_ms = (kept or b"").partition(b" ")
-    return Rate(int(jobs), int(per_ms)) if jobs.isdigit() and per_ms.isdigit() else None
+    jobs, _, per_ms = map(read_number, (kept or b"").partition(b" "))
+    return None if jobs is None or per_ms is None else Rate(jobs, per_ms)
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,7 +146,7 @@ def job_row(id: str, fields: Sequence[bytes | None], due_ms: int | None) -> JobR
         id=id,
         payload=payload or b"",
         group=_text(group or b"") or None,
-        claims=_number(claims) or 0,
+        claims=read_number(claims) or 0,
         minted_ms=parse(id).unix_ms,
         due_ms=due_ms,
         reason=_text(reason or b""),
@@ -200,12 +201,12 @@ def dead_letter(id: str, row: Mapping[str, bytes]) -> DeadLetter:
         payload=row.get("payload", b""),
         group=group or None,
         reason=_text(row.get("last_error", b"")),
-        claims=_number(row.get("attempts")) or 0,
+        claims=read_number(row.get("attempts")) or 0,
         # EchoMQ's sweep counts in a field of its own, as emq did before.
-        stalled=(_number(row.get("lapses")) or 0) + (_number(row.get("stalled")) or 0),
+        stalled=(read_number(row.get("lapses")) or 0) + (read_number(row.get("stalled")) or 0),
         minted_ms=parse(id).unix_ms if is_valid(id) else 0,
         # If EchoMQ has requeued the job since, this is the time of an earlier death.
-        died_ms=_number(row.get("dead_at")) if row.get("spent") == row.get("attempts") else None,
+        died_ms=read_number(row.get("dead_at")) if row.get("spent") == row.get("attempts") else None,
         history=history(row.get("history", b"")),
         traceback=_text(row.get("traceback", b"")) if told_last else "",
     )
@@ -217,14 +218,10 @@ def history(lines: bytes) -> tuple[Failure, ...]:
     for line in _text(lines).split("\n"):
         at, _, rest = line.partition(" ")
         token, _, reason = rest.partition(" ")
-        if at.isdigit() and token.isdigit():
-            found.append(Failure(int(at), int(token), reason))
+        if (at_ms := read_number(at)) is not None and (claim := read_number(token)) is not None:
+            found.append(Failure(at_ms, claim, reason))
     return tuple(found)
 
 
 def _text(value: bytes) -> str:
     return value.decode(errors="replace")
-
-
-def _number(value: bytes | None) -> int | None:
-    return int(value) if value is not None and value.isdigit() else None

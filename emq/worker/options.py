@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
 from ..backoff import Backoff, exponential
+from ..digits import quoted
 from ..errors import MalformedArgument
 from ..results import Claim
 from .handlers import Middleware
@@ -29,7 +30,7 @@ Lifespan: TypeAlias = Callable[[], AbstractAsyncContextManager[object]]
 def require_count(name: str, value: object, least: int = 1) -> None:
     """Raise ``MalformedArgument`` unless ``value`` is an integer of at least ``least``."""
     if type(value) is not int or value < least:
-        raise MalformedArgument(f"{name} must be an integer of at least {least}, not {value!r:.40}")
+        raise MalformedArgument(f"{name} must be an integer of at least {least}, not {quoted(value)}")
 
 
 def require_backoff(backoff: object) -> None:

@@ -59,7 +59,7 @@ class Codec:
             ValueError: it does not match the annotation, or it would arrive as a different value.
         """
         if type(value) is self._annotation:  # the most common values always survive JSON
-            if type(value) is int:
+            if type(value) is int and value.bit_length() <= 64:  # `str` rejects very long ones
                 return str(value)
             if type(value) is str and value.isascii():
                 return dumps(value)

@@ -10,6 +10,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
 from ...backoff import Backoff, fixed
+from ...digits import quoted
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...ids import mint
@@ -63,7 +64,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         if name is not None and not (isinstance(name, str) and name and name.isprintable()):
             raise MalformedArgument(f"name must be a non-empty, printable string, not {name!r:.60}")
         if attempts is not None and (type(attempts) is not int or attempts < 1):
-            raise MalformedArgument(f"attempts must be a whole number of at least 1, not {attempts!r:.60}")
+            raise MalformedArgument(f"attempts must be a whole number of at least 1, not {quoted(attempts)}")
         if isinstance(function, Task):  # the same function under another name, or with other options
             function = function.function
         functools.update_wrapper(self, function)
