@@ -17,10 +17,12 @@ import asyncio
 import os
 import sqlite3
 import time
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from functools import partial
 from pathlib import Path
+from queue import SimpleQueue
 
 import structlog
 
@@ -32,13 +34,38 @@ log = structlog.get_logger(__name__)
 _RETRY_BYTES = 1024 * 1024  # growth of the log between two attempts
 _READER_WAIT_S = 0.1
 _READER_POLL_S = 0.002
+_THREADS = 4
 
 _fsync = getattr(os, "fdatasync", os.fsync)  # macOS has no fdatasync
 
 
 def _thread_pool() -> ThreadPoolExecutor:
     """In the loop's default pool, a sync could queue behind pictures and coach searches."""
-    return ThreadPoolExecutor(4, "sqlite-wal")
+    return ThreadPoolExecutor(_THREADS, "sqlite-wal")
+
+
+class _LogFile:
+    """The log, kept open so that a commit can be synced even while the process is out of files.
+
+    Each thread has its own descriptor, because the kernel reports a lost write only once per descriptor. They are
+    closed when the last reference goes, and so never during a sync. Closing a file releases the process's POSIX locks
+    on it, but SQLite takes none on the log.
+    """
+
+    def __init__(self, path: str) -> None:
+        self._idle: SimpleQueue[int] = SimpleQueue()
+        for _ in range(_THREADS):
+            descriptor = os.open(path, os.O_RDWR)
+            weakref.finalize(self, os.close, descriptor)
+            self._idle.put(descriptor)
+        self.stat = os.fstat(descriptor)
+
+    def sync(self) -> None:
+        descriptor = self._idle.get()
+        try:
+            _fsync(descriptor)
+        finally:
+            self._idle.put(descriptor)
 
 
 class WriteAheadLog:
@@ -54,6 +81,7 @@ class WriteAheadLog:
         self._path = f"{self._database}-wal"
         self._writers = writers
         self._threads = _thread_pool()
+        self._file: _LogFile | None = None
         self._sync_error: OSError | None = None
         self._attempted_size = 0
         self._blocked_frame: int | None = None
@@ -76,7 +104,8 @@ class WriteAheadLog:
         Raises:
             StoreDown: The log could not be synced.
         """
-        await asyncio.get_running_loop().run_in_executor(self._threads, self._sync)
+        if (file := self._open()) is not None:
+            await asyncio.get_running_loop().run_in_executor(self._threads, self._sync, file)
         self.check()
 
     def check(self) -> None:
@@ -88,25 +117,27 @@ class WriteAheadLog:
             )
 
     def closed(self) -> None:
-        """Stop the threads and forget a failed sync. The store may be used again."""
+        """Stop the threads, close the log and forget a failed sync. The store may be used again."""
         self._threads.shutdown(wait=False)
         self._threads = _thread_pool()
-        self._sync_error = None
+        self._file = self._sync_error = None
 
-    def _sync(self) -> None:
-        # Closing a file releases the process's POSIX locks on it, but SQLite takes none on the log.
+    def _open(self) -> _LogFile | None:
+        """Return the current log, if there is one. SQLite deletes it when the last connection closes."""
         try:
-            file = os.open(self._path, os.O_RDWR)
+            if self._file is None or not os.path.samestat(self._file.stat, os.stat(self._path)):
+                self._file = _LogFile(self._path)
         except FileNotFoundError:
-            return  # the last connection has closed, which moved the log into the database and synced that
+            self._file = None  # closing moved the log into the database and synced that
         except OSError as error:
             raise StoreDown(f"Cannot open {self._path}: {error.strerror}.") from error
+        return self._file
+
+    def _sync(self, file: _LogFile) -> None:
         try:
-            _fsync(file)
+            file.sync()
         except OSError as error:
             self._sync_error = error
-        finally:
-            os.close(file)
 
     def _checkpoint_is_due(self) -> bool:
         """SQLite truncates the file to `WAL_BYTES` when it reuses the log, so a larger file is a full log."""

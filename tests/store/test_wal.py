@@ -12,10 +12,12 @@ from pathlib import Path
 
 import pytest
 from sqlalchemy import text
+from sqlalchemy.util import greenlet_spawn
 
 from codemojex.store import wal
 from codemojex.store.engine import StoreDown, open_store
 from codemojex.store.sqlite import WAL_BYTES
+from tests.commits import out_of_files
 
 ROW_BYTES = 256 * 1024
 
@@ -184,3 +186,41 @@ async def test_the_log_of_a_symlinked_database_is_synced_and_watched(store, log,
     with pytest.raises(StoreDown):
         await linked.transact(add_row)
     await linked.aclose()
+
+
+async def test_a_durable_commit_needs_no_new_file_descriptor(store, log, monkeypatch):
+    synced = []
+    monkeypatch.setattr(wal, "_fsync", lambda file: synced.append(os.fstat(file).st_ino))
+
+    with out_of_files():
+        await asyncio.gather(*(store.transact(add_row) for _ in range(8)))
+
+    assert synced == [log.stat().st_ino] * 8
+
+
+async def test_the_new_log_is_synced_after_sqlite_has_replaced_it(store, log, monkeypatch):
+    synced = []
+    monkeypatch.setattr(wal, "_fsync", lambda file: synced.append(os.fstat(file)))
+    await greenlet_spawn(store._engine.dispose)  # the last connection deletes the log when it closes
+    assert not log.exists()
+
+    await store.transact(add_row)
+
+    assert [(file.st_ino, file.st_nlink) for file in synced] == [(log.stat().st_ino, 1)]
+
+
+async def test_closing_the_store_closes_the_log_but_not_during_a_sync(store, monkeypatch):
+    files, syncing, finish = [], threading.Event(), threading.Event()
+    monkeypatch.setattr(wal, "_fsync", lambda file: (files.append(file), syncing.set(), finish.wait(30)))
+    durable = asyncio.create_task(store.transact(add_row))
+    assert await asyncio.to_thread(syncing.wait, 30)
+    threads = store._log._threads
+
+    await store.aclose()
+    os.fstat(files[0])
+    finish.set()
+    await durable
+    threads.shutdown()
+
+    with pytest.raises(OSError, match="Bad file descriptor"):
+        os.fstat(files[0])
