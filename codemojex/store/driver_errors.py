@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import re
 import sqlite3
 from enum import Enum, auto
@@ -115,6 +116,7 @@ _SQLITE = {
     ),
 }
 _SQLITE_AWAY = _Outage("cannot be read or written", "Check its disk, or set DATABASE_URL to another file")
+_OUT_OF_FILES = _Outage("cannot be used while this process is out of files", "Raise its limit (`ulimit -n`)")
 
 _MEETINGS = {
     "40001",  # serialization failure
@@ -160,6 +162,11 @@ def fault_of(error: DBAPIError) -> Fault:
     return _of_postgres(cause)
 
 
+def is_out_of_files(error: BaseException) -> bool:
+    """Return whether the process or the system had no file descriptor left. The same call may succeed later."""
+    return isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE)
+
+
 def reason_of(error: DBAPIError) -> str:
     """Return the driver's message as one short line. It never includes the password."""
     lines = str(error.orig).strip().splitlines() or [type(error.orig).__name__]
@@ -169,7 +176,9 @@ def reason_of(error: DBAPIError) -> str:
 def explained(error: DBAPIError | OSError, url: URL) -> str:
     """Describe the problem with the database at ``url``, the fix, and the driver's message."""
     reason = reason_of(error) if isinstance(error, DBAPIError) else str(error)
-    if url.get_backend_name() == "sqlite":
+    if is_out_of_files(error):
+        found = _OUT_OF_FILES
+    elif url.get_backend_name() == "sqlite":
         found = _SQLITE.get(_primary(getattr(error, "orig", None)), _SQLITE_AWAY)
     else:
         state = getattr(getattr(error, "orig", None), "sqlstate", None) or _unnumbered(reason)

@@ -26,8 +26,15 @@ from sqlalchemy.util import greenlet_spawn
 from codemojex.background.retry import Retry
 from codemojex.compat.transactions import run_async
 from codemojex.store import changes, postgres
-from codemojex.store.driver_errors import Fault, explained, fault_of, reason_of
-from codemojex.store.errors import MalformedDatabaseUrl, StoreDown, StoreError, StoreLocked, TryAgain
+from codemojex.store.driver_errors import Fault, explained, fault_of, is_out_of_files, reason_of
+from codemojex.store.errors import (
+    MalformedDatabaseUrl,
+    StoreDown,
+    StoreError,
+    StoreLocked,
+    TryAgain,
+    UncertainCommit,
+)
 from codemojex.store.sqlite import OpenFiles, begin, in_thread, prepare
 from codemojex.store.urls import database_url, shown
 from codemojex.store.wal import WriteAheadLog
@@ -71,12 +78,12 @@ def open_store(url: str, *, connections: int = CONNECTIONS) -> Store:
 
 
 def is_outage(error: BaseException) -> bool:
-    """True when the database or another transaction is to blame, not the statement.
+    """True when the database, another transaction or a lack of file descriptors is to blame, not the statement.
 
     Inside a transaction such an error must be let through: `Store.transact` starts over, or reports
     `StoreDown`.
     """
-    if isinstance(error, StoreDown | TryAgain | PoolTimeout):
+    if isinstance(error, StoreDown | TryAgain | PoolTimeout) or is_out_of_files(error):
         return True
     return isinstance(error, DBAPIError) and fault_of(error) is not Fault.STATEMENT
 
@@ -183,8 +190,9 @@ class Store:
                 can be recomputed: a power failure may then undo it.
 
         Raises:
-            StoreDown: the database does not answer, or met others in every attempt.
-            StoreLocked: somebody keeps a lock that it needs.
+            StoreDown: the database does not answer, or met others in every attempt. The transaction may have been
+                committed.
+            StoreLocked: somebody keeps a lock that it needs. Nothing was committed.
         """
         if self._log:
             self._log.check()
@@ -192,7 +200,7 @@ class Store:
         try:
             result = await self._until_alone(fn, attempts, _Mode(True, long, durable, changed))
             if self._log:
-                await self._log.committed(durable=durable)
+                await _finish_commit(self._log, durable=durable)
         finally:
             if changed:  # also after an error, which may have been in the reply to COMMIT
                 for listener in self.listeners:
@@ -284,7 +292,7 @@ class Store:
         return transaction
 
     def _commit(self, fn: Use[T], tx: Connection, mode: _Mode, asked: float) -> T:
-        with self._begin(tx, mode):
+        with self._begin(tx, mode) as transaction:
             self.counts.begun += 1
             self.counts.waited_s += time.monotonic() - asked
             if mode.changed is not None:
@@ -292,6 +300,8 @@ class Store:
             result = in_thread(fn, tx) if mode.long and self._sqlite else fn(tx)
             if isinstance(result, CoroutineType):
                 result = run_async(fn, tx, result)
+            if mode.writes:
+                self._send_commit(transaction)
         if self._files and mode.writes and not self._files.are_there(tx.info):
             raise StoreDown(
                 f"The database at {self.name} is not the file that was opened: it was replaced, "
@@ -301,11 +311,28 @@ class Store:
             )
         return result
 
+    def _send_commit(self, transaction: Transaction) -> None:
+        try:
+            transaction.commit()
+        except DBAPIError as error:
+            if error.connection_invalidated:
+                raise UncertainCommit(explained(error, self.url)) from error
+            raise
+
     def _given_up(self, meeting: TryAgain) -> StoreDown:
         cause = meeting.__cause__
         if not isinstance(cause, DBAPIError):
             return StoreDown(f"The database at {self.name} is too busy: {meeting}.")
         return (StoreLocked if is_locked(cause) else StoreDown)(explained(cause, self.url))
+
+
+async def _finish_commit(log: WriteAheadLog, *, durable: bool) -> None:
+    """Sync and checkpoint after a commit. Callers would take any error but `StoreDown` for a rollback."""
+    try:
+        await log.committed(durable=durable)
+    except Exception as error:
+        reason = str(error) if isinstance(error, StoreDown) else f"Cannot finish a commit: {error}."
+        raise UncertainCommit(reason) from error
 
 
 def outage(error: DBAPIError, url: URL) -> StoreError | TryAgain | None:

@@ -14,8 +14,16 @@ class MalformedDatabaseUrl(StoreError):
 class StoreDown(StoreError):
     """The database is unavailable, through no fault of the statements.
 
-    The transaction was not committed, or the reply to its commit was lost. Every use case is idempotent, so retry it.
+    The transaction may or may not have been committed, and the caller must handle both: retry only what is idempotent,
+    and keep what it needs to finish or undo the transaction's work.
     """
+
+
+class UncertainCommit(StoreDown):
+    """The failure came during or after the commit. The message warns operators before they repeat a command."""
+
+    def __str__(self) -> str:
+        return f"{super().__str__()} The change may have been saved."
 
 
 class StoreLocked(StoreDown):
