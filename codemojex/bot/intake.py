@@ -70,7 +70,7 @@ class Intake:
         self._router = Router(bot)
         self._admins = Admins(bot, lambda ids: store.read(partial(preferences.opened_by_admins, ids=ids)))
         self._careful = True  # see `Batch`
-        self._held: frozenset[int] | None = None  # people whose updates are held; None until first loaded
+        self._held: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
         self._turn = asyncio.Lock()
         self._stop = asyncio.Event()
@@ -131,7 +131,8 @@ class Intake:
             log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
         elif closed and not self._gate.closed_at:
             log.info("maintenance mode is off; processing held updates", event_key="maintenance.off")
-        if self._gate.closed_at is None and (closed is not None or self._held != frozenset()):
+            self._held = None  # until they are read, which may take several tries
+        if self._gate.closed_at is None and self._held != frozenset():
             await self._process_held()
 
     async def _hold_for_maintenance(self, batch: Sequence[RawUpdate], since: datetime) -> None:
