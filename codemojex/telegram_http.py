@@ -122,9 +122,12 @@ class Calls(BaseRequest):
         """
         if self._session is None:
             raise RuntimeError("the client is not open: call initialize() before making requests")
+        connect_s = _seconds(connect_timeout, self._connect_s)
         timeout = aiohttp.ClientTimeout(
             total=None,
-            sock_connect=_seconds(connect_timeout, self._connect_s),
+            # This one includes the name lookup, and leaves time to try a second name server and a second address.
+            connect=connect_s and 3 * connect_s,
+            sock_connect=connect_s,
             sock_read=_seconds(read_timeout, self._read_s),
         )
         body, headers = _body(request_data)

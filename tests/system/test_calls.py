@@ -85,6 +85,19 @@ async def test_an_answer_that_does_not_come_is_a_timeout(telegram):
     assert not isinstance(late.value.__cause__, NO_CONNECTION)
 
 
+async def test_a_name_lookup_that_hangs_proves_that_nothing_was_sent(monkeypatch):
+    async def hang(*_, **__):
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr("aiohttp.TCPConnector._resolve_host", hang)
+
+    with pytest.raises(TimedOut) as raised:
+        async with asyncio.timeout(30), bot_at("http://localhost", connect_s=0.01):
+            pass
+
+    assert isinstance(raised.value.__cause__, NO_CONNECTION)
+
+
 async def test_a_server_that_cannot_be_reached_proves_that_nothing_was_sent_and_the_token_stays_secret():
     # given: a port where nobody listens
     server = await asyncio.start_server(lambda *_: None, "127.0.0.1", 0)
