@@ -158,6 +158,11 @@ class FaultProxy:
         for link in self._links:
             link.frozen = True
 
+    def mute(self) -> None:
+        """Drop the replies on the existing connections, in any protocol, until `heal` cuts them."""
+        for link in self._links:
+            link.muted = True
+
     def delay(self, seconds: float) -> None:
         """Hold back every chunk of replies for ``seconds``."""
         self.faults.delay_s = seconds

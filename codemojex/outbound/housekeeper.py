@@ -7,6 +7,7 @@ restart can leave a board unpinned or an old one in the chat, but never loses a 
 from __future__ import annotations
 
 import asyncio
+import random
 from collections.abc import Awaitable, Callable, Coroutine, Hashable, Sequence
 from functools import partial
 from typing import Any
@@ -17,9 +18,11 @@ from telegram.constants import ParseMode
 from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
 
 from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
+from codemojex.outbound.outage import retry
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from codemojex.telegram_http import trouble, wait_s
+from emq import mint
 
 log = structlog.get_logger(__name__)
 
@@ -39,7 +42,7 @@ class Housekeeper:
     Args:
         limit_s: the timeout of one call.
         reserve: waits until a chat's budget allows one more message, and counts it.
-        catch_up: queues an update of a board.
+        catch_up: queues an update of a chat's board. A retry passes the same notice id.
     """
 
     def __init__(
@@ -48,7 +51,7 @@ class Housekeeper:
         clock: Clock,
         limit_s: float,
         reserve: Callable[[int], Awaitable[None]],
-        catch_up: Callable[[CatchUp], Awaitable[None]],
+        catch_up: Callable[[int, CatchUp, str], Awaitable[None]],
     ) -> None:
         self._bot, self._clock, self._limit_s = bot, clock, limit_s
         self._reserve, self._catch_up = reserve, catch_up
@@ -135,10 +138,14 @@ class Housekeeper:
 
     async def _update_board(self, chat_id: int, update: CatchUp) -> None:
         await self._sleep(update.after_s)
-        try:
-            await self._catch_up(update)
-        except StoreDown as error:  # the board catches up with its next change
-            _log_failure("refresh", chat_id, error, None)
+        notice_id, backoff = mint("JOB"), retry(random.random)
+        while True:
+            try:
+                return await self._catch_up(chat_id, update, notice_id)
+            except StoreDown as error:
+                retry_s = backoff.next_s()
+                _log_failure("refresh", chat_id, error, retry_s)
+            await self._sleep(retry_s)
 
     async def _call(self, name: str, chat_id: int, call: _Call, *, counts: bool = False) -> None:
         """Make an idempotent call, and retry it after a temporary failure.

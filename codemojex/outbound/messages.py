@@ -17,6 +17,7 @@ import structlog
 from codemojex.logs import named
 from codemojex.outbound.pictures import ResultCard, can_draw
 from codemojex.play.outbox.outbox import Notice
+from codemojex.store.engine import is_outage
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html, fits
 
@@ -77,7 +78,7 @@ class Outgoing(NamedTuple):
 
     Attributes:
         ids: notices, attempt: how often each was handed over, this time counted.
-        taken_at: when it was taken to be sent, aware UTC.
+        taken_at: when it was claimed, as stored in its notices. Together with ``attempt``, it identifies the claim.
         reply_to: message in the same chat, None for none.
         guess_ids: the guesses whose results it tells.
         card_id: the card it shows.
@@ -216,6 +217,8 @@ class Vanished:
 NotArrived = Unsent | Expired | Delayed | Unknown | Rejected | Blocked | Moved | Vanished
 Outcome = Sent | NotArrived
 
+NOT_STARTED = Unsent(None, unreachable=False, reason="the request was not started")
+
 
 _GAP = "\n\n"
 _ANSWER, _DOCUMENT, _PICTURE = "text", "document", "picture"
@@ -341,6 +344,8 @@ def _rendered(notice: Notice, texts: Texts) -> tuple[Html, Markup] | None:
         markup = notice.data.get("markup") or texts.buttons(notice.kind, notice.data, notice.game_id)
         return texts.notice(notice.kind, notice.data), markup
     except Exception as error:
+        if is_outage(error):
+            raise
         # One row of a kind this version does not know must not silence its chat for good. The data is not
         # logged: it may name a secret.
         about = named(notice=[notice.id], guess=guesses_of([notice]))

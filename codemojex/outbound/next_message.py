@@ -255,7 +255,7 @@ class ChatSelection:
             )
             outbox.failed(self.tx, ids, UNREADABLE, self.now)
             results, sends = [notice.id for notice in wanted.results], waiting[0].sends
-            outbox.release(self.tx, results, sends + 1, sends)
+            outbox.release(self.tx, results, sends + 1, self.now, sends)
             self._choose_notices(MessageGroup(list(wanted.results)))
             return
         if message is None:
@@ -264,8 +264,8 @@ class ChatSelection:
         self.message = message
         if left := [notice.id for notice in waiting if notice.id not in message.ids]:
             sends = waiting[0].sends
-            cards.give_back(self.tx, left, sends + 1)
-            outbox.release(self.tx, left, sends + 1, sends)
+            cards.give_back(self.tx, left, sends + 1, self.now)
+            outbox.release(self.tx, left, sends + 1, self.now, sends)
 
     def _render(self, card: Card, waiting: Sequence[Notice], view: CardView) -> Outgoing | None:
         if not render_cards.is_needed(self.tx, card, waiting, view):

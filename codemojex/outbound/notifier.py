@@ -391,8 +391,9 @@ class Notifier:
         while (delayed := await self.throttle.permit(chat_id, Priority.REPLY)) is not None:
             await self._clock.wait(asyncio.Event(), delayed.wait_s or 1.0)
 
-    async def _catch_up(self, update: CatchUp) -> None:
-        self.wake(await self._outbox.catch_up(update))
+    async def _catch_up(self, chat_id: int, update: CatchUp, notice_id: str) -> None:
+        await self._outbox.catch_up(update, notice_id)
+        self.wake([chat_id])
 
     def _flooded(self, chat_id: int, wait_s: float) -> None:
         self._schedule.hold(chat_id, self._clock.monotonic() + wait_s)

@@ -3,11 +3,16 @@
 A send is recorded before it starts (``sends`` + 1, ``sending_at``). A crash can therefore leave a notice in doubt, but
 never sent without a record. A notice in doubt is left alone while its sender may be alive, and is then sent once more.
 There is no third attempt, whatever the outcome.
+
+A claim that raises may still have been committed. Its message was never sent, so the claim is remembered and undone
+before the chat's next one. Undoing a claim that was not committed changes nothing.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import asyncio
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -15,6 +20,7 @@ from sqlalchemy import Connection
 
 from codemojex.background.batcher import Batcher
 from codemojex.outbound.messages import (
+    NOT_STARTED,
     Blocked,
     CatchUp,
     Delayed,
@@ -35,7 +41,7 @@ from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, board_messages, cards, outbox
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
-from codemojex.store.engine import Store, concerns_all
+from codemojex.store.engine import Store, StoreDown, concerns_all
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from emq import mint
@@ -46,6 +52,7 @@ UNREACHABLE = "unreachable"
 TextsByLanguage = Callable[[str], Texts]
 
 _BATCH = 500  # chats in one transaction
+_CLOSING_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,10 +88,11 @@ class Outbox:
         self._app_links = options.app_links
         self._patience = Timeouts(timedelta(seconds=options.abandoned_s), options.budgets)
         self._send_within_s = options.abandoned_s - options.send_limit_s
+        self._unsettled: dict[int, tuple[Outgoing, Outcome]] = {}  # by chat; see `settle_later`
         self._claiming: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
             self._claim_all, _BATCH, concerns_all
         )
-        self._refreshing: Batcher[int, list[int]] = Batcher(self._refresh_all, _BATCH, concerns_all)
+        self._refreshing: Batcher[int, None] = Batcher(self._refresh_all, _BATCH, concerns_all)
         self._settling: Batcher[tuple[Outgoing, Outcome], None] = Batcher(
             self._settle_all, _BATCH, concerns_all
         )
@@ -92,10 +100,14 @@ class Outbox:
     async def claim(self, chat_id: int, priority: Priority = Priority.BULK) -> ClaimedMessage:
         """Mark a chat's next message as being sent and return it. Messages less urgent than ``priority`` wait.
 
+        Calls for the same chat must not overlap.
+
         Raises:
-            StoreDown: nothing is marked.
+            StoreDown: the claim may have been committed. The chat's next claim, or `close`, undoes it.
         """
-        return await self._claiming.ask((chat_id, priority))
+        claimed = await self._claiming.ask((chat_id, priority))
+        self._unsettled.pop(chat_id, None)  # the outcome is now the caller's responsibility
+        return claimed
 
     async def settle(self, message: Outgoing, outcome: Outcome) -> None:
         """Write down what became of a message; safe to repeat until it is written.
@@ -104,6 +116,10 @@ class Outbox:
             StoreDown: nothing is known to be written.
         """
         await self._settling.ask((message, outcome))
+
+    def settle_later(self, message: Outgoing, outcome: Outcome) -> None:
+        """Record an outcome before the chat's next claim, or in `close`. Never waits."""
+        self._unsettled[message.chat_id] = message, outcome
 
     async def chats(self, limit: int, after: int | None, for_s: float | None = None) -> dict[int, Priority]:
         """Return up to ``limit`` chats with pending messages and ids above ``after``, each with its priority.
@@ -117,19 +133,22 @@ class Outbox:
         since = None if for_s is None else self._clock.now() - timedelta(seconds=for_s)
         return await self._store.read(lambda tx: outbox.chats_waiting(tx, limit, after, since))
 
-    async def catch_up(self, update: CatchUp) -> list[int]:
-        """Write the notice that updates or moves a board, and return the chats to wake.
+    async def catch_up(self, update: CatchUp, notice_id: str) -> None:
+        """Write the notice that updates or moves a board.
+
+        Args:
+            notice_id: a new id for the notice of a move. Repeating the call with it does not move the board twice.
 
         Raises:
-            StoreDown: the database does not answer.
+            StoreDown: the notice may or may not have been written.
         """
         card_id, thread_id = update.card_id, update.move_to
         if thread_id is None:
-            return await self._refreshing.ask(card_id)
-        written = await self._store.transact(
-            lambda tx: board_messages.repost_if_open(tx, mint, self._clock.now(), card_id, thread_id)
-        )
-        return [] if written is None else [written.chat_id]
+            await self._refreshing.ask(card_id)
+        else:
+            await self._store.transact(
+                lambda tx: board_messages.repost_if_open(tx, notice_id, self._clock.now(), card_id, thread_id)
+            )
 
     async def in_doubt(self) -> bool:
         """Whether a message waits that may have arrived.
@@ -140,10 +159,13 @@ class Outbox:
         return await self._store.read(outbox.in_doubt)
 
     async def close(self) -> None:
-        """Finish the transactions in flight and give up the rest."""
+        """Finish the transactions in flight, and try briefly to record the remaining outcomes."""
         await self._claiming.close()
         await self._settling.close()
         await self._refreshing.close()
+        with suppress(StoreDown, TimeoutError):  # their claims expire, as after a crash
+            async with asyncio.timeout(_CLOSING_S):
+                await self._settle_remaining(self._unsettled)
 
     async def _claim_all(self, turns: Sequence[tuple[int, Priority]]) -> list[ClaimedMessage]:
         chat_ids, lowest = [chat_id for chat_id, _ in turns], dict(turns)
@@ -169,25 +191,41 @@ class Outbox:
                 selection.choose(due)
             draw(tx, list(selections.values()), now)
             # Marked when all is read, which on a slow database takes a good part of the time there is to send them.
-            late = self._send_by()
+            late, marked_at = self._send_by(), self._clock.now()
             unmarked = [notice for selection in selections.values() for notice in selection.unmarked]
-            mark(tx, unmarked, self._clock.now())
+            mark(tx, unmarked, marked_at)
             taken = dict.fromkeys(gone, ClaimedMessage(None))
             for chat_id, selection in selections.items():
-                by = late if selection.unmarked else send_by
-                message = selection.message and _as_read(selection.message, selection.texts)
+                by, at = (late, marked_at) if selection.unmarked else (send_by, now)
+                message = selection.message and _finished(selection.message, selection.texts, at)
+                if message is not None:
+                    self.settle_later(message, NOT_STARTED)  # until `claim` returns it
                 taken[chat_id] = ClaimedMessage(
                     message, selection.more, selection.wait_s, by, deferred[chat_id]
                 )
             return [taken[chat_id] for chat_id in chat_ids]
 
+        await self._settle_remaining(chat_ids)
         return await self._store.transact(claim)
 
-    async def _refresh_all(self, card_ids: Sequence[int]) -> list[list[int]]:
-        written = await self._store.transact(
-            lambda tx: cards.refresh_all(tx, mint, self._clock.now(), card_ids)
-        )
-        return [[notice.chat_id for notice in written]] * len(card_ids)
+    async def _settle_remaining(self, chat_ids: Iterable[int]) -> None:
+        """Record the outcomes that `settle_later` holds for these chats."""
+        remaining = [self._unsettled[id] for id in chat_ids if id in self._unsettled]
+        if not remaining:
+            return
+
+        def lock_and_settle(tx: Connection) -> None:
+            # After a connection breaks, the server may still be committing the claim.
+            outbox.lock(tx, [id for message, _ in remaining for id in message.ids])
+            settle(tx, remaining, self._clock.now(), self._tz)
+
+        await self._store.transact(lock_and_settle)
+        for message, _ in remaining:
+            self._unsettled.pop(message.chat_id, None)
+
+    async def _refresh_all(self, card_ids: Sequence[int]) -> list[None]:
+        await self._store.transact(lambda tx: cards.refresh_all(tx, mint, self._clock.now(), card_ids))
+        return [None] * len(card_ids)
 
     def _send_by(self) -> float:
         """Until when what is marked now belongs to nobody else."""
@@ -198,12 +236,10 @@ class Outbox:
         return [None] * len(settled)
 
 
-def _as_read(message: Outgoing, texts: Texts) -> Outgoing:
-    """A message as its reader gets it, see `Texts.shown`."""
+def _finished(message: Outgoing, texts: Texts, taken_at: datetime) -> Outgoing:
+    """Return a message with the time of its claim, and as its reader gets it; see `Texts.shown`."""
     text, markup = texts.shown(message.text), texts.shown_keys(message.markup)
-    if text is message.text and markup is message.markup:
-        return message
-    return message._replace(text=Html(text), markup=markup)
+    return message._replace(text=Html(text), markup=markup, taken_at=taken_at)
 
 
 def settle(
@@ -233,12 +269,14 @@ def _order(settled: tuple[Outgoing, Outcome]) -> tuple[bool, int]:
 
 def _sent(tx: Connection, arrived: Sequence[tuple[Outgoing, int | None]], now: datetime) -> None:
     """These messages arrived, each with its number where that is known."""
-    outbox.sent_all(tx, {id: number for message, number in arrived for id in message.ids}, now)
+    marked = outbox.sent_all(tx, {id: number for message, number in arrived for id in message.ids}, now)
     shown = [
         cards.Shown(message.card_id, message.chat_id, number, message.thread_id)
         for message, number in sorted(arrived, key=lambda each: each[0].chat_id)
         # A player's own card does not rest, so that an edit of it need not be noted.
         if message.card_id is not None and (message.chat_id < 0 or message.edits is None)
+        # If this outcome was recorded before, another process may have moved the card since.
+        if not marked.isdisjoint(message.ids)
     ]
     cards.shown(tx, shown, now)
 
@@ -252,7 +290,7 @@ def _not_sent(tx: Connection, message: Outgoing, outcome: NotArrived, now: datet
         case Unknown():
             # Who answers in Telegram's place has hardly passed it on: that uses up no repeat.
             doubtful = min(message.attempt, outbox.MOST_SENDS - 1)
-            outbox.release(tx, message.ids, message.attempt, doubtful)
+            outbox.release(tx, message.ids, message.attempt, message.taken_at, doubtful)
         case Rejected(reason=reason):
             outbox.failed(tx, message.ids, reason, now, refused=True)
         case Blocked(reason=reason):
@@ -274,5 +312,5 @@ def _not_sent(tx: Connection, message: Outgoing, outcome: NotArrived, now: datet
 def _give_back(tx: Connection, message: Outgoing) -> None:
     """The message surely did not leave: its notices wait as if it had not been tried."""
     if message.card_id is not None:
-        cards.give_back(tx, message.ids, message.attempt)
-    outbox.release(tx, message.ids, message.attempt, message.attempt - 1)
+        cards.give_back(tx, message.ids, message.attempt, message.taken_at)
+    outbox.release(tx, message.ids, message.attempt, message.taken_at, message.attempt - 1)

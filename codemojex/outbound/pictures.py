@@ -14,8 +14,12 @@ from dataclasses import dataclass
 from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
+import structlog
+
 if TYPE_CHECKING:
     from codemojex.outbound.canvas import Canvas
+
+log = structlog.get_logger(__name__)
 
 _WIDTH, _HEIGHT, _MARGIN = 1080, 900, 64
 _CHART_TOP, _CHART_BOTTOM, _MOST_COLUMNS = 350, 810, 14
@@ -58,10 +62,22 @@ class Uploads:
     def __init__(self) -> None:
         self._ids: OrderedDict[ResultCard, str] = OrderedDict()
 
-    async def show(self, card: ResultCard) -> bytes | str:
-        """Return the picture's file id if it is known, else the picture."""
-        known = self._ids.get(card)
-        return await asyncio.to_thread(draw, card) if known is None else known
+    async def show(self, card: ResultCard, limit_s: float) -> bytes | str | None:
+        """Return the picture's file id if it is known, else the picture, or None if it cannot be drawn in time."""
+        if (known := self._ids.get(card)) is not None:
+            return known
+        try:
+            async with asyncio.timeout(limit_s):
+                return await asyncio.to_thread(draw, card)
+        except (
+            Exception
+        ) as error:  # Pillow is imported on first use, so a lack of files can show as any error
+            log.warning(
+                "cannot draw a picture; sending its caption as text",
+                event_key="picture.draw_failed",
+                error=type(error).__name__,
+            )
+            return None
 
     def keep(self, card: ResultCard, file_id: str) -> None:
         """Remember the file id of an uploaded picture."""

@@ -36,6 +36,7 @@ from telegram.request import RequestData
 
 from codemojex.metrics import Histogram
 from codemojex.outbound.messages import (
+    NOT_STARTED,
     Blocked,
     Document,
     Expired,
@@ -51,7 +52,7 @@ from codemojex.outbound.messages import (
 )
 from codemojex.outbound.outage import Outage
 from codemojex.outbound.outbox import Outbox
-from codemojex.outbound.pictures import ResultCard, Uploads
+from codemojex.outbound.pictures import Uploads
 from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
@@ -93,8 +94,13 @@ async def request(
     if message.document is not None:
         return await _send_document(bot, message, message.document, said, limit_s, markup=markup)
     if message.picture is not None:
-        shown = (message.picture, Uploads() if uploads is None else uploads)
-        return await _send_picture(bot, message, shown, said, limit_s, markup=markup)
+        uploads = uploads or Uploads()
+        if (photo := await uploads.show(message.picture, limit_s / 2)) is not None:
+            how = _around(message, limit_s, markup=markup)
+            sent = await bot.send_photo(message.chat_id, photo, caption=said or None, **how)
+            if sent.photo:
+                uploads.keep(message.picture, sent.photo[-1].file_id)
+            return sent.message_id
     form = {"chat_id": str(message.chat_id), "text": said, "link_preview_options": _NO_PREVIEW}
     if markup:
         form["parse_mode"] = ParseMode.HTML
@@ -122,23 +128,6 @@ async def _send_document(
     file = InputFile(document.content, filename=document.name)
     how = _around(message, limit_s, markup=markup)
     return (await bot.send_document(message.chat_id, file, caption=said or None, **how)).message_id
-
-
-async def _send_picture(
-    bot: Bot,
-    message: Outgoing,
-    shown: tuple[ResultCard, Uploads],
-    said: str,
-    limit_s: float,
-    *,
-    markup: bool,
-) -> int:
-    card, uploads = shown
-    how = _around(message, limit_s, markup=markup)
-    sent = await bot.send_photo(message.chat_id, await uploads.show(card), caption=said or None, **how)
-    if sent.photo:
-        uploads.keep(card, sent.photo[-1].file_id)
-    return sent.message_id
 
 
 def _around(message: Outgoing, limit_s: float, *, markup: bool) -> dict[str, Any]:
@@ -381,7 +370,7 @@ class Sender:
         """Send a chat's next message of at least this priority, if it has one and Telegram is reachable.
 
         Raises:
-            StoreDown: nothing was taken and nothing sent.
+            StoreDown: nothing was sent, and no attempt is used up.
             TokenRefused: nothing was sent, and the message is given back.
         """
         probed = self._telegram.on or chat_id in self._failing
@@ -393,9 +382,12 @@ class Sender:
         if message is None:
             return TurnResult(None, None, taken.more, taken.wait_s, taken.deferred)
         try:
-            # The first attempt may have been another process's, so this one may not know of the outage.
-            failure = await self._check_reachable() if message.attempt > 1 and not probed else None
-            outcome = failure or await self._deliver(message, priority, taken.send_by)
+            obstacle = await self._prepare(message, priority, taken.send_by, probed=probed)
+        except BaseException:
+            self._outbox.settle_later(message, NOT_STARTED)
+            raise
+        try:
+            outcome = obstacle or await self._deliver(message)
         except TokenRefused:
             await self._settle(message, Unsent(None, unreachable=False, reason="token refused"))
             raise
@@ -420,7 +412,13 @@ class Sender:
         reason = await probe(self._bot, self._send_limit_s)
         return None if reason is None else Unsent(None, unreachable=True, reason=reason)
 
-    async def _deliver(self, message: Outgoing, priority: Priority, send_by: float) -> Outcome:
+    async def _prepare(
+        self, message: Outgoing, priority: Priority, send_by: float, *, probed: bool
+    ) -> NotArrived | None:
+        """Take the steps between the claim and the request. Return an outcome if the request must not be made."""
+        # The first attempt may have been another process's, so this one may not know of the outage.
+        if message.attempt > 1 and not probed and (failure := await self._check_reachable()) is not None:
+            return failure
         # Requested after the claim, so that processes with the same backlog waste no permits.
         delayed = await self._throttle.permit(message.chat_id, priority)
         if delayed is not None:
@@ -429,8 +427,9 @@ class Sender:
             unsent = await take_away(self._bot, message, self._send_limit_s)
             if unsent is not None:
                 return unsent
-        if self._clock.monotonic() > send_by:
-            return Expired()
+        return Expired() if self._clock.monotonic() > send_by else None
+
+    async def _deliver(self, message: Outgoing) -> Outcome:
         began = time.monotonic()
         outcome = await deliver(self._bot, message, self._send_limit_s, self._uploads)
         self.sending.add(time.monotonic() - began)
@@ -441,14 +440,19 @@ class Sender:
         return outcome
 
     async def _settle(self, message: Outgoing, outcome: Outcome) -> None:
-        """Write the outcome down, however long the database takes: only this process knows it."""
-        while True:
-            try:
-                await self._outbox.settle(message, outcome)
-            except StoreDown as error:
-                now = self._clock.monotonic()
-                self._database.failed(now, str(error))
-                await self._clock.wait(asyncio.Event(), self._database.over_at - now)
-            else:
-                self._database.answered()
-                return
+        """Record the outcome, however long the database takes: only this process knows it."""
+        try:
+            while not await self._try_to_settle(message, outcome):
+                await self._clock.wait(asyncio.Event(), self._database.over_at - self._clock.monotonic())
+        except asyncio.CancelledError:
+            self._outbox.settle_later(message, outcome)
+            raise
+
+    async def _try_to_settle(self, message: Outgoing, outcome: Outcome) -> bool:
+        try:
+            await self._outbox.settle(message, outcome)
+        except StoreDown as error:
+            self._database.failed(self._clock.monotonic(), str(error))
+            return False
+        self._database.answered()
+        return True

@@ -28,7 +28,7 @@ from codemojex.play.rooms import challenges, games, members, preferences, rivalr
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep import audit, backlog, retention, sweep
+from codemojex.play.upkeep import audit, backlog, future_times, retention, sweep
 from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
@@ -84,7 +84,7 @@ async def _notifier(table):
     waiting = await table.store.read(lambda tx: outbox.waiting(tx, ADA.id, 10))
     await table.store.read(lambda tx: outbox.chats_waiting(tx, 10))
     await table.store.transact(lambda tx: outbox.sending(tx, waiting, T0))
-    await table.store.transact(lambda tx: outbox.release(tx, [n.id for n in waiting], 1, 0))
+    await table.store.transact(lambda tx: outbox.release(tx, [n.id for n in waiting], 1, T0, 0))
     await table.store.transact(lambda tx: outbox.sent(tx, [n.id for n in waiting], 1, T0))
     await table.store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "gone", T0))
 
@@ -95,6 +95,7 @@ async def _sweeper(table):
     await table.store.read(lambda tx: sweep.unqueued(tx, 10))
     await table.store.read(lambda tx: sweep.stuck(tx, T0, 10))
     await table.store.read(lambda tx: sweep.unsettled(tx, T0))
+    await table.store.transact(lambda tx: future_times.reschedule(tx, T0, "UTC", 10))
     await table.store.transact(lambda tx: sweep.untold(tx, 10, T0, mint))
     await table.store.transact(lambda tx: retention.forget_updates(tx, T0, 10))
     await table.settle(EndReason.CLOCK)

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from sqlalchemy import Connection, bindparam, func, select
+from sqlalchemy import Connection, bindparam, exists, func, select
 
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.cards import Card, CardKind
-from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.store import schema
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import games, notices
@@ -38,11 +37,9 @@ def thread_of(tx: Connection, chat_id: int, game_id: int) -> int:
     return tx.execute(select(card.topic).where(*board)).scalar() or 0
 
 
-def repost_if_open(
-    tx: Connection, mint: Mint, now: datetime, card_id: int, thread_id: int
-) -> NoticeRef | None:
-    """Have a board sent as a new message, unless its game has ended."""
-    query = (
-        select(games.c.id).join(schema.cards).where(schema.cards.c.id == card_id, games.c.state == IS_OPEN)
-    )
-    return cards.repost(tx, mint, now, card_id, thread_id) if tx.execute(query).first() else None
+def repost_if_open(tx: Connection, notice_id: str, now: datetime, card_id: int, thread_id: int) -> None:
+    """Write the notice that sends a board as a new message, unless it exists already or the game has ended."""
+    is_written = exists().where(notices.c.id == notice_id)
+    is_open = schema.cards.c.id == card_id, games.c.state == IS_OPEN
+    if tx.execute(select(games.c.id).join(schema.cards).where(*is_open, ~is_written)).first():
+        cards.repost(tx, lambda _: notice_id, now, card_id, thread_id)

@@ -27,7 +27,7 @@ from sqlalchemy import (
     update,
 )
 
-from codemojex.play.outbox.outbox import DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
+from codemojex.play.outbox.outbox import CLAIMED, DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
@@ -482,14 +482,14 @@ def withdraw(tx: Connection, ids: Sequence[str]) -> None:
     tx.execute(delete(notices).where(notices.c.id.in_(ids), notices.c.card_id.is_not(None)))
 
 
-def give_back(tx: Connection, ids: Sequence[str], sends: int) -> None:
-    """Let notices of cards wait again whose send surely did not leave; a newer one that waits takes their place.
+def give_back(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: datetime) -> None:
+    """Undo a claim on card notices that were certainly not sent. A newer pending notice takes their place.
 
     Args:
-        sends: how often each was handed over, that send counted.
+        attempt, claimed_at: identify the claim, as for `outbox.release`.
     """
-    taken = tx.execute(_TAKE_UNSENT, {"ids": ids, "attempt": sends})
-    _put_back(tx, taken, {"sends": sends - 1, "sending_at": None})
+    taken = tx.execute(_TAKE_UNSENT, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at})
+    _put_back(tx, taken, {"sends": attempt - 1, "sending_at": None})
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
@@ -498,7 +498,7 @@ def retry(tx: Connection, ids: Sequence[str]) -> None:
 
 
 _TAKE = delete(notices).where(listed(notices.c.id, "ids"), notices.c.card_id.is_not(None)).returning(notices)
-_TAKE_UNSENT = _TAKE.where(notices.c.sends == bindparam("attempt"), notices.c.sent_at.is_(None))
+_TAKE_UNSENT = _TAKE.where(CLAIMED)
 _TAKE_DROPPED = _TAKE.where(DROPPED)
 
 

@@ -37,6 +37,8 @@ MAX_PENDING_BULK = 100
 WAITS = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
 SPENT = (notices.c.sends >= MOST_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(ONCE))
+CLAIMED = (notices.c.sends == bindparam("attempt")) & (notices.c.sending_at == bindparam("claimed_at"))
+"""The notice is still under a given claim. Every way to end a claim clears ``sending_at``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -286,28 +288,36 @@ def sent(
         tx.execute(_told(tx.dialect.name), {"ids": part, "now": now})
 
 
-def sent_all(tx: Connection, told: Mapping[str, int | None], now: datetime) -> None:
-    """Settle many notices as told, and with them the guesses they tell.
+def sent_all(tx: Connection, told: Mapping[str, int | None], now: datetime) -> set[str]:
+    """Mark notices and their guesses as delivered, and return the ids of the notices that were not marked before.
 
     Args:
-        told: notice id -> the message it went in; None where the answer does not say which.
+        told: the id of each notice's message, or None if Telegram's response does not name it.
     """
+    marked: set[str] = set()
     for ids in chunks(sorted(told)):
         these = [{"notice": id, "message": told[id]} for id in ids]
-        tx.execute(_sent(tx.dialect.name), {"told": these, "now": now})
+        marked.update(tx.execute(_sent(tx.dialect.name), {"told": these, "now": now}).scalars().all())
         tx.execute(_told(tx.dialect.name), {"ids": ids, "now": now})
+    return marked
 
 
-def release(tx: Connection, ids: Sequence[str], attempt: int, sends: int) -> None:
-    """Nobody sends these notices any more: they wait again.
-
-    Left as they are where somebody else has taken them meanwhile.
+def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: datetime, sends: int) -> None:
+    """End a claim, so that its notices are pending again. Notices that are not under this claim stay unchanged.
 
     Args:
-        attempt: how often they had been handed over, this time counted.
-        sends: how often they may have arrived.
+        attempt, claimed_at: identify the claim. The attempt alone does not, because a release can undo it.
+        sends: how often the notices may have arrived.
     """
-    tx.execute(_RELEASE, {"ids": ids, "attempt": attempt, "arrived": sends})
+    tx.execute(_RELEASE, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at, "arrived": sends})
+
+
+def lock(tx: Connection, ids: Sequence[str]) -> None:
+    """Wait for any transaction that is still committing a change to these notices, and lock them.
+
+    A conditional update would not wait: PostgreSQL skips a row whose last committed version does not match.
+    """
+    tx.execute(_LOCK, {"ids": ids})
 
 
 def failed(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, refused: bool = False) -> None:
@@ -405,11 +415,8 @@ def _told(dialect: str) -> Any:
     )
 
 
-_RELEASE = (
-    update(notices)
-    .where(_THESE, notices.c.sends == bindparam("attempt"), notices.c.sent_at.is_(None))
-    .values(sends=bindparam("arrived"), sending_at=None)
-)
+_RELEASE = update(notices).where(_THESE, CLAIMED).values(sends=bindparam("arrived"), sending_at=None)
+_LOCK = select(notices.c.id).where(_THESE).order_by(*_BY_CARD, notices.c.id).with_for_update(key_share=True)
 
 _ADD_FAILURES = (
     update(broadcasts)
@@ -431,4 +438,5 @@ def _sent(dialect: str) -> Any:
         update(notices)
         .where(notices.c.id == row["notice"], notices.c.sent_at.is_(None))
         .values(**told, data=_KEPT)
+        .returning(notices.c.id)
     )

@@ -142,7 +142,7 @@ async def test_a_send_that_surely_did_not_leave_is_given_back(store):
     await _do(store, outbox.sending, seen, T0)
 
     # when
-    await _do(store, outbox.release, [seen[0].id], 1, 0)
+    await _do(store, outbox.release, [seen[0].id], 1, T0, 0)
 
     # then
     assert await _waiting(store) == seen

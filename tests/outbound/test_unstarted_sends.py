@@ -1,0 +1,290 @@
+"""A send that did not start costs no attempt, and an outcome that is written twice disturbs no other process."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from sqlalchemy import Connection, text
+from sqlalchemy.util import await_
+from structlog.testing import capture_logs
+
+from codemojex.outbound import pictures
+from codemojex.outbound.messages import Outgoing, Sent, Unknown, Unsent
+from codemojex.outbound.send import deliver
+from codemojex.store.engine import StoreDown, open_store
+from codemojex.texts import Texts
+from codemojex.texts.markup import Html
+from tests.commits import FAILS, LOSES_REPLY, SUCCEEDS, FaultyCommits, out_of_files
+from tests.log_events import events
+from tests.outbound.desk import NOON, OPTIONS, Desk, at_work, until
+from tests.outbound.matches import solo_match
+from tests.outbound.test_pictures import CARD
+from tests.proxy import FaultProxy
+
+FLOOD_WAIT = Unsent(1.0, unreachable=False, reason="flood wait")
+NO_GRACE = replace(OPTIONS, grace_s=0.0)
+
+
+@pytest.fixture(autouse=True)
+def patient_shutdown(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("codemojex.outbound.outbox._CLOSING_S", 60.0)
+
+
+@pytest.fixture
+def on_postgres(desk: Desk) -> None:
+    if desk.store.kind == "SQLite":
+        pytest.skip("SQLite has no connection to lose")
+
+
+async def test_a_reply_arrives_once_after_the_process_was_out_of_files(desk: Desk) -> None:
+    ada = await desk.person()
+    ref = await desk.tell(ada.id, "hello")
+    notifier = desk.notifier()
+    await desk.ledger().claim(0)  # loads the catalog
+    await disconnect(desk)
+
+    def has_tried_three_times() -> bool:
+        desk.clock.advance(0.0 if notifier.in_flight() else 60.0)
+        return notifier.counts.unsent >= 3 or not notifier.waiting()
+
+    notifier.wake([ada.id])
+    async with at_work(notifier):
+        with out_of_files():
+            await until(has_tried_three_times)
+        await until(lambda: is_sent(desk, notifier.in_flight(), ada.id))
+
+    assert desk.sent_to(ada.id) == ["hello"]
+    assert (await desk.row(ref)).sends == 1
+
+
+async def disconnect(desk: Desk) -> None:
+    """Close the bot's idle connections, so that its next request needs a new one."""
+    await desk.bot.request.shutdown()
+    await desk.bot.request.initialize()
+
+
+async def is_sent(desk: Desk, in_flight: int, chat_id: int) -> bool:
+    desk.clock.advance(0.0 if in_flight else 60.0)
+    return not await desk.waiting(chat_id)
+
+
+async def test_a_connection_that_cannot_be_opened_for_lack_of_files_is_unsent(desk: Desk) -> None:
+    await disconnect(desk)
+
+    with out_of_files():
+        outcome = await deliver(desk.bot, Outgoing(1, 0, (), 1, NOON, Html("hello")), 60.0)
+
+    assert isinstance(outcome, Unsent)
+    assert outcome.unreachable
+
+
+async def test_a_picture_that_cannot_be_drawn_is_sent_as_text(
+    desk: Desk, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fail(_: object) -> bytes:
+        raise OSError(errno.EMFILE, "Too many open files")
+
+    pytest.importorskip("PIL")
+    monkeypatch.setattr(pictures, "draw", fail)
+    ada = await desk.person()
+    await desk.write(ada.id, "picture", {"text": "Cracked", "card": CARD})
+
+    with capture_logs() as logs:
+        async with desk.running() as notifier:
+            await until(lambda: is_sent(desk, notifier.in_flight(), ada.id))
+
+    assert desk.sent_to(ada.id) == ["Cracked"]
+    assert len(events(logs, "picture.draw_failed")) == 1
+
+
+async def test_a_notice_is_kept_if_rendering_it_runs_out_of_files(
+    desk: Desk, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def load_locale_data(*_: object) -> None:
+        raise OSError(errno.EMFILE, "Too many open files")
+
+    ada = await desk.person()
+    ref = await desk.tell(ada.id, "hello")
+    monkeypatch.setattr(Texts, "notice", load_locale_data)
+
+    with pytest.raises(StoreDown):
+        await desk.ledger().claim(ada.id)
+
+    assert [(notice.id, notice.sends) for notice in await desk.waiting(ada.id)] == [(ref.id, 0)]
+
+
+@pytest.mark.usefixtures("on_postgres")
+async def test_a_reply_arrives_once_when_the_network_loses_the_replies_to_commit(
+    desk: Desk, database_url: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ada = await desk.person()
+    ref = await desk.tell(ada.id, "hello")
+    losses = [True, False, True, False, False, True]  # two claims, and then the outcome of the third
+    committing: list[int] = []
+
+    async with FaultProxy(database_url, resp=False) as proxy:
+        store = open_store(proxy.url)
+        transact = store.transact
+
+        def then_mute(work: Callable[[Connection], Any], tx: Connection) -> Any:
+            result = work(tx)
+            if losses and losses.pop(0):
+                committing.append(tx.scalar(text("SELECT txid_current()")))
+                proxy.mute()
+            return result
+
+        def has_committed(tx: Connection) -> bool:
+            return bool(tx.scalar(text("SELECT txid_status(:id) = 'committed'"), {"id": committing[0]}))
+
+        async def is_done() -> bool:
+            if committing and await desk.looking.read(has_committed):
+                committing.clear()
+                proxy.heal()
+            is_sending = notifier.in_flight() and not ada.inbox
+            desk.clock.advance(0.0 if is_sending else 60.0)
+            return not notifier.waiting()
+
+        monkeypatch.setattr(store, "transact", lambda work: transact(lambda tx: then_mute(work, tx)))
+        notifier = desk.notifier(store=store)
+        notifier.wake([ada.id])
+        async with at_work(notifier):
+            await until(is_done)
+        await store.aclose()
+
+    assert desk.sent_to(ada.id) == ["hello"]
+    assert ((await desk.row(ref)).sends, losses) == (1, [])
+
+
+@pytest.mark.usefixtures("on_postgres")
+async def test_a_claim_is_released_even_if_its_commit_is_still_in_progress(desk: Desk) -> None:
+    ada = await desk.person()
+    await desk.tell(ada.id, "hello")
+    outbox, claimed, commit = desk.ledger(), asyncio.Event(), asyncio.Event()
+    server_side: list[asyncio.Task[None]] = []
+
+    def commit_slowly(work: Callable[[Connection], Any], tx: Connection) -> None:
+        tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))
+        work(tx)
+        claimed.set()
+        await_(commit.wait())
+
+    async def disconnect_during_commit(work: Callable[[Connection], Any]) -> None:
+        server_side.append(asyncio.create_task(desk.looking.transact(lambda tx: commit_slowly(work, tx))))
+        await claimed.wait()
+        raise StoreDown("no reply to COMMIT")
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(desk.store, "transact", disconnect_during_commit)
+        with pytest.raises(StoreDown):
+            await outbox.claim(ada.id)
+    retry = asyncio.create_task(outbox.claim(ada.id))
+    await until(lambda: retry.done() or desk.looking.read(is_blocked))
+    commit.set()
+    await asyncio.gather(*server_side)
+
+    message = (await retry).message
+    assert message is not None
+    assert message.attempt == 1
+
+
+def is_blocked(tx: Connection) -> bool:
+    waits = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"
+    return tx.execute(text(waits)).first() is not None
+
+
+async def pending_notice(desk: Desk) -> int:
+    ada = await desk.person()
+    await desk.tell(ada.id, "hello")
+    return ada.id
+
+
+async def pending_card(desk: Desk) -> int:
+    match = await solo_match(desk, await desk.person())
+    await match.refresh()
+    return match.chat_id
+
+
+@pytest.mark.parametrize("pending", [pending_notice, pending_card])
+async def test_recovering_from_a_failed_claim_leaves_the_claim_of_another_process(
+    desk: Desk, pending
+) -> None:
+    chat_id, mine, theirs = await pending(desk), desk.ledger(), desk.ledger()
+    with FaultyCommits(desk.store, FAILS), pytest.raises(StoreDown):
+        await mine.claim(chat_id)
+    desk.clock.advance(0.001)
+    assert (await theirs.claim(chat_id)).message is not None
+
+    assert (await mine.claim(chat_id)).message is None
+
+
+@pytest.mark.parametrize("pending", [pending_notice, pending_card])
+@pytest.mark.parametrize("outcome", [FLOOD_WAIT, Unknown(silent=False, reason="a captive portal")])
+async def test_repeating_an_outcome_leaves_the_claim_of_another_process(desk: Desk, pending, outcome) -> None:
+    chat_id, mine, theirs = await pending(desk), desk.ledger(), desk.ledger()
+    await mine.claim(chat_id)  # abandoned, so that both outcomes give the next attempt back
+    desk.clock.advance(OPTIONS.abandoned_s)
+    message = (await mine.claim(chat_id)).message
+    assert message is not None
+    await mine.settle(message, outcome)
+    desk.clock.advance(0.001)
+    assert (await theirs.claim(chat_id)).message is not None
+
+    await mine.settle(message, outcome)
+
+    assert await desk.waiting_in_flight(chat_id)
+
+
+async def test_repeating_an_outcome_does_not_point_a_card_back_at_its_old_message(desk: Desk) -> None:
+    match, mine, theirs = await solo_match(desk, await desk.person()), desk.ledger(), desk.ledger()
+    await match.refresh()
+    old = (await mine.claim(match.chat_id)).message
+    assert old is not None
+    await mine.settle(old, Sent(11))
+    await match.repost()
+    new = (await theirs.claim(match.chat_id)).message
+    assert new is not None
+    await theirs.settle(new, Sent(12))
+
+    await mine.settle(old, Sent(11))
+
+    assert (await match.card()).message_id == 12
+
+
+async def test_stopping_releases_a_claim_whose_commit_was_uncertain(desk: Desk) -> None:
+    chat_id = await pending_notice(desk)
+
+    with FaultyCommits(desk.store, LOSES_REPLY) as commits:
+        async with desk.running():
+            await until(lambda: commits.failing)
+
+    assert [(notice.sends, notice.sending_at) for notice in await desk.waiting(chat_id)] == [(0, None)]
+
+
+async def test_stopping_releases_a_claim_whose_request_has_not_started(desk: Desk) -> None:
+    match = await solo_match(desk, await desk.person())
+    first = await match.refresh()
+    assert first is not None
+    async with desk.running():
+        await desk.settled(first)
+    await match.repost()
+    deletion = desk.tg.hang("deleteMessage")  # of the old card, which precedes the send
+
+    async with desk.running(NO_GRACE):
+        await until(lambda: deletion.hits == 1)
+
+    assert [(notice.sends, notice.sending_at) for notice in await desk.waiting(match.chat_id)] == [(0, None)]
+
+
+async def test_stopping_records_an_outcome_whose_commit_failed(desk: Desk) -> None:
+    chat_id = await pending_notice(desk)
+
+    with FaultyCommits(desk.store, SUCCEEDS + FAILS) as commits:
+        async with desk.running(NO_GRACE):
+            await until(lambda: commits.failing)
+
+    assert (desk.sent_to(chat_id), await desk.waiting(chat_id)) == (["hello"], [])
