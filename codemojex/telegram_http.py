@@ -66,15 +66,19 @@ async def _bounded_body(response: aiohttp.ClientResponse, url: str) -> bytes:
 
 
 class Calls(BaseRequest):
-    """Requests on kept connections, as many at once as are asked for.
+    """Sends requests on a pool of connections.
 
     Args:
         connect_s, read_s: seconds to a connection and to each part of an answer, where a call names none.
         proxy: None to connect directly.
+        connections: the size of the pool; 0 for no limit. A request that waits too long for one fails as not sent.
     """
 
-    def __init__(self, *, connect_s: float = 5.0, read_s: float = 5.0, proxy: Proxy | None = None) -> None:
+    def __init__(
+        self, *, connect_s: float = 5.0, read_s: float = 5.0, proxy: Proxy | None = None, connections: int = 0
+    ) -> None:
         self._proxy = proxy
+        self._connections = connections
         self._connect_s = connect_s
         self._read_s = read_s
         self._session: aiohttp.ClientSession | None = None
@@ -88,7 +92,7 @@ class Calls(BaseRequest):
         """Be ready; nothing is connected yet."""
         if self._session is None:
             self._session = aiohttp.ClientSession(
-                connector=_connector(self._proxy, limit=0, keepalive_timeout=_KEPT_S),
+                connector=_connector(self._proxy, limit=self._connections, keepalive_timeout=_KEPT_S),
                 proxy=_http_proxy_url(self._proxy),
                 headers={"User-Agent": self.USER_AGENT},
                 cookie_jar=aiohttp.DummyCookieJar(),
@@ -113,8 +117,8 @@ class Calls(BaseRequest):
         """One request, made once; its status and its answer.
 
         Args:
-            write_timeout, pool_timeout: without effect: what is written fits the system's buffers, and no request
-                waits for a connection of another.
+            write_timeout, pool_timeout: ignored. A request fits the system's buffers, and the wait for the pool
+                counts as connecting.
 
         Raises:
             NotTelegram: the answer has not the shape of Telegram's, so its status says nothing about chat or token.

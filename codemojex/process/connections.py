@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import emq
+from codemojex.open_files import file_shares
 from codemojex.play.upkeep.audit import NOTICE_PATIENCE, AuditReport
 from codemojex.play.upkeep.audit import audit as audit_of
 from codemojex.process import data_folder
@@ -230,7 +231,7 @@ def make_bot(settings: Settings) -> Bot:
     return Bot(
         settings.token(),
         base_url=f"{settings.telegram_api_url}/bot",
-        request=Calls(read_s=20.0, proxy=proxy),
+        request=Calls(read_s=20.0, proxy=proxy, connections=file_shares().telegram),
         get_updates_request=Calls(proxy=proxy),
     )
 

@@ -115,7 +115,7 @@ class Listener:
         room = limit - len(self.connections.open)
         if not room and (self.connections.waiting or self._opening):
             self._log_full()
-            for connection in list(islice(self.connections.waiting, min(limit // 16 + 1, _BATCH_SIZE))):
+            for connection in list(islice(self.connections.waiting, min(limit // 8 + 1, _BATCH_SIZE))):
                 connection.evict()
             return  # their files are free by the next call
         for _ in range(min(room, _BATCH_SIZE) or _BATCH_SIZE):

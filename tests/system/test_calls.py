@@ -184,3 +184,21 @@ async def test_whoever_answers_in_telegrams_place_says_nothing_of_chats_and_toke
         # when, then
         with pytest.raises(NotTelegram, match=f"HTTP {status} from 127.0.0.1"):
             await bot.send_message(1, "hello")
+
+
+async def test_a_request_that_finds_the_pool_full_fails_as_not_sent():
+    connections = []
+    server = await asyncio.start_server(lambda _, writer: connections.append(writer), "127.0.0.1", 0)
+    url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/bot1:x/getMe"
+    async with server, Calls(read_s=60, connections=1) as calls:
+        unanswered = asyncio.create_task(calls.do_request(url, "POST"))
+        while not connections:
+            await asyncio.sleep(0.001)
+
+        with pytest.raises(TimedOut) as raised:
+            await calls.do_request(url, "POST", connect_timeout=0.01)
+
+        unanswered.cancel()
+        connections.pop().close()
+    assert isinstance(raised.value.__cause__, NO_CONNECTION)
+    assert connections == []
