@@ -1,0 +1,7 @@
+"""Run the ``codemojex`` command in a process that may open only 256 files."""
+
+import resource
+import runpy
+
+resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256))
+runpy.run_module("codemojex.cli.main", run_name="__main__", alter_sys=True)
