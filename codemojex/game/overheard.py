@@ -55,9 +55,10 @@ def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard
         return Overheard(runs[0], with_words=said > 0)
     if bare := _bare_emojis(text):
         return Overheard(bare)
+    if len(_named(text, vocabulary)) != keyboard.places:
+        return None
     reading = words.read(text, keyboard.chars, (keyboard.places,), vocabulary)
-    in_full = not reading.strange and len(_named(text, vocabulary)) == keyboard.places
-    return Overheard(reading.symbols) if in_full and _is_code(reading.symbols, keyboard) else None
+    return Overheard(reading.symbols) if not reading.strange and _is_code(reading.symbols, keyboard) else None
 
 
 def _bare_emojis(text: str) -> tuple[str, ...]:

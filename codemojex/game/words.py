@@ -6,6 +6,7 @@ words, which the player should confirm; or chatter. `parsing` and `pins` decide 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
@@ -167,7 +168,7 @@ class _Reader:
         self.symbols: list[str] = []
         self.strange: list[str] = []
         self._named = 0
-        self._unpaired: list[tuple[str, bool]] = []
+        self._unpaired: Counter[tuple[str, bool]] = Counter()
 
     def read(self, tokens: Sequence[str]) -> None:
         at = 0
@@ -192,10 +193,10 @@ class _Reader:
 
     def _add(self, char: str, *, as_emoji: bool) -> None:
         """Append a symbol. One that is written both ways, as in "apple 🍎", counts once."""
-        if (char, not as_emoji) in self._unpaired:
-            self._unpaired.remove((char, not as_emoji))
+        if self._unpaired[char, not as_emoji]:
+            self._unpaired[char, not as_emoji] -= 1
         else:
-            self._unpaired.append((char, as_emoji))
+            self._unpaired[char, as_emoji] += 1
             self.symbols.append(char)
 
     def said(self, tokens: Sequence[str]) -> Reading:
@@ -226,6 +227,8 @@ class _Reader:
 
     def _name_at(self, tokens: Sequence[str], at: int) -> tuple[str | None, int]:
         """The emoji of the longest name that begins at a token, and how many tokens that has; else of a beginning."""
+        if not tokens[at][0].isalpha():
+            return None, 1
         for length in range(min(_LONGEST_NAME, len(tokens) - at), 0, -1):
             words = plainly(" ".join(tokens[at : at + length]))
             singulars = [words.removesuffix(end) + stem for end, stem in _PLURALS if words.endswith(end)]
@@ -235,7 +238,7 @@ class _Reader:
         if self._typos and (char := self._misspelled_phrase(tokens[at : at + 2])):
             return char, 2
         begun = plainly(tokens[at])
-        if len(begun) < _LEAST_BEGINNING or not begun[0].isalpha():
+        if len(begun) < _LEAST_BEGINNING:
             return None, 1
         found = {char for name, char in self._names.items() if name.startswith(begun)}
         if len(found) == 1:

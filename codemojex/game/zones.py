@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from datetime import datetime, timedelta, timezone, tzinfo
-from functools import cache
+from functools import cache, lru_cache
 from zoneinfo import ZoneInfo, available_timezones
 
 _POPULAR = {
@@ -28,6 +28,7 @@ _OFFSETS = range(-12 * 60, 14 * 60 + 1)
 _MINUTE = timedelta(minutes=1)
 
 
+@lru_cache(maxsize=1_024)  # ZoneInfo keeps only eight zones, and a menu of zones would reread dozens of files
 def load(zone: str) -> tzinfo:
     """Return the rules of a zone."""
     minutes = read_offset(zone)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping
 from functools import lru_cache
 from types import MappingProxyType
@@ -22,9 +23,7 @@ OPTIONS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 
 def option(word: str) -> Option | None:
     """What a word stands for, in whatever language and however little of it was typed; None where that is not clear."""
-    typed, known = _folded(word), _known()
-    meant = {known[typed]} if typed in known else {known[name] for name in known if name.startswith(typed)}
-    return meant.pop() if len(meant) == 1 else None
+    return _by_prefix().get(_folded(word))
 
 
 def closest_name(word: str) -> str | None:
@@ -71,6 +70,16 @@ def _known() -> Mapping[str, Option]:
             for value in values:
                 found |= {_folded(name): (kind, value) for name in _names(language(code), value)}
     return MappingProxyType(found)
+
+
+@lru_cache
+def _by_prefix() -> Mapping[str, Option]:
+    """Map each name, and each prefix that fits only one option, to that option."""
+    meanings: defaultdict[str, set[Option]] = defaultdict(set)
+    for name, meant in _known().items():
+        for length in range(1, len(name)):
+            meanings[name[:length]].add(meant)
+    return {prefix: meant.pop() for prefix, meant in meanings.items() if len(meant) == 1} | dict(_known())
 
 
 def _names(spoken: Language, value: str) -> list[str]:

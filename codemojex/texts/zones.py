@@ -13,6 +13,8 @@ from codemojex.game import zones
 from codemojex.texts.language import Language, language, languages
 from codemojex.texts.markup import plain
 
+_LONGEST_PLACE = 100
+
 
 def name(spoken: Language, zone: str) -> str:
     """Return the city that a zone is named after, or its offset."""
@@ -29,6 +31,8 @@ def likely(spoken: Language) -> tuple[str, ...]:
 
 def find(text: str) -> str | None:
     """Return the zone for a tz name, city, country, abbreviation or offset in any language; None if unknown."""
+    if len(text) > _LONGEST_PLACE:  # normalizing a run of combining marks takes quadratic time
+        return None
     minutes = zones.read_offset(text)
     return _index().get(_fold(text)) if minutes is None else zones.fixed(minutes)
 

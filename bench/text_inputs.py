@@ -1,0 +1,198 @@
+"""Players' text at its size limits, and every way in which it can reach the bot.
+
+`bench.worst_text` measures what these updates cost, and a test checks that each is handled. Commands and button kinds
+come from their tables, so new ones are included automatically.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import cache, partial
+from typing import Any
+
+from codemojex.bot.handlers import command_table
+from codemojex.compat.buttons import COMMANDS as OLD_BUTTONS
+from codemojex.play.outbox.buttons import MOST_BYTES, Action
+from tests.bot.desk import ADA, BOT_ID, BOT_NAME, FRUIT, Desk, Raw, chat_of, person
+
+# Telegram's limits, in code points.
+MESSAGE, CAPTION, INLINE_QUERY, TITLE, NAME = 4_096, 1_024, 256, 128, 64
+ENTITIES = 100
+
+FILLERS: dict[str, Callable[[int], str]] = {
+    "separators": lambda _: ", ;/|",
+    "spaces": lambda _: " \n",
+    "brackets": lambda _: "(<[{&",
+    "digits": lambda _: "9",
+    "a number": lambda _: "9",  # the only one without the final letter
+    "zeros": lambda _: "0",
+    "Unicode digits": lambda _: "²٣",
+    "numbering": lambda _: "1. ",
+    "letters": lambda _: "a",
+    "single letters": lambda _: "b ",
+    "option words": lambda _: "ea ",
+    "different words": lambda n: "".join("aeilnorst"[n // 9**place % 9] for place in range(4)) + " ",
+    "misspelled names": lambda n: ("strawbery ", "pineaple ", "watermelen ")[n % 3],
+    "anagrams": lambda _: "aaeeilmnoprrst ",  # 18 fit in a guess, and each passes difflib's quick checks
+    "combining marks": lambda _: "\u0301\u0316",
+    "ligatures": lambda _: "\ufdfa",  # 18 characters when normalized
+    "emojis": lambda _: "🍎",
+    "joined emojis": lambda _: "🍎\u200d",
+    "flags": lambda _: "\U0001f1e6",
+    "direction controls": lambda _: "\u2067\u202e",
+    "links": lambda _: "t.me/a",
+    "mentions": lambda _: f"@{BOT_NAME} ",
+}
+"""Each returns the nth piece of a text."""
+
+ORDINARY = "easy"
+
+_ARGUMENTS = (
+    "daily remind 8",
+    "giveup yes",
+    "invite out",
+    "pin 1",
+    "settings clock",
+    "settings daily",
+    "start c_",
+    "start r_",
+    "stats game",
+    "stats games",
+)
+"""Arguments that lead to another parser, besides those that the commands offer for completion."""
+
+Fill = Callable[[int], str]
+"""Returns text of up to so many code points."""
+
+
+@cache
+def filled(filler: str, length: int) -> str:
+    """Return text of this length. It ends in a letter, so that a pattern for the filler fails as late as possible."""
+    text, n = "", 0
+    while len(text) < length:
+        text, n = text + FILLERS[filler](n), n + 1
+    return text[:length] if filler == "a number" else text[: length - 1] + "z"
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """A place for text in an update."""
+
+    name: str
+    update: Callable[[Desk, Fill], Raw]
+
+
+def opening(desk: Desk) -> list[Raw]:
+    """Return the updates that give Ada an open game in private and in her group, so that every parser is reached."""
+    desk.admins[FRUIT] = [ADA]
+    return [desk.message(ADA, "/new"), desk.message(ADA, "/new", FRUIT)]
+
+
+def entries() -> Iterator[Entry]:
+    """Yield every place for text. Buttons name game 1, which `opening` starts."""
+    for command in command_table():
+        name = f"/{command.name}"
+        yield Entry(f"{name} in a group", partial(_message, f"{name} ", chat=FRUIT))
+        yield Entry(f"{name} on a button", partial(_button, f"{name} "))
+    for start in _command_starts():
+        yield Entry(start.strip(), partial(_message, start))
+    for key in (0, *Action):
+        yield Entry(f"button {key}", partial(_button, f"g:1:{key}:"))
+        yield Entry(f"button {key}, largest version", partial(_fixed_button, f"g:1:{key}:999999999"))
+        yield Entry(f"button {key}, largest game", partial(_fixed_button, f"g:{2**63 - 1}:{key}:-"))
+    for start in ("", "g:", "g:1:", *sorted({data.rpartition(":")[0] + ":" for data in OLD_BUTTONS})):
+        yield Entry(f"button data {start}".strip(), partial(_button, start))
+    yield from _OTHERS
+
+
+def _command_starts() -> list[str]:
+    table = command_table()
+    typed = {command.name for command in table} | set(_ARGUMENTS) | table.completions().keys()
+    for command in table:
+        typed |= {f"{command.name} {word}" for words in command.completions.get("", ()) for word in words}
+    # After an option of /new or /top, the next word goes to the same parser.
+    typed = {start for start in typed if " " not in start or start.split()[0] not in ("new", "top")}
+    return [f"/{start}" if start.endswith("_") else f"/{start} " for start in sorted(typed)]
+
+
+def _message(
+    start: str, desk: Desk, fill: Fill, *, chat: int = ADA, length: int = MESSAGE, **more: Any
+) -> Raw:
+    return desk.message(ADA, start + fill(length - len(start)), chat, **more)
+
+
+def _button(start: str, desk: Desk, fill: Fill) -> Raw:
+    data = (start + fill(MOST_BYTES)).encode()[:MOST_BYTES]
+    return desk.callback(ADA, data.decode(errors="ignore"))
+
+
+def _fixed_button(data: str, desk: Desk, _: Fill) -> Raw:
+    return desk.callback(ADA, data)
+
+
+def _edit(desk: Desk, fill: Fill) -> Raw:
+    raw = _message("", desk, fill, edit_date=int(desk.now.timestamp()))
+    return {"update_id": raw["update_id"], "edited_message": raw["message"]}
+
+
+def _reply(desk: Desk, fill: Fill, *, length: int = MESSAGE) -> Raw:
+    bot = {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"}
+    board = desk.message(ADA, "board", FRUIT)["message"] | {"from": bot}
+    return _message("", desk, fill, chat=FRUIT, length=length, reply_to_message=board)
+
+
+def _caption(desk: Desk, fill: Fill) -> Raw:
+    photo = {"file_id": "1", "file_unique_id": "1", "width": 1, "height": 1}
+    raw = desk.message(ADA, "", photo=[photo], caption=fill(CAPTION))
+    del raw["message"]["text"]
+    return raw
+
+
+def _entities(desk: Desk, fill: Fill) -> Raw:
+    raw = _message("/guess ", desk, fill)
+    link = {"type": "text_link", "length": 1, "url": "https://example.org/"}
+    raw["message"]["entities"] += [link | {"offset": 7 + n} for n in range(ENTITIES - 1)]
+    return raw
+
+
+def _inline_query(desk: Desk, fill: Fill) -> Raw:
+    number = next(desk.numbers)
+    query = {"id": str(number), "from": person(ADA), "query": fill(INLINE_QUERY), "offset": ""}
+    return {"update_id": number, "inline_query": query}
+
+
+def _name(text: str, chat: int, desk: Desk, fill: Fill) -> Raw:
+    sender = person(ADA) | {"first_name": fill(NAME), "last_name": fill(NAME), "language_code": fill(NAME)}
+    return desk.message(ADA, text, chat, **{"from": sender})
+
+
+def _title(desk: Desk, fill: Fill) -> Raw:
+    raw = desk.message(ADA, "/top", FRUIT)
+    raw["message"]["chat"] = chat_of(FRUIT) | {"title": fill(TITLE)}
+    return raw
+
+
+_GUESS = 256  # longer text is not read as a guess, so this length can cost more than the limit
+_OTHERS = (
+    Entry("text", partial(_message, "")),
+    Entry("short text", partial(_message, "", length=_GUESS)),
+    Entry("a few words", partial(_message, "", length=60)),
+    Entry("short /guess", partial(_message, "/guess ", length=_GUESS)),
+    Entry("text in a group", partial(_message, "", chat=FRUIT)),
+    Entry("short text in a group", partial(_message, "", chat=FRUIT, length=_GUESS)),
+    Entry("reply in a group", _reply),
+    Entry("short reply in a group", partial(_reply, length=_GUESS)),
+    Entry("a few words in a reply", partial(_reply, length=60)),
+    Entry("anonymous text", partial(_message, "", chat=FRUIT, sender_chat=chat_of(FRUIT))),
+    Entry("unknown command", partial(_message, "/")),
+    Entry("misspelled command", partial(_message, "/nwe ")),
+    Entry("pasted link", partial(_message, f"https://t.me/{BOT_NAME}?start=")),
+    Entry("edited text", _edit),
+    Entry("caption", _caption),
+    Entry("entities", _entities),
+    Entry("inline query", _inline_query),
+    Entry("name in private", partial(_name, "/start", ADA)),
+    Entry("name in a group", partial(_name, "/stats", FRUIT)),
+    Entry("group title", _title),
+)

@@ -1,0 +1,108 @@
+"""The CPU time of players' text at its size limits: ``python -m bench.worst_text``.
+
+Each row is the most expensive filler for one parser, or for one kind of update with its transaction on SQLite. The
+exit code is 1 if a row exceeds the budget.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+import tempfile
+import time
+from collections.abc import Awaitable, Callable
+from functools import partial
+
+from bench.text_inputs import FILLERS, MESSAGE, ORDINARY, Entry, Fill, entries, filled, opening
+from codemojex.bot.handlers import command_table
+from codemojex.game import overheard, parsing, words
+from codemojex.game.calendar import read_clock
+from codemojex.game.keyboards import DEFAULT_THEME, Level, keyboard
+from codemojex.play.outbox.buttons import read_tap
+from codemojex.store import revision
+from codemojex.store.engine import open_store
+from codemojex.texts import deep_links, markup, options, texts_in, times, zones
+from codemojex.texts.symbols import vocabulary
+from tests.bot.desk import Desk
+
+BUDGET_MS = 20.0
+_RUNS = 3
+
+Run = Callable[[Fill], Awaitable[float]]
+"""Handles one text, and returns the CPU time in seconds."""
+
+
+def _parsers() -> dict[str, Callable[[str], object]]:
+    keys, known, texts = keyboard(DEFAULT_THEME, Level.HARD), vocabulary(), texts_in("en")
+    return {
+        "parsing.emojis": parsing.emojis,
+        "words.read": lambda text: words.read(text, keys.chars, [keys.places], known),
+        "words.symbol": lambda text: words.symbol(text, keys.chars, known),
+        "overheard.overhear": lambda text: overheard.overhear(text[:256], keys, known),
+        "calendar.read_clock": read_clock,
+        "times.read_time": lambda text: times.read_time(times.keywords(text.split())),
+        "zones.find": zones.find,
+        "options.option": options.option,
+        "options.closest_name": options.closest_name,
+        "suggest_command": lambda text: texts.suggest_command(f"/{text}", command_table().listed()),
+        "deep_links.pasted_code": deep_links.pasted_code,
+        "buttons.read_tap": read_tap,
+        # These render names and titles. Their caches would hide the cost.
+        "markup.typed": markup.typed.__wrapped__,
+        "markup.short": markup.short.__wrapped__,
+        "markup.looks_blank": markup.looks_blank.__wrapped__,
+        "screen reader": lambda text: texts_in("en-x-words").shown(markup.typed(text)),
+    }
+
+
+async def _parse(parser: Callable[[str], object], fill: Fill) -> float:
+    text = fill(MESSAGE)
+    began = time.process_time()
+    parser(text)
+    return time.process_time() - began
+
+
+async def _handle(desk: Desk, entry: Entry, fill: Fill) -> float:
+    update = entry.update(desk, fill)
+    began = time.process_time()
+    await desk.take(update)
+    return time.process_time() - began
+
+
+async def _report(name: str, run: Run) -> float:
+    """Print the worst filler's time, and return it in milliseconds."""
+
+    async def best_ms(fill: Fill) -> float:
+        return 1_000 * min([await run(fill) for _ in range(_RUNS)])
+
+    ordinary_ms = await best_ms(lambda _: ORDINARY)
+    worst_ms, filler = max([(await best_ms(partial(filled, each)), each) for each in FILLERS])
+    print(f"{name:<36}{worst_ms:8.2f} ms {worst_ms / max(ordinary_ms, 0.001):8.1f}x  {filler}")
+    return worst_ms
+
+
+async def _measure(database_url: str) -> float:
+    print(f"{'':<36}{'worst':>11} {'ordinary':>9}  filler")
+    found = [await _report(name, partial(_parse, parser)) for name, parser in _parsers().items()]
+    desk = Desk(open_store(database_url))
+    try:
+        for entry in entries():
+            await desk.take(*opening(desk))
+            found.append(await _report(entry.name, partial(_handle, desk, entry)))
+    finally:
+        await desk.store.aclose()
+    return max(found)
+
+
+def main() -> int:
+    """Print the table, and return the exit code."""
+    with tempfile.TemporaryDirectory() as folder:
+        database_url = f"sqlite:///{folder}/game.sqlite3"
+        revision.upgrade(database_url)
+        worst_ms = asyncio.run(_measure(database_url))
+    print(f"The worst case takes {worst_ms:.1f} ms; the budget is {BUDGET_MS:g} ms.")
+    return int(worst_ms > BUDGET_MS)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
