@@ -40,7 +40,7 @@ from codemojex.store.clock import confirm_time
 from codemojex.store.deployment import prove_writable
 from codemojex.store.driver_errors import explained
 from codemojex.store.engine import is_cut_off, is_locked
-from codemojex.store.errors import StoreError, StoreLocked
+from codemojex.store.errors import StoreError, StoreLocked, UncertainCommit
 from codemojex.store.locks import locked_players
 from codemojex.store.statements import chunks
 
@@ -249,6 +249,8 @@ class Intake:
 
     async def _caused_by_updates(self, error: Exception) -> bool:
         """Return whether the database is healthy, so that the updates must have caused ``error``."""
+        if isinstance(error, UncertainCommit):
+            return False  # every statement succeeded
         if isinstance(error, StoreError) and not is_cut_off(error):
             return False  # any other database error would affect every batch
         try:

@@ -4,23 +4,26 @@ from __future__ import annotations
 
 import errno
 from contextlib import suppress
+from typing import Any
 
 import pytest
 
 from codemojex.bot.batch import Batch
+from codemojex.play.admission import updates
 from codemojex.store.deployment import set_maintenance
-from codemojex.store.engine import StoreDown
+from codemojex.store.engine import StoreDown, open_store
 from tests.bot.desk import ADA, NEAR, Desk, Raw
 from tests.commits import SUCCEEDS, FaultyCommits
+from tests.proxy import FaultProxy
 
 FAULTS = ("F", "L", "FFF", "LLL")
 
 
-async def deliver(desk: Desk, *updates: Raw) -> None:
+async def deliver(desk: Desk, *batch: Raw) -> None:
     """Deliver updates until they are acknowledged, as Telegram does."""
     while True:
         with suppress(StoreDown):
-            return await desk.take(*updates)
+            return await desk.take(*batch)
 
 
 @pytest.mark.parametrize("script", FAULTS)
@@ -52,6 +55,28 @@ async def test_held_updates_are_processed_after_maintenance(desk: Desk, healthy:
                 await desk.intake._ask()  # as `Intake.run` does every few seconds
 
     assert await desk.guesses() == [NEAR]
+
+
+async def test_an_update_is_not_quarantined_when_the_connection_keeps_breaking_at_commit(
+    postgres_url: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    record_all = updates.record_all
+
+    def record_and_disconnect(*arguments: Any) -> None:
+        record_all(*arguments)  # the last statement before COMMIT
+        if cuts:
+            cuts.pop()()
+
+    async with FaultProxy(postgres_url, resp=False) as proxy:
+        desk, cuts = Desk(open_store(proxy.url)), [proxy.cut] * 3
+        monkeypatch.setattr(updates, "record_all", record_and_disconnect)
+        ping = desk.message(ADA, "/ping")
+
+        await deliver(desk, ping)
+
+        outcomes = await desk.outcomes([ping])
+        await desk.store.aclose()
+    assert (outcomes, cuts) == (["handled"], [])
 
 
 @pytest.mark.parametrize("code", [errno.EMFILE, errno.ENFILE])
