@@ -286,7 +286,7 @@ class Notifier:
 
     def _rest_s(self) -> float:
         """Seconds until there is something to do without being stirred."""
-        now, at = self._clock.monotonic(), self._refill_at
+        now, at = self._clock.monotonic(), max(self._refill_at, self._database.over_at)
         next_at = self._schedule.next_at()
         if next_at is not None and (now < self._out_until() or self._has_room(now)):
             at = min(at, max(next_at, self._out_until()))

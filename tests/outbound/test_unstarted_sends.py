@@ -13,8 +13,9 @@ from sqlalchemy import Connection, text
 from sqlalchemy.util import await_
 from structlog.testing import capture_logs
 
+import emq
 from codemojex.outbound import pictures
-from codemojex.outbound.messages import Outgoing, Sent, Unknown, Unsent
+from codemojex.outbound.messages import CatchUp, Outgoing, Sent, Unknown, Unsent
 from codemojex.outbound.send import deliver
 from codemojex.store.engine import StoreDown, open_store
 from codemojex.texts import Texts
@@ -22,7 +23,7 @@ from codemojex.texts.markup import Html
 from tests.commits import FAILS, LOSES_REPLY, SUCCEEDS, FaultyCommits, out_of_files
 from tests.log_events import events
 from tests.outbound.desk import NOON, OPTIONS, Desk, at_work, until
-from tests.outbound.matches import solo_match
+from tests.outbound.matches import shown_match, solo_match
 from tests.outbound.test_pictures import CARD
 from tests.proxy import FaultProxy
 
@@ -253,6 +254,34 @@ async def test_repeating_an_outcome_does_not_point_a_card_back_at_its_old_messag
     await mine.settle(old, Sent(11))
 
     assert (await match.card()).message_id == 12
+
+
+async def test_repeating_a_request_to_move_a_board_does_not_move_it_twice(desk: Desk) -> None:
+    group, match = await shown_match(desk, [await desk.person()])
+    outbox, move, notice_id = desk.ledger(), CatchUp(match.card_id, 0.0, move_to=0), emq.mint("JOB")
+    await outbox.catch_up(move, notice_id)
+    assert (await outbox.claim(group.id)).message is not None
+
+    await outbox.catch_up(move, notice_id)
+
+    assert [(notice.id, notice.sends) for notice in await desk.waiting(group.id)] == [(notice_id, 1)]
+
+
+async def test_a_reread_during_a_database_outage_waits_for_the_backoff(
+    desk: Desk, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The intake asks for a reread after every uncertain commit."""
+    timeouts_s: list[float] = []
+    wait = desk.clock.wait
+    monkeypatch.setattr(desk.clock, "wait", lambda event, s: timeouts_s.append(s) or wait(event, s))
+    desk.store.down = True
+
+    async with desk.running() as notifier:
+        await until(lambda: len(timeouts_s) == 1)
+        notifier.reread()
+        await until(lambda: len(timeouts_s) > 1)
+
+    assert timeouts_s == [1.0, 1.0]
 
 
 async def test_stopping_releases_a_claim_whose_commit_was_uncertain(desk: Desk) -> None:
