@@ -22,8 +22,8 @@ from tests.outbound.matches import EDIT, SEND, Match, group_match, solo_match
 from tests.outbound.test_pictures import CARD
 from tests.play.makers import NEAR, rows
 
-# Scripts for `FaultyCommits`. In the last two, the recovery from one fault succeeds and the retry meets the next.
-FAULTS = ("F", "L", "FFF", "LLL", "L.L.L", "LF.FL")
+# Scripts for `FaultyCommits`. In the last, the recovery from one fault succeeds and the retry meets the next.
+FAULTS = ("F", "L", "FFF", "LLL", "LF.L.L")
 # Timing must not change the steps: the notifier does not poll, and no backoff is long enough to let a board move.
 BACKOFF_S, BOARD_LAG_S, NEVER_S = 60.0, 1e7, 1e9
 STEADY = replace(
