@@ -104,7 +104,8 @@ class Timeouts:
 
     def in_flight(self, notice: Notice, now: datetime) -> bool:
         """True while whoever took the notice may still be sending it."""
-        return notice.sending_at is not None and now - notice.sending_at < self.abandoned
+        # A claim in the distant future was made before the clock was set back.
+        return notice.sending_at is not None and abs(now - notice.sending_at) < self.abandoned
 
     def rest(self, card: Card) -> timedelta:
         """How long a card is left alone; a player's own answers them at once."""
@@ -293,7 +294,7 @@ class ChatSelection:
     def _await_rest(self, card: Card) -> bool:
         """Look again when the card has rested; False when it has."""
         rest = self.patience.rest(card)
-        if card.shown_at is None or self.now - card.shown_at >= rest:
+        if card.shown_at is None or abs(self.now - card.shown_at) >= rest:  # the clock may have been set back
             return False
         # Not longer than the rest, whatever the clock of the machine that showed it.
         self.waits.append(min(rest, card.shown_at + rest - self.now))

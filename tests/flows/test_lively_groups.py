@@ -8,10 +8,12 @@ import random
 from datetime import datetime, timedelta
 
 import pytest
+from sqlalchemy import update
 
 from codemojex.local.telegram import EventKind, Message
 from codemojex.outbound.housekeeper import OLD_BOARD_KEPT_S
 from codemojex.outbound.rate_limits import Budgets
+from codemojex.store.schema import notices
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group
 from codemojex.testing.setup import SECRET
@@ -179,6 +181,22 @@ async def test_repeated_requests_for_the_board_move_it_twice_a_minute(table, gam
     await table.finish()
 
     assert (early, table.calls("sendMessage") - before) == (1, 2)
+
+
+async def test_a_board_that_was_posted_while_the_clock_was_ahead_still_moves(table, game):
+    await table.start(game)
+    await table.tick(5)
+    await table.say("A", "/board")
+    postdate = (
+        update(notices).where(notices.c.sent_at.is_not(None)).values(sent_at=game.clock() + timedelta(days=1))
+    )
+    await game.app.store.transact(lambda tx: tx.execute(postdate))
+    before = table.calls("sendMessage")
+
+    await table.tick(5)
+    await table.say("A", "/board")
+
+    assert table.calls("sendMessage") == before + 1
 
 
 @pytest.mark.game(strict=True)

@@ -247,3 +247,13 @@ async def test_two_takers_at_the_same_moment_get_a_message_once(desk: Desk) -> N
     ids = [id for each in taken if each.message is not None for id in each.message.ids]
     assert len(ids) == len(set(ids)) == 30
     await other.aclose()
+
+
+async def test_a_claim_dated_in_the_future_does_not_block_its_chat(desk: Desk) -> None:
+    ada = await desk.person()
+    await desk.tell(ada.id, "hello")
+    await send_and_die(desk, ada.id)
+
+    desk.clock.advance(-300)
+
+    assert (await desk.ledger().claim(ada.id)).message is not None
