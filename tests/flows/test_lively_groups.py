@@ -183,6 +183,7 @@ async def test_repeated_requests_for_the_board_move_it_twice_a_minute(table, gam
     assert (early, table.calls("sendMessage") - before) == (1, 2)
 
 
+@pytest.mark.game(strict=True)
 async def test_a_board_that_was_posted_while_the_clock_was_ahead_still_moves(table, game):
     await table.start(game)
     await table.tick(5)
