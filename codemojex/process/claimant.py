@@ -22,7 +22,7 @@ class Claimant:
         bot_id: the bot that owns the database, else the token's. None if neither is known.
         has_database: the database exists and could be read.
         is_new: no bot or player has used the database, so the deployment cannot have any jobs.
-        is_stopped: it certainly has no running worker. This is unknown for release 2272a5b, which sends no heartbeats.
+        is_stopped: no worker or notifier is running. False if unknown, as for release 2272a5b, which has no heartbeats.
     """
 
     bot_id: int | None
@@ -36,7 +36,8 @@ def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
     usage = read_usage(tx)
     roles = read_roles(tx) if inspect(tx).has_table(schema.heartbeats.name) else []
     is_new = usage == Usage()
-    is_running = any(status.live for status in roles)
+    # The bot role claims no jobs, and its heartbeat looks alive for a while after a failed start.
+    is_running = any(status.live for status in roles if status.role is not Role.BOT)
     workers_report = any(status.role is Role.WORKER and status.processes for status in roles)
     is_stopped = not is_running and (is_new or workers_report)
     return Claimant(usage.bot_id or token_bot_id, has_database=True, is_new=is_new, is_stopped=is_stopped)

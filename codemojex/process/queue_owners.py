@@ -23,8 +23,9 @@ _CLAIM = Script.of(
     """
 local key, bot, since = KEYS[1], ARGV[1], tonumber(ARGV[2])
 local owner = redis.call('HMGET', key, 'bot', 'since')
-if owner[1] and not (since and since < tonumber(owner[2])) then
-  return {owner[1], owner[2], 0}
+local owned_since = tonumber(owner[2] or '') or 0
+if owner[1] and not (since and since < owned_since) then
+  return {owner[1], owned_since, 0}
 end
 local now = redis.call('TIME')
 since = string.format('%.0f', since or now[1] * 1000 + now[2] / 1000)

@@ -116,7 +116,7 @@ async def _open_own_parts(
     guard = await open_guarded(stack, settings, webhook=roles.bot, simulated=overrides.simulated)
     app, parts = await _make_parts(stack, guard.settings, roles, overrides, guard.connections)
     await guard.claim()
-    return app, [Part("queue guard", guard.run, guard.stop), *parts]
+    return app, [*parts, Part("queue guard", guard.run, guard.stop)]
 
 
 async def open_parts(

@@ -147,9 +147,9 @@ async def test_an_empty_unowned_queue_is_refused_while_another_deployment_serves
 
 
 async def test_read_claimant_knows_a_stopped_deployment_only_by_its_heartbeats(store):
-    async def claimant_after(state: ProcessState | None) -> Claimant:
+    async def claimant_after(state: ProcessState | None, role: Role = Role.WORKER) -> Claimant:
         now = datetime.now(UTC)
-        reports = [Heartbeat("p", Role.WORKER, "host", 1, "0.2.0", state, "", now, now)] if state else []
+        reports = [Heartbeat("p", role, "host", 1, "0.2.0", state, "", now, now)] if state else []
         await store.transact(lambda tx: heartbeats.record(tx, reports))
         return await store.read(lambda tx: read_claimant(tx, TEST))
 
@@ -158,6 +158,7 @@ async def test_read_claimant_knows_a_stopped_deployment_only_by_its_heartbeats(s
     assert await claimant_after(None) == Claimant(LIVE, has_database=True, is_stopped=False)
     assert await claimant_after(ProcessState.RUNNING) == Claimant(LIVE, has_database=True, is_stopped=False)
     assert await claimant_after(ProcessState.STOPPED) == Claimant(LIVE, has_database=True, is_stopped=True)
+    assert (await claimant_after(ProcessState.STARTING, Role.BOT)).is_stopped
 
 
 @on_sqlite
