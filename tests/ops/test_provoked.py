@@ -17,6 +17,7 @@ import emq
 from codemojex.cli import doctor
 from codemojex.local.telegram import LocalTelegram
 from codemojex.ops import readiness
+from codemojex.process.queue_owners import QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.settings import BadSettings, read_settings
 from codemojex.store import deployment
@@ -169,6 +170,11 @@ async def test_every_finding_of_the_doctor_is_provoked(
             found = await _look(**given, telegram_token="9:notKnownHere")
         assert found["telegram"][0].seen == "Telegram rejects the token"
         assert found["queue memory"][0].level is doctor.Level.NOTE
+
+    # a queue of another bot
+    async with await emq.connect(valkey_url) as conn:
+        await QueueOwners(conn, read_settings(_env_file=None, **servers)).claim(99)
+    assert (await _look(**servers))["queue owner"][0].level is doctor.Level.FAILED
 
     # a queue that is away
     found = await _look(**{**servers, "redis_url": "redis://127.0.0.1:1"})
