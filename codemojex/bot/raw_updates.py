@@ -193,7 +193,7 @@ def read_update(body: bytes) -> RawUpdate:
 
 
 def _has_too_much_syntax(body: bytes) -> bool:
-    unescaped = body.replace(b"\\\\", b"").replace(b'\\"', b"")
+    unescaped = body.replace(b"\\\\", b"__").replace(b'\\"', b"__")
     quotes = unescaped.count(b'"')
     return quotes > MAX_SYNTAX_BYTES or quotes + sum(map(len, unescaped.split(b'"')[::2])) > MAX_SYNTAX_BYTES
 

@@ -7,7 +7,7 @@ from typing import TypeVar
 from aiohttp import web
 from pydantic import BaseModel, ConfigDict, ValidationError
 
-from codemojex.http_server import Budget, Refusal, media_type, read_body
+from codemojex.http_server import Budget, media_type, read_body
 from codemojex.miniapp.errors import ApiError
 
 MAX_BYTES = 4 * 1024
@@ -27,12 +27,10 @@ async def read_json(request: web.BaseRequest, budget: Budget) -> bytes:
     """Return the body of a request, which is empty if it has none.
 
     Raises:
-        ApiError: the body is too large, too slow, incomplete or not declared as JSON.
+        Refusal: the body is too large, too slow or incomplete.
+        ApiError: it is not declared as JSON.
     """
-    try:
-        body = await read_body(request, budget)
-    except Refusal as refusal:
-        raise ApiError.of(refusal) from None
+    body = await read_body(request, budget)
     if body and (media_type(request) != "application/json" or "Content-Encoding" in request.headers):
         raise ApiError("unsupported_media_type", "the body must be uncompressed application/json")
     return body

@@ -9,7 +9,6 @@ from types import MappingProxyType
 from aiohttp import web
 
 from codemojex.game.refusals import GameRefused, GuessRefused, TooFast, TooMuch
-from codemojex.http_server import Refusal
 from codemojex.miniapp.responses import json_response
 from codemojex.texts.api_errors import error_message, refusal_message
 from codemojex.texts.language import Language
@@ -29,11 +28,6 @@ class ApiError(Exception):
         self.reason = reason
         self.detail = detail
         self.headers = headers or {}
-
-    @classmethod
-    def of(cls, refusal: Refusal) -> ApiError:
-        """Return the error for a request that is malformed, or that exceeds the listener's budget."""
-        return cls("server_full" if refusal.status == 503 else _REASONS[refusal.status][0], str(refusal))
 
 
 Rejection = ApiError | GuessRefused | GameRefused

@@ -35,6 +35,13 @@ TIMEOUT_S = 8.0
 """After this long, for example if the database hangs, the client is asked to retry. The handler keeps running."""
 
 _STOP_S = 2.0
+_REFUSALS = {
+    400: "bad_request",
+    408: "request_timeout",
+    413: "too_large",
+    431: "headers_too_large",
+    503: "server_full",
+}
 
 
 class MiniAppServer:
@@ -130,7 +137,7 @@ class MiniAppServer:
                 parse_body(content, Body)
             if len(self._in_flight) >= MAX_IN_FLIGHT:
                 raise ApiError("unavailable", "too many concurrent requests")
-        except (ApiError, GameRefused) as error:
+        except (ApiError, GameRefused, Refusal) as error:
             return NO_ROUTE if route is None else route.name, self._reject(error, _language(request, launch))
         spoken = _language(request, launch)
 
@@ -177,12 +184,14 @@ class MiniAppServer:
         self._outages = 0
         return response
 
-    def _reject(self, error: Rejection, spoken: Language) -> web.Response:
+    def _reject(self, error: Rejection | Refusal, spoken: Language) -> web.Response:
+        if isinstance(error, Refusal):
+            error = ApiError(_REFUSALS[error.status], str(error))
         self.stats.errors[error.reason] += 1
         return error_response(error, spoken)
 
     def _refuse(self, refusal: Refusal) -> web.Response:
-        response = self._reject(ApiError.of(refusal), language(DEFAULT))
+        response = self._reject(refusal, language(DEFAULT))
         self.stats.responses[NO_ROUTE, response.status] += 1
         return response
 

@@ -24,7 +24,9 @@ from .forms import parse_form
 from .markup import Html, tag
 from .site import Request, Site, frame
 
-BODY_BYTES = 1_000_000
+BODY_BYTES = 250_000
+"""A form. The longest name of a repeat takes 200,000 bytes once it is encoded."""
+
 MAX_CONNECTIONS = 100
 
 _BEAT_S = 2.0

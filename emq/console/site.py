@@ -6,7 +6,6 @@ import secrets
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeAlias
-from urllib.parse import unquote
 
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
@@ -25,6 +24,7 @@ from ..previews import PAGE_LOG_BYTES, Previews
 from ..queue.jobs import Queue
 from ..results import Requeued
 from . import pages
+from .forms import unquote
 from .history import History, Snapshot
 from .markup import Html, Inner, join, tag
 from .paging import ROWS, Pager
@@ -222,7 +222,7 @@ class Site:
                 await queue.lanes.resume(request.one("group"))
                 return f"Resumed lane {lane_name(request.one('group'))}."
             case "repeats", "cancel":
-                name = unquote(request.one("quoted_name")) or request.one("name")
+                name = unquote(request.one("quoted_name").encode()) or request.one("name")
                 cancelled = await queue.repeats.cancel(name)
                 return (
                     f"Cancelled the repeat {text(name)}."

@@ -117,11 +117,6 @@ async def form_fields(case: Case) -> None:
     assert await post_form("a=1&" * case.limit + "a=1") == 413
 
 
-@exceeds("emq.console.forms.MAX_ESCAPES")
-async def form_escapes(case: Case) -> None:
-    assert await post_form("a=" + "%" * (case.limit + 1)) == 413
-
-
 @exceeds("emq.console.server.BODY_BYTES")
 async def console_body(case: Case) -> None:
     async with console.serving(console.Site(None)) as url:

@@ -1,0 +1,1 @@
+"""What the worst request that each listener accepts can cost."""

@@ -1,0 +1,84 @@
+"""Print the CPU time of each listener's most expensive request: ``python -m bench.worst_requests``.
+
+The client and the game run in this process too, and their time is included. The exit code is 1 if a request
+costs more than `TARGET_MS`, or fails with a server error.
+"""
+
+from __future__ import annotations
+
+import sys
+import tempfile
+import time
+from collections import Counter, defaultdict
+from pathlib import Path
+from typing import NamedTuple
+
+from bench.worst_requests.cases import Request, variants
+from bench.worst_requests.listeners import ordinary_requests, status_of
+from codemojex.background import runtime
+from codemojex.testing.servers import Databases, queue_server
+from codemojex.testing.setup import Servers, Setup, running_game
+
+TARGET_MS = 20.0
+
+_NOTABLE_MS = TARGET_MS / 2
+_RUNS = 5
+
+
+class Cost(NamedTuple):
+    """One variant's CPU time, and its ratio to that of the ordinary request."""
+
+    ms: float
+    ratio: float
+    name: str
+
+
+async def cpu_ms(request: Request) -> tuple[float, int]:
+    """Return a request's CPU time and status. A notable one is repeated, since other tasks may have run meanwhile."""
+    data, best = request.encode(), float("inf")
+    for _ in range(_RUNS):
+        began = time.process_time()
+        status = await status_of(request.port, data)
+        best = min(best, (time.process_time() - began) * 1_000)
+        if best < _NOTABLE_MS:
+            break
+    return best, status
+
+
+async def measure(servers: Servers, listeners: list[str]) -> bool:
+    """Print the results for these listeners, or for all, and return whether they meet the target."""
+    costs: dict[str, list[Cost]] = defaultdict(list)
+    failures: Counter[str] = Counter()
+    setup = Setup(miniapp=True, settings={"log_level": "ERROR"})
+    async with running_game(setup, servers) as game, ordinary_requests(game) as requests:
+        for request in requests:
+            if listeners and request.listener not in listeners:
+                continue
+            ordinary_ms, _ = await cpu_ms(request)
+            for part, variant in variants(request):
+                ms, status = await cpu_ms(variant)
+                name = f"{request.method} {request.path[-40:]}: {part} ({status})"
+                costs[request.listener].append(Cost(ms, ms / ordinary_ms, name))
+                if status >= 500 and status != 503:
+                    failures[f"{request.listener} {name}"] += 1
+    for listener, found in costs.items():
+        print(f"{listener}: {len(found):,} requests")
+        for cost in sorted(found, reverse=True)[:3]:
+            print(f"  {cost.ms:5.1f} ms, {cost.ratio:5.1f} times the ordinary request: {cost.name}")
+    print(*(f"server error: {name}" for name in failures), sep="\n")
+    return not failures and all(max(found).ms < TARGET_MS for found in costs.values())
+
+
+def main() -> int:
+    """Measure the listeners named on the command line, or all of them."""
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        queue_server() as redis_url,
+        Databases("sqlite", Path(folder)).fresh() as database_url,
+    ):
+        servers = Servers(redis_url, "worst", database_url, Path(folder))
+        return 0 if runtime.run(lambda: measure(servers, sys.argv[1:])) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

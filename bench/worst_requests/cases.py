@@ -1,0 +1,134 @@
+"""Requests in which one part is as long as allowed, and is filled with what is hardest to parse."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from urllib.parse import urlencode
+
+from codemojex.http_server import URL_BYTES
+from codemojex.miniapp import auth
+from emq.http.budget import HEAD_BYTES, HEADER_BYTES
+
+FILLS = (";", ",", "&", "=", "(", "[", '"', '"",', "\\", "9", "²", " x", "%", "%41", "a=1&", "a=1;", "/")
+
+# Each header that a server or its libraries read, with a start that leads its parser furthest.
+_HEADERS = (
+    "Accept: ",
+    "Accept: application/openmetrics-text;version=",
+    "Accept-Encoding: gzip;q=0",
+    "Accept-Language: ",
+    "Authorization: tma ",
+    "Authorization: tma user=",
+    "Connection: ",
+    "Content-Encoding: ",
+    "Content-Length: ",
+    "Content-Type: ",
+    "Content-Type: application/json",
+    "Content-Type: multipart/form-data; boundary=",
+    "Cookie: ",
+    "Expect: ",
+    "Forwarded: for=",
+    "Host: ",
+    "Host: 127.0.0.1:",
+    "Idempotency-Key: ",
+    "If-Match: ",
+    "If-Modified-Since: ",
+    "If-None-Match: ",
+    "If-Range: ",
+    "Origin: http://",
+    "Range: bytes=",
+    "Sec-Fetch-Site: ",
+    "Transfer-Encoding: ",
+    "Upgrade: ",
+    "X-Forwarded-Proto: ",
+    "X-Telegram-Bot-Api-Secret-Token: ",
+)
+_HEADER_LIMITS = {"Authorization": auth.MAX_BYTES, "Cookie": HEAD_BYTES - 2_000}
+_JSON_ITEMS = ("[],", "{},", '"",', '"🍎",', "null,", "1e-300,", "9" * 4_000 + ",")
+_SLACK = 200  # for the rest of the line or the body
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """An ordinary request to one route, or a variant of it.
+
+    Attributes:
+        path: ``{name}`` stands for an entry of ``segments``.
+        fields: the body, as a form if ``is_form``, or else as JSON. ``raw_body`` replaces it.
+        body_bytes: the listener's limit.
+    """
+
+    listener: str
+    port: int
+    method: str
+    path: str
+    headers: Mapping[str, str] = field(default_factory=dict)
+    segments: Mapping[str, str] = field(default_factory=dict)
+    query: Mapping[str, str] = field(default_factory=dict)
+    fields: Mapping[str, object] | None = None
+    is_form: bool = False
+    raw_body: bytes | None = None
+    body_bytes: int = 0
+
+    def encode(self) -> bytes:
+        """Return the request as it is sent."""
+        headers, body = {"Host": f"127.0.0.1:{self.port}"}, self._body()
+        if self.fields is not None:
+            kind = "x-www-form-urlencoded" if self.is_form else "json"
+            headers["Content-Type"] = f"application/{kind}"
+            if self.headers.get("Transfer-Encoding") != "chunked":
+                headers["Content-Length"] = str(len(body))
+        query = "&".join(f"{name}={value}" for name, value in self.query.items())
+        lines = [f"{self.method} {self.path.format_map(self.segments)}{query and '?'}{query} HTTP/1.1"]
+        lines += [f"{name}: {value}" for name, value in {**headers, **self.headers}.items()]
+        return "\r\n".join([*lines, "\r\n"]).encode() + body
+
+    def _body(self) -> bytes:
+        if self.raw_body is not None or self.fields is None:
+            return self.raw_body or b""
+        return (urlencode(self.fields) if self.is_form else json.dumps(self.fields)).encode()
+
+
+def variants(request: Request) -> Iterator[tuple[str, Request]]:
+    """Yield each variant of a request, with the name of the part that was filled and its filling."""
+    for fill in FILLS:
+        for start in _HEADERS:
+            name, _, prefix = start.partition(": ")
+            value = prefix + _repeated(fill, _HEADER_LIMITS.get(name, HEADER_BYTES))
+            yield f"{start}{fill}", replace(request, headers={**request.headers, name: value})
+        in_url = _repeated(fill.strip(), URL_BYTES)
+        for name in request.segments:
+            yield f"path {name} {fill}", replace(request, segments={**request.segments, name: in_url})
+        for name in (*request.query, "other"):
+            yield f"query {name} {fill}", replace(request, query={**request.query, name: in_url})
+    if request.fields is not None:
+        for part, body in _bodies(request, request.fields):
+            yield part, replace(request, raw_body=body.encode())
+        for chunks in (1_999, request.body_bytes):
+            body = b"1\r\n \r\n" * chunks + b"0\r\n\r\n"
+            chunked = {**request.headers, "Transfer-Encoding": "chunked"}
+            yield f"{chunks} chunks", replace(request, headers=chunked, raw_body=body)
+
+
+def _bodies(request: Request, fields: Mapping[str, object]) -> Iterator[tuple[str, str]]:
+    # A smaller body can pass a check that refuses the largest at once.
+    for size in sorted({request.body_bytes, min(request.body_bytes, 48_000)}):
+        for fill in FILLS:
+            yield f"body {fill}", _repeated(fill, size)
+        for name in (*fields, "other"):
+            others = {key: value for key, value in fields.items() if key != name}
+            if request.is_form:
+                for fill in FILLS:
+                    yield f"field {name} {fill}", f"{urlencode(others)}&{name}={_repeated(fill, size)}"
+                continue
+            values = {fill: f'"{_repeated(json.dumps(fill)[1:-1], size)}"' for fill in FILLS}
+            values |= {item[:8]: f"[{_repeated(item, size)}0]" for item in _JSON_ITEMS}
+            values |= {"digits": _repeated("9", size), "nested": "[" * (size // 3) + "]" * (size // 3)}
+            for fill, value in values.items():
+                yield f"field {name} {fill}", json.dumps({**others, name: "?"}).replace('"?"', value)
+
+
+def _repeated(fill: str, limit: int) -> str:
+    return fill * ((limit - _SLACK) // len(fill.encode()))

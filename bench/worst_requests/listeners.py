@@ -1,0 +1,169 @@
+"""Start every listener beside a running game, and send requests to them."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import re
+import socket
+from collections.abc import AsyncIterator
+from dataclasses import replace
+from functools import partial
+from urllib.parse import urlsplit
+
+from telegram import Bot
+
+from bench.worst_requests.cases import Request
+from codemojex.bot import raw_updates
+from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress
+from codemojex.http_server import Budget, HttpServer
+from codemojex.local import web
+from codemojex.local.telegram.init_data import sign
+from codemojex.local.web.listener import free_address
+from codemojex.miniapp import bodies
+from codemojex.miniapp.routes import ROUTES
+from codemojex.ops.console import GamePages
+from codemojex.ops.listener import Listener
+from codemojex.testing.game import Game
+from emq import console, metrics, prometheus
+from emq.console import server as console_server
+from emq.console.pages import TABS
+
+_API_FIELDS = {
+    "PUT api/reminder": {"enabled": True, "time_zone": "Europe/Paris"},
+    "POST api/games": {"level": "easy", "mode": "marks", "group": False},
+    "POST api/games/{id}/guesses": {"symbols": ["🍎"]},
+    "PUT api/games/{id}/notes": {"crossed_out": [], "locked": []},
+    "POST api/room/games": {"level": "easy"},
+}
+_CONSOLE_QUERY = dict.fromkeys(("id", "offset", "before", "after", "said"), "")
+_CONSOLE_FORMS = {
+    "/queue/{queue}/lanes": {"do": "resume", "group": "1"},
+    "/queue/{queue}/repeats": {"do": "cancel", "name": "a", "quoted_name": ""},
+    "/queue/{queue}/dead": {"do": "requeue", "id": "1"},
+    "/health": {"do": "drop", "chat": "1"},
+    "/players": {"do": "resume", "player": "1"},
+}
+
+
+async def status_of(port: int, request: bytes) -> int:
+    """Send a request on a new connection, and return the response's status."""
+    loop = asyncio.get_running_loop()
+    with socket.create_connection(("127.0.0.1", port)) as client:
+        client.setblocking(False)
+        with contextlib.suppress(ConnectionError):  # the server may answer before it has read everything
+            await loop.sock_sendall(client, request)
+        return int((await loop.sock_recv(client, 1 << 16))[9:12])
+
+
+@contextlib.asynccontextmanager
+async def ordinary_requests(game: Game) -> AsyncIterator[list[Request]]:
+    """Yield a request to every route of every listener. ``game`` must serve the Mini App."""
+    async with contextlib.AsyncExitStack() as stack:
+        yield [
+            *await _mini_app(game),
+            await _webhook(stack, game),
+            *await _metrics(stack, game),
+            *await _consoles(stack, game),
+            *await _local_servers(stack, game),
+        ]
+
+
+async def _mini_app(game: Game) -> list[Request]:
+    player = await game.person("Ada")
+    await player.says("/new")
+    port = game.app.watched.miniapp.address[1]
+    init_data = sign(game.telegram.token, {"id": player.id, "first_name": "Ada"}, auth_date=game.clock.unix())
+    headers = {"Authorization": f"tma {init_data}", "Idempotency-Key": "k" * 16}
+    requests = [Request("Mini App", port, "GET", path) for path in ("/", "/texts/en.json")]
+    # A player's requests end their game last, so that the others find it open.
+    for route in sorted(ROUTES, key=lambda route: route.path.endswith("give-up")):
+        requests.append(
+            Request(
+                "Mini App",
+                port,
+                route.method,
+                f"/{route.path}",
+                headers,
+                segments=dict.fromkeys(re.findall(r"\{(\w+)\}", route.path), "1"),
+                query={"game": "1"} if route.streams else {},
+                fields=_API_FIELDS[route.name] if route.takes_body else None if route.method == "GET" else {},
+                body_bytes=bodies.MAX_BYTES,
+            )
+        )
+    return requests
+
+
+async def _webhook(stack: contextlib.AsyncExitStack, game: Game) -> Request:
+    """The game polls, so this webhook is registered with nothing, and discards its updates."""
+    listening = asyncio.Event()
+
+    class Unregistered(Bot):
+        async def set_webhook(self, *_: object, **__: object) -> bool:
+            listening.set()
+            return True
+
+    async def discard(_: object) -> None:
+        pass
+
+    port = int(free_address().rpartition(":")[2])
+    address = WebhookAddress("https://bot.invalid/hook", "127.0.0.1", port, "secret")
+    webhook = Webhook(Unregistered(game.telegram.token), discard, address)
+    running = asyncio.create_task(webhook.run())
+    stack.push_async_callback(asyncio.wait, [running])
+    stack.callback(webhook.stop)
+    await listening.wait()
+    fields, headers = {"update_id": 1, "message": {}}, {SECRET_HEADER: address.secret}
+    return Request("webhook", port, "POST", "/hook", headers, fields=fields, body_bytes=raw_updates.MAX_BYTES)
+
+
+async def _metrics(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
+    listener = Listener(asyncio.Event())
+    await stack.enter_async_context(listener.watch(game.app.watched))
+    server = HttpServer(listener.app(), Budget(64), 1.0)
+    _, port = await server.listen("127.0.0.1", 0)
+    stack.push_async_callback(server.close)
+    of_queue = partial(metrics.of_queue, game.app.queue.queue(game.app.settings.guess_queue))
+    emq_port = await stack.enter_async_context(prometheus.serving(0, of_queue))
+    requests = [Request("metrics", port, "GET", path) for path in ("/live", "/ready", "/metrics")]
+    return [*requests, Request("emq metrics", emq_port, "GET", "/metrics", query={"name[]": "emq_jobs"})]
+
+
+async def _consoles(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
+    queue = game.app.settings.guess_queue
+    site = console.Site(game.app.queue, [queue])
+    pages = GamePages(site.known, game.app.store, game.app.settings).sections()
+    site.add(*pages)
+    open_url = await stack.enter_async_context(console.serving(site))
+    locked_url = await stack.enter_async_context(console.serving(console.Site(None), token="t" * 16))
+    get = Request(
+        "console", urlsplit(open_url).port, "GET", "/", segments={"queue": queue}, query=_CONSOLE_QUERY
+    )
+    post = replace(get, method="POST", is_form=True, body_bytes=console_server.BODY_BYTES)
+    paths = [
+        "/",
+        *(f"/queue/{{queue}}/{tab}" for tab in (*TABS, "job")),
+        *(f"/{page.path}" for page in pages),
+    ]
+    login = replace(post, port=urlsplit(locked_url).port, query={"token": ""}, fields={"token": "wrong"})
+    return [
+        *(replace(get, path=path) for path in paths),
+        *(replace(post, path=path, fields=form) for path, form in _CONSOLE_FORMS.items()),
+        login,
+    ]
+
+
+async def _local_servers(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
+    site = web.Site(web.People(game.telegram), web.Symbols({}, ()))
+    await site.start()
+    stack.push_async_callback(site.stop)
+    page, telegram = urlsplit(site.url), urlsplit(game.telegram.url)
+    post = partial(Request, method="POST", body_bytes=bodies.MAX_BYTES)
+    return [
+        Request("local page", page.port, "GET", "/js/telegram-web-app.js"),
+        Request("local page", page.port, "GET", f"{page.path}events", query={"after": "0", "life": ""}),
+        post(
+            "local page", page.port, path=f"{page.path}do/say", fields={"person": 0, "chat": 0, "text": "a"}
+        ),
+        post("local Telegram", telegram.port, path=f"/bot{game.telegram.token}/getMe", fields={}),
+    ]

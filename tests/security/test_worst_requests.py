@@ -1,0 +1,60 @@
+"""No listener fails on a request that is within its limits. `bench.worst_requests` measures their CPU time."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+from dataclasses import replace
+
+import pytest
+
+from bench.worst_requests.cases import FILLS, variants
+from bench.worst_requests.listeners import ordinary_requests, status_of
+from codemojex.testing.setup import Setup
+
+STRIDE = 13
+
+
+@pytest.fixture
+def game_setup():
+    return Setup(miniapp=True)
+
+
+async def test_no_part_of_any_route_causes_a_server_error(game):
+    """Each route gets a different sample of the variants, so that together they cover all of them."""
+    assert len(FILLS) % STRIDE
+    async with ordinary_requests(game) as requests:
+        for offset, request in enumerate(requests):
+            assert await status_of(request.port, request.encode()) < 500, request
+            for part, variant in itertools.islice(variants(request), offset % STRIDE, None, STRIDE):
+                assert await status_of(request.port, variant.encode()) < 500, (
+                    request.listener,
+                    request.path,
+                    part,
+                )
+    assert game.log.at_least("error") == []
+
+
+@pytest.mark.parametrize(
+    "content_type", ["a/b" + ";" * 8_000, "(" * 3_000], ids=["semicolons", "parentheses"]
+)
+async def test_a_content_type_is_not_parsed_as_an_email_header(game, content_type):
+    statuses = {}
+    async with ordinary_requests(game) as requests:
+        for request in requests:
+            if request.fields is not None and not request.is_form and request.listener != "local Telegram":
+                variant = replace(request, headers={**request.headers, "Content-Type": content_type})
+                statuses[request.listener, request.path] = await status_of(request.port, variant.encode())
+
+    assert {listener for listener, _ in statuses} == {"Mini App", "webhook", "local page"}
+    assert set(statuses.values()) == {415}
+
+
+@pytest.mark.parametrize("version", ["x", "1.x", "9" * 5_000], ids=["word", "mixed", "long"])
+async def test_metrics_are_served_whatever_version_is_asked_for(game, version):
+    async with ordinary_requests(game) as requests:
+        accept = {"Accept": f"application/openmetrics-text;version={version}"}
+        scrapes = [replace(each, headers=accept) for each in requests if each.path == "/metrics"]
+        statuses = await asyncio.gather(*(status_of(each.port, each.encode()) for each in scrapes))
+
+    assert statuses == [200, 200]
