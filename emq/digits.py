@@ -9,9 +9,9 @@ MAX_DIGITS = 20
 """Enough for any 64-bit integer."""
 
 
-def read_number(text: str | bytes | None) -> int | None:
-    """Return the number that ``text`` spells in up to `MAX_DIGITS` ASCII digits, or None for any other text."""
-    return int(text) if text and len(text) <= MAX_DIGITS and text.isascii() and text.isdigit() else None
+def read_number(text: str | bytes | None, max_digits: int = MAX_DIGITS) -> int | None:
+    """Return the number that ``text`` spells in up to ``max_digits`` ASCII digits, or None for any other text."""
+    return int(text) if text and len(text) <= max_digits and text.isascii() and text.isdigit() else None
 
 
 def quoted(value: object) -> str:

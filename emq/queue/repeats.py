@@ -285,7 +285,7 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
         name.decode(errors="replace"),
         payload,
         next_ms,
-        read_number(every) or 0,
+        read_number(every, max_digits=4_000) or 0,
         cron.decode(errors="replace"),
         group.decode(errors="replace"),
         overlap != b"0",

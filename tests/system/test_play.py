@@ -115,7 +115,7 @@ def test_an_ephemeral_game_leaves_nothing_but_what_was_asked_for(short_folder):
     # when
     place = {"TMPDIR": str(short_folder)}
     quiet = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n", **place)
-    asked = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/privacy export\n", **place)
+    asked = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n/privacy export\n", **place)
 
     # then
     assert (quiet.returncode, asked.returncode) == (0, 0), asked.stderr

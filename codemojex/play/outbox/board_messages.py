@@ -41,5 +41,6 @@ def repost_if_open(tx: Connection, notice_id: str, now: datetime, card_id: int, 
     """Write the notice that sends a board as a new message, unless it exists already or the game has ended."""
     is_written = exists().where(notices.c.id == notice_id)
     is_open = schema.cards.c.id == card_id, games.c.state == IS_OPEN
-    if tx.execute(select(games.c.id).join(schema.cards).where(*is_open, ~is_written)).first():
+    needed = select(games.c.id).join(schema.cards).where(*is_open, ~is_written)
+    if tx.execute(needed).first():
         cards.repost(tx, lambda _: notice_id, now, card_id, thread_id)
