@@ -1,146 +1,53 @@
-"""An aiohttp server that keeps to a budget. Every HTTP server of the game is one.
+"""The aiohttp setup of every HTTP server. A rejected request is answered at once, and its body is not read.
 
-`emq.http` limits the connections and the headers. A handler does its cheap checks first, and then calls `read_body`.
-The body of a rejected request is neither read nor decompressed; its connection is closed instead.
+By default, aiohttp would read and decompress a rejected body only to discard it.
 """
 
 from __future__ import annotations
 
 import asyncio
-import socket
 from collections.abc import Awaitable, Callable
 from functools import partial
-from http import HTTPStatus
-from typing import Any, cast
+from types import MappingProxyType
+from typing import Any
 
 from aiohttp import web
-from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
-
-from codemojex.settings import BadSettings
-from emq.http.budget import HEAD_BYTES, MAX_HEADERS, Budget, Refusal, last_response
-from emq.http.connection import Connection
-from emq.http.listener import Listener, bind
-
-__all__ = ["URL_BYTES", "Budget", "HttpServer", "Refusal", "accept_upgrade", "media_type", "read_body"]
 
 URL_BYTES = 8_190
 
+LOCAL_HEADER_BYTES = 64 * 1024
+"""One header, on a server without a budget. Browsers send the cookies of every application on a host."""
+
+PARSER_OPTIONS: MappingProxyType[str, Any] = MappingProxyType(
+    {
+        "auto_decompress": False,  # no legitimate client compresses its requests
+        "lingering_time": 0.0,
+        "access_log": None,
+        "max_line_size": URL_BYTES,
+        "max_field_size": LOCAL_HEADER_BYTES,
+    }
+)
+
 Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
-Refuse = Callable[[Refusal], web.Response]
 
 
-def _plain_refusal(refusal: Refusal) -> web.Response:
-    # The webhook, the metrics and the local servers document status 400 for oversized headers.
-    oversized = refusal.status == HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
-    return web.Response(status=400 if oversized else refusal.status, text=f"{refusal}\n")
+def app_runner(app: web.Application, stop_s: float) -> web.AppRunner:
+    """Return a runner for ``app`` that gives requests in flight ``stop_s`` seconds at shutdown."""
+    app.on_response_prepare.append(_close_if_unread)
+    return web.AppRunner(app, shutdown_timeout=stop_s, **PARSER_OPTIONS)
 
 
-class HttpServer:
-    """Serves an application, or one handler that is cancelled if its client disconnects.
+def handler_runner(handle: Handler, stop_s: float, body_bytes: int) -> web.ServerRunner:
+    """Return a runner for one handler function, which is cancelled if its client disconnects."""
 
-    Args:
-        stop_s: how long `close` waits for requests in flight. aiohttp waits that long again after cancelling them.
-        refuse: returns the response to a request that is malformed or exceeds the budget, including when the handler
-            raises `Refusal`.
-
-    Attributes:
-        listener: None unless the server is listening.
-    """
-
-    def __init__(
-        self, app: web.Application | Handler, budget: Budget, stop_s: float, refuse: Refuse = _plain_refusal
-    ) -> None:
-        self.listener: Listener | None = None
-        self._budget = budget
-        self._refuse = refuse
-        self._runner: web.BaseRunner
-        if isinstance(app, web.Application):
-            self._runner = web.AppRunner(app, shutdown_timeout=stop_s)
-        else:
-            request = partial(
-                web.BaseRequest, loop=asyncio.get_running_loop(), client_max_size=budget.body_bytes
-            )
-            server = web.Server(app, request_factory=request, handler_cancellation=True)
-            self._runner = web.ServerRunner(server, shutdown_timeout=stop_s)
-
-    async def listen(self, host: str, port: int, variable: str | None = None) -> tuple[str, int]:
-        """Start serving, and return the host and port in use. Port 0 picks a free one.
-
-        Args:
-            variable: the setting that names the address.
-
-        Raises:
-            BadSettings: the address is unavailable. Without a ``variable``, the error is an `OSError`.
-        """
-        try:
-            sockets = await bind(host, port)
-        except OSError as error:
-            if variable is None:
-                raise
-            raise BadSettings(
-                f"{variable}: cannot listen on {host}:{port} ({error.strerror}). Choose a free address."
-            ) from error
-        return await self.serve(sockets)
-
-    async def serve(self, sockets: list[socket.socket]) -> tuple[str, int]:
-        """Start serving on sockets that are already listening, and return the first one's host and port."""
-        await self._runner.setup()
-        parser = partial(_Parser, cast(web.Server, self._runner.server), self._refuse)
-        self.listener = Listener(sockets, self._budget, parser, self._render)
-        return self.listener.address
-
-    async def close(self) -> None:
-        """Stop listening, let the requests in flight finish, and close every connection."""
-        listener, self.listener = self.listener, None
-        if listener is not None:
-            await listener.stop()
-            await self._runner.cleanup()
-            await listener.close()
-
-    def _render(self, refusal: Refusal) -> bytes:
-        response = self._refuse(refusal)
-        return last_response(response.status, cast(bytes, response.body), response.headers)
-
-
-class _Parser(web.RequestHandler):
-    """aiohttp's side of a `Connection`."""
-
-    __slots__ = ("_refuse",)
-
-    def __init__(self, server: web.Server, refuse: Refuse) -> None:
-        options: dict[str, Any] = {"auto_decompress": False, "lingering_time": 0.0, "access_log": None}
-        options |= {"max_line_size": URL_BYTES, "max_field_size": HEAD_BYTES, "max_headers": MAX_HEADERS + 2}
-        super().__init__(server, loop=asyncio.get_running_loop(), **options)
-        self._refuse = refuse
-
-    async def finish_response(
-        self, request: web.BaseRequest, resp: web.StreamResponse, start_time: float | None
-    ) -> tuple[web.StreamResponse, bool]:
-        if self.transport is not None and not (
-            _connection(self.transport).finish() and request.content.is_eof()
-        ):
-            resp.force_close()
-        return await super().finish_response(request, resp, start_time)
-
-    def handle_error(
-        self,
-        request: web.BaseRequest,
-        status: int = 500,
-        exc: BaseException | None = None,
-        message: str | None = None,
-    ) -> web.StreamResponse:
-        """Refuse a bad request silently. aiohttp would log a traceback that quotes a header, and so a secret."""
-        if isinstance(exc, LineTooLong):
-            exc = Refusal(
-                HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, f"the URL must be at most {URL_BYTES:,} bytes"
-            )
-        elif isinstance(exc, HttpProcessingError):
-            exc = Refusal(HTTPStatus.BAD_REQUEST, "the request must be valid HTTP")
-        if not isinstance(exc, Refusal):
-            return super().handle_error(request, status, exc, message)
-        response = self._refuse(exc)
-        response.force_close()
+    async def answer(request: web.BaseRequest) -> web.StreamResponse:
+        response = await handle(request)
+        await _close_if_unread(request, response)
         return response
+
+    request = partial(web.BaseRequest, loop=asyncio.get_running_loop(), client_max_size=body_bytes)
+    server = web.Server(answer, request_factory=request, handler_cancellation=True, **PARSER_OPTIONS)
+    return web.ServerRunner(server, shutdown_timeout=stop_s)
 
 
 def media_type(request: web.BaseRequest) -> str:
@@ -151,36 +58,8 @@ def media_type(request: web.BaseRequest) -> str:
     return request.headers.get("Content-Type", "").partition(";")[0].strip().lower()
 
 
-async def read_body(request: web.BaseRequest, budget: Budget) -> bytes:
-    """Return the body of a request, which is empty if it has none.
-
-    Raises:
-        Refusal: the body is too large, too slow or incomplete.
-    """
-    if not request.body_exists:
-        return b""
-    body, limit = bytearray(), budget.body_bytes
-    declared = request.content_length or 0
-    try:
-        async with asyncio.timeout(budget.body_s):
-            while max(declared, len(body)) <= limit and (chunk := await request.content.readany()):
-                body += chunk
-    except TimeoutError:
-        raise Refusal(
-            HTTPStatus.REQUEST_TIMEOUT, f"the body must arrive within {budget.body_s:g} seconds"
-        ) from None
-    except (HttpProcessingError, web.RequestPayloadError, OSError):
-        raise Refusal(HTTPStatus.BAD_REQUEST, "the body is incomplete or wrongly framed") from None
-    if max(declared, len(body)) > limit:
-        raise Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"the body must be at most {limit:,} bytes")
-    return bytes(body)
-
-
-def accept_upgrade(request: web.BaseRequest) -> None:
-    """Exempt the connection of an accepted WebSocket from the limits on requests."""
-    if request.transport is not None:
-        _connection(request.transport).upgrade()
-
-
-def _connection(transport: asyncio.Transport) -> Connection:
-    return cast(Connection, transport.get_protocol())
+async def _close_if_unread(request: web.BaseRequest, response: web.StreamResponse) -> None:
+    """Close the connection after this response if the request's body was not fully read."""
+    if not request.content.is_eof():
+        response.force_close()
+        response.headers["Connection"] = "close"

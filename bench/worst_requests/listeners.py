@@ -16,7 +16,7 @@ from telegram import Bot
 from bench.worst_requests.cases import Request
 from codemojex.bot import raw_updates
 from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress
-from codemojex.http_server import Budget, HttpServer
+from codemojex.http_listener import Budget, HttpListener
 from codemojex.local import web
 from codemojex.local.telegram.init_data import sign
 from codemojex.local.web.listener import free_address
@@ -120,8 +120,8 @@ async def _webhook(stack: contextlib.AsyncExitStack, game: Game) -> Request:
 async def _metrics(stack: contextlib.AsyncExitStack, game: Game) -> list[Request]:
     listener = Listener(asyncio.Event())
     await stack.enter_async_context(listener.watch(game.app.watched))
-    server = HttpServer(listener.app(), Budget(64), 1.0)
-    _, port = await server.listen("127.0.0.1", 0)
+    server = HttpListener(listener.app(), Budget(64), 1.0)
+    _, port = await server.listen("127.0.0.1", 0, "LISTEN")
     stack.push_async_callback(server.close)
     of_queue = partial(metrics.of_queue, game.app.queue.queue(game.app.settings.guess_queue))
     emq_port = await stack.enter_async_context(prometheus.serving(0, of_queue))

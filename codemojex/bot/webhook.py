@@ -28,7 +28,8 @@ from codemojex.background.retry import Retry, rest, should_log
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate, Unreadable, is_json, read_update
-from codemojex.http_server import Budget, HttpServer, media_type, read_body
+from codemojex.http_listener import Budget, HttpListener, read_body
+from codemojex.http_server import media_type
 from codemojex.open_files import file_shares
 from codemojex.settings import WEBHOOK_SECRET, Settings
 from codemojex.store.engine import StoreDown, concerns_all
@@ -162,7 +163,7 @@ class Webhook:
         """
         app = web.Application()
         app.router.add_post(self._address.path, self._answer)
-        server = HttpServer(app, self._budget, _STOP_S)
+        server = HttpListener(app, self._budget, _STOP_S)
         try:
             await server.listen(self._address.host, self._address.port, "WEBHOOK_LISTEN")
             await self._announce()

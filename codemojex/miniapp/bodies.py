@@ -7,7 +7,8 @@ from typing import TypeVar
 from aiohttp import web
 from pydantic import BaseModel, ConfigDict, ValidationError
 
-from codemojex.http_server import Budget, media_type, read_body
+from codemojex.http_listener import Budget, read_body
+from codemojex.http_server import media_type
 from codemojex.miniapp.errors import ApiError
 
 MAX_BYTES = 4 * 1024

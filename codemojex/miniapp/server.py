@@ -11,7 +11,7 @@ from aiohttp import web
 
 from codemojex.background.retry import should_log
 from codemojex.game.refusals import GameRefused, GuessRefused
-from codemojex.http_server import Budget, HttpServer, Refusal
+from codemojex.http_listener import Budget, HttpListener, Refusal
 from codemojex.locales import DEFAULT, LANGUAGES
 from codemojex.miniapp import bodies
 from codemojex.miniapp.auth import Authenticator, Launch
@@ -66,7 +66,7 @@ class MiniAppServer:
         self._authenticator = authenticator
         self._router = Router(ROUTES)
         self._budget = Budget(connections, bodies.MAX_BYTES, bodies.TIMEOUT_S)
-        self._http = HttpServer(self._respond, self._budget, _STOP_S / 2, self._refuse)
+        self._http = HttpListener(self._respond, self._budget, _STOP_S / 2, self._refuse)
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
         self._outages = 0
         self._stop = asyncio.Event()

@@ -14,7 +14,7 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 from prometheus_client.exposition import choose_encoder
 
-from codemojex.http_server import Budget, HttpServer
+from codemojex.http_listener import Budget, HttpListener
 from codemojex.open_files import file_shares
 from codemojex.ops import readiness
 from codemojex.ops.parts import Parts
@@ -43,7 +43,7 @@ async def listening(
         BadSettings: the address is unavailable.
     """
     listener = Listener(stopping, secrets_of(settings))
-    server = HttpServer(listener.app(), Budget(file_shares().ops), _STOP_S)
+    server = HttpListener(listener.app(), Budget(file_shares().ops), _STOP_S)
     try:
         host, port = await server.listen(*address, "OPS_LISTEN")
         shown = f"[{host}]" if ":" in host else host

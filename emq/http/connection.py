@@ -62,7 +62,6 @@ class _State(Enum):
     REQUEST = auto()  # the parser has the headers
     IDLE = auto()  # answered, and open for another request
     CLOSING = auto()
-    UPGRADED = auto()
 
 
 class Connection(asyncio.Protocol):
@@ -96,10 +95,6 @@ class Connection(asyncio.Protocol):
             self._loop.call_soon(self.data_received, b"")  # after the response has been written
         return reusable
 
-    def upgrade(self) -> None:
-        """Pass on all further data unchecked, because the server has accepted a WebSocket."""
-        self._state = _State.UPGRADED
-
     def evict(self) -> None:
         """Close a waiting connection to make room for a new one."""
         self._close(too_many_connections() if self._state in (_State.HEAD, _State.REQUEST) else None)
@@ -123,9 +118,7 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         try:
-            if self._state is _State.UPGRADED:
-                self._parser.data_received(data)
-            elif self._state is _State.REQUEST:
+            if self._state is _State.REQUEST:
                 if body := self._take_body(data):
                     self._parser.data_received(body)
             elif self._state is not _State.CLOSING:

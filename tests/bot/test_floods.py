@@ -29,7 +29,7 @@ def _passes(kept: RateLimiter, act: Act, times: int, actor: int = 1, at: datetim
 @pytest.mark.parametrize(("act", "burst"), [(act, rate.burst) for act, rate in rates(1.0).items()])
 def test_each_act_has_its_burst_and_then_its_rate(act, burst):
     kept = RateLimiter(rates(1.0))
-    assert _passes(kept, act, 50) == burst
+    assert _passes(kept, act, burst + 50) == burst
     later = NOW + timedelta(seconds=1 / rates(1.0)[act].per_second + 0.001)
     assert _passes(kept, act, 50, at=later) == 1
 

@@ -72,8 +72,8 @@ async def mini_app() -> AsyncIterator[str]:
 async def assert_each_listener_refuses(status: int, **request) -> None:
     async with console.serving(console.Site(None)) as url, mini_app() as app_url:
         assert await flood(url, **request) == await flood(app_url, **request) == status
-    async with local_page() as url, LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
-        assert await flood(url, **request) == await flood(webhook.url, **request) == 400
+    async with LocalTelegram() as telegram, listening(telegram, Book()) as webhook:
+        assert await flood(webhook.url, **request) == 400
 
 
 async def post_form(form: str) -> int:
@@ -121,6 +121,12 @@ async def form_fields(case: Case) -> None:
 async def console_body(case: Case) -> None:
     async with console.serving(console.Site(None)) as url:
         assert await flood(url) == 413
+
+
+@exceeds("codemojex.http_server.LOCAL_HEADER_BYTES")
+async def page_header(case: Case) -> None:
+    async with local_page() as url:
+        assert await flood(url, case.limit) == 400
 
 
 @exceeds("codemojex.local.web.site.BODY_BYTES")

@@ -102,8 +102,12 @@ async def test_bad_requests_get_a_json_error_and_no_log_line(game, api):
     assert api.server.stats.responses["POST api/games", 413] == api.server.stats.errors["too_large"] == 2
 
 
-async def test_malformed_http_is_answered_without_logging_the_launch_data(game, api, monkeypatch):
+@pytest.fixture
+def short_body_timeout(monkeypatch):
     monkeypatch.setattr(bodies, "TIMEOUT_S", 0.02)
+
+
+async def test_malformed_http_is_answered_without_logging_the_launch_data(short_body_timeout, game, api):
     launch = api.init_data(await game.person("Ada")).encode()
     start = (
         b"POST /api/games HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: tma "

@@ -14,7 +14,7 @@ import pytest
 from aiohttp import web
 
 from codemojex.game.keyboards import keyboard
-from codemojex.http_server import Budget, HttpServer
+from codemojex.http_listener import Budget, HttpListener
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People, Site, Symbols
 from codemojex.ops.listener import Listener
@@ -26,8 +26,8 @@ PART = bytes(1_000_000)
 
 @contextlib.asynccontextmanager
 async def _served(app) -> AsyncIterator[int]:
-    server = HttpServer(app, Budget(8, LENGTH - 1), 1.0)
-    _, port = await server.listen("127.0.0.1", 0)
+    server = HttpListener(app, Budget(8, LENGTH - 1), 1.0)
+    _, port = await server.listen("127.0.0.1", 0, "LISTEN")
     yield port
     await server.close()
 

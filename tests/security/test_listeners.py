@@ -12,7 +12,7 @@ import pytest
 import uvloop
 from aiohttp import web
 
-from codemojex.http_server import Budget, HttpServer, read_body
+from codemojex.http_listener import Budget, HttpListener, read_body
 from emq.http import connection
 from emq.http.budget import HEAD_BYTES, LARGE_HEAD_BYTES, MAX_LARGE_HEADS
 
@@ -46,7 +46,7 @@ class Echo:
     def __init__(self, stack, connections):
         self.release, self.held = asyncio.Event(), 0
         self._stack, self._budget = stack, Budget(connections, body_bytes=100)
-        self.server = HttpServer(self._handle, self._budget, 0.1)
+        self.server = HttpListener(self._handle, self._budget, 0.1)
 
     @property
     def connections(self):
@@ -78,7 +78,7 @@ def served(connections=LIMIT):
         async def serve(fixtures):
             async with asyncio.timeout(60), contextlib.AsyncExitStack() as stack:
                 echo = Echo(stack, connections)
-                await echo.server.listen("127.0.0.1", 0)
+                await echo.server.listen("127.0.0.1", 0, "LISTEN")
                 stack.push_async_callback(echo.server.close)
                 await test(echo, *fixtures)
 
@@ -266,7 +266,7 @@ async def test_an_event_loop_that_cannot_watch_sockets_polls_instead(monkeypatch
         monkeypatch.setattr(asyncio.get_running_loop(), "add_reader", unsupported)
         monkeypatch.setattr(asyncio.get_running_loop(), "remove_reader", unsupported)
         echo = Echo(stack, LIMIT)
-        await echo.server.listen("127.0.0.1", 0)
+        await echo.server.listen("127.0.0.1", 0, "LISTEN")
         stack.push_async_callback(echo.server.close)
 
         assert await (await echo.connect(GET)).status() == 200

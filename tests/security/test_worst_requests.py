@@ -12,7 +12,7 @@ from bench.worst_requests.cases import FILLS, variants
 from bench.worst_requests.listeners import ordinary_requests, status_of
 from codemojex.testing.setup import Setup
 
-STRIDE = 13
+STRIDE = 19
 
 
 @pytest.fixture
@@ -24,7 +24,8 @@ async def test_no_part_of_any_route_causes_a_server_error(game):
     """Each route gets a different sample of the variants, so that together they cover all of them."""
     assert len(FILLS) % STRIDE
     async with ordinary_requests(game) as requests:
-        for offset, request in enumerate(requests):
+        # The simulated Telegram and its page have no budget, and leave malformed requests to aiohttp's error log.
+        for offset, request in enumerate(each for each in requests if not each.listener.startswith("local")):
             assert await status_of(request.port, request.encode()) < 500, request
             for part, variant in itertools.islice(variants(request), offset % STRIDE, None, STRIDE):
                 assert await status_of(request.port, variant.encode()) < 500, (

@@ -9,15 +9,13 @@ from pathlib import Path
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
-from codemojex.http_server import Budget, HttpServer
+from codemojex.http_server import handler_runner
 from codemojex.local.access import Access, is_loopback
 from codemojex.local.telegram.control_api import Control
 from codemojex.local.telegram.faults import Fault
 from codemojex.local.telegram.files import MAX_BYTES
 from codemojex.local.telegram.simulator import Simulator
 from codemojex.local.telegram.world import Options
-
-_BUDGET = Budget(connections=10_000, body_bytes=MAX_BYTES)
 
 
 class LocalTelegram(Simulator):
@@ -42,7 +40,7 @@ class LocalTelegram(Simulator):
     ) -> None:
         super().__init__(token, state, faults, options)
         self._control = Control(self, Access(secrets.token_urlsafe(18))) if control else None
-        self._server: HttpServer | None = None
+        self._runner: web.ServerRunner | None = None
 
     @property
     def control_url(self) -> str:
@@ -53,15 +51,19 @@ class LocalTelegram(Simulator):
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> None:
         """Listen; port 0 takes a free one. Whatever the address, each door asks for its token."""
-        if self._server is not None:
+        if self._runner is not None:
             raise RuntimeError("the local Telegram runs already")
         self._api.closing.clear()
-        self._server = HttpServer(self._handle, _BUDGET, 1.0)
+        runner = handler_runner(self._handle, 1.0, MAX_BYTES)
+        await runner.setup()
+        self._runner = runner
+        site = web.TCPSite(runner, host, port)
         try:
-            _, taken = await self._server.listen(host, port)
+            await site.start()
         except OSError:
             await self.stop()
             raise
+        taken = runner.addresses[0][1]
         self._url = f"http://{host}:{taken}"
         if self._control is not None:
             self._control.access.open(taken, anywhere=not is_loopback(host))
@@ -69,12 +71,12 @@ class LocalTelegram(Simulator):
 
     async def stop(self) -> None:
         """Answer what is held, close every connection; people and updates stay as they are."""
-        if self._server is not None:
+        if self._runner is not None:
             self._api.closing.set()
             self.world.updates.hang_up()
             await self.world.courier.close()
-            server, self._server = self._server, None
-            await server.close()
+            runner, self._runner = self._runner, None
+            await runner.cleanup()
             await self._api.abandon()
 
     async def __aenter__(self) -> LocalTelegram:

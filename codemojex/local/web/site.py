@@ -11,7 +11,7 @@ from aiohttp import WSCloseCode, web
 from aiohttp.typedefs import Handler
 from pydantic import ValidationError
 
-from codemojex.http_server import Budget, HttpServer, accept_upgrade, media_type, read_body
+from codemojex.http_server import app_runner, media_type
 from codemojex.local.access import Access
 from codemojex.local.telegram import CannotDo
 from codemojex.local.web import rendering
@@ -27,7 +27,6 @@ _APP_SCRIPT = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
 _LEAVE_S = 2.0
 BODY_BYTES = 100_000
-_BUDGET = Budget(connections=256, body_bytes=BODY_BYTES)
 _PICTURES = frozenset({"image/png"})  # which no browser takes for a page
 # Nothing but what this server serves, and no way for a string to become markup or a script.
 _POLICY = "; ".join(
@@ -69,7 +68,7 @@ class Site:
         self._acts = Actions(crowd, self.feed)
         self._access = Access("")
         self._sockets: dict[web.WebSocketResponse, web.Request] = {}
-        self._server: HttpServer | None = None
+        self._runner: web.AppRunner | None = None
         self.url = ""
 
     async def start(self) -> None:
@@ -77,8 +76,9 @@ class Site:
         listener = self._listener or Listener()
         self._access = Access(listener.key)
         self._access.open(listener.port)
-        self._server = HttpServer(self._app(), _BUDGET, _LEAVE_S)
-        await self._server.serve([listener.socket])
+        self._runner = app_runner(self._app(), _LEAVE_S)
+        await self._runner.setup()
+        await web.SockSite(self._runner, listener.socket).start()
         self.url = f"{listener.origin}/{listener.key}/"
 
     async def stop(self) -> None:
@@ -87,8 +87,8 @@ class Site:
             with contextlib.suppress(ConnectionError, TimeoutError):
                 async with asyncio.timeout(_LEAVE_S):
                     await socket.close(code=WSCloseCode.GOING_AWAY, message=b"stopped")
-        if self._server is not None:
-            await self._server.close()
+        if self._runner is not None:
+            await self._runner.cleanup()
 
     def cut(self) -> None:
         """Break every page's connection, as a bad network does."""
@@ -99,7 +99,7 @@ class Site:
     # -- inside ----------------------------------------------------------------------------------
 
     def _app(self) -> web.Application:
-        app = web.Application(middlewares=[self._guard])
+        app = web.Application(middlewares=[self._guard], client_max_size=BODY_BYTES)
         app.on_response_prepare.append(self._add_headers)
         root = f"/{self._access.token}"
         app.router.add_get(_APP_SCRIPT, self._app_script)
@@ -142,9 +142,8 @@ class Site:
     async def _do(self, request: web.Request) -> web.Response:
         if media_type(request) != "application/json":
             raise web.HTTPUnsupportedMediaType(text="the request body must be JSON\n")
-        body = await read_body(request, _BUDGET)
         try:
-            return web.json_response(await self._acts.do(request.match_info["act"], body))
+            return web.json_response(await self._acts.do(request.match_info["act"], await request.read()))
         except KeyError:
             raise web.HTTPNotFound(text="unknown action\n") from None
         except ValidationError as wrong:
@@ -174,7 +173,6 @@ class Site:
             after = NEVER  # that number was one of another run
         socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=BODY_BYTES)
         await socket.prepare(request)
-        accept_upgrade(request)
         self._sockets[socket] = request
         telling = asyncio.create_task(self._tell(socket, after))
         try:
