@@ -100,8 +100,10 @@ class _Parser(web.RequestHandler):
     async def finish_response(
         self, request: web.BaseRequest, resp: web.StreamResponse, start_time: float | None
     ) -> tuple[web.StreamResponse, bool]:
-        if self.transport is not None and not cast(Connection, self.transport.get_protocol()).finish():
-            resp.force_close()
+        if self.transport is not None:
+            connection = cast(Connection, self.transport.get_protocol())
+            if not connection.finish(keep_alive=request.keep_alive and resp.keep_alive is not False):
+                resp.force_close()
         return await super().finish_response(request, resp, start_time)
 
     def handle_error(

@@ -57,7 +57,7 @@ async def measure(servers: Servers, listeners: list[str]) -> bool:
             ordinary_ms, _ = await cpu_ms(request)
             for part, variant in variants(request):
                 ms, status = await cpu_ms(variant)
-                name = f"{request.method} {request.path[-40:]}: {part} ({status})"
+                name = f"{request.method} {request.path[-40:]}: {part!a} ({status})"
                 costs[request.listener].append(Cost(ms, ms / ordinary_ms, name))
                 if status >= 500 and status != 503:
                     failures[f"{request.listener} {name}"] += 1

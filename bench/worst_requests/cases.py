@@ -11,7 +11,15 @@ from codemojex.http_server import URL_BYTES
 from codemojex.miniapp import auth
 from emq.http.budget import HEAD_BYTES, HEADER_BYTES
 
-FILLS = (";", ",", "&", "=", "(", "[", '"', '"",', "\\", "9", "²", " x", "%", "%41", "a=1&", "a=1;", "/")
+FILLS = (
+    *';,&=(["\\9²%/',
+    '"",',
+    " x",
+    "%41",
+    "a=1&",
+    "a=1;",
+    "\udcff",
+)  # the last is a byte that is not UTF-8
 
 # Each header that a server or its libraries read, with a start that leads its parser furthest.
 _HEADERS = (
@@ -83,7 +91,7 @@ class Request:
         query = "&".join(f"{name}={value}" for name, value in self.query.items())
         lines = [f"{self.method} {self.path.format_map(self.segments)}{query and '?'}{query} HTTP/1.1"]
         lines += [f"{name}: {value}" for name, value in {**headers, **self.headers}.items()]
-        return "\r\n".join([*lines, "\r\n"]).encode() + body
+        return "\r\n".join([*lines, "\r\n"]).encode(errors="surrogateescape") + body
 
     def _body(self) -> bytes:
         if self.raw_body is not None or self.fields is None:
@@ -105,7 +113,7 @@ def variants(request: Request) -> Iterator[tuple[str, Request]]:
             yield f"query {name} {fill}", replace(request, query={**request.query, name: in_url})
     if request.fields is not None:
         for part, body in _bodies(request, request.fields):
-            yield part, replace(request, raw_body=body.encode())
+            yield part, replace(request, raw_body=body.encode(errors="surrogateescape"))
         for chunks in (1_999, request.body_bytes):
             body = b"1\r\n \r\n" * chunks + b"0\r\n\r\n"
             chunked = {**request.headers, "Transfer-Encoding": "chunked"}
@@ -131,4 +139,4 @@ def _bodies(request: Request, fields: Mapping[str, object]) -> Iterator[tuple[st
 
 
 def _repeated(fill: str, limit: int) -> str:
-    return fill * ((limit - _SLACK) // len(fill.encode()))
+    return fill * ((limit - _SLACK) // len(fill.encode(errors="surrogateescape")))

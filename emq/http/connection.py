@@ -31,6 +31,8 @@ from .budget import (
 _END_OF_HEAD = re.compile(rb"\n\r?\n")
 # Only for counting the body's bytes. The parser rejects a request whose framing is ambiguous.
 _FRAMING = re.compile(rb"\n(?:content-length:[ \t]*0*(\d{1,19})|transfer-encoding:)", re.IGNORECASE)
+# aiohttp quotes an unknown expectation in its response, and fails if that is not text.
+_BINARY_EXPECT = re.compile(rb"\nexpect:[^\n\x80-\xff]*+[\x80-\xff]", re.IGNORECASE)
 _CHUNK_FRAMING_BYTES = 8
 _CLOSE_S = 1.0
 
@@ -84,20 +86,25 @@ class Connection(asyncio.Protocol):
         self._chunk_lines_left: int | None = None  # None unless the body is chunked
         self._reusable = True
 
-    def finish(self) -> bool:
+    @property
+    def awaits_body(self) -> bool:
+        """Whether part of a body with a declared length has yet to arrive."""
+        return self._state is _State.REQUEST and self._body_left > 0 and self._chunk_lines_left is None
+
+    def finish(self, *, keep_alive: bool) -> bool:
         """End the current request. Return False if the server must close the connection after the response."""
         if self._state is _State.CLOSING or self._transport.is_closing():
             return False
-        reusable = self._reusable and not self._body_left and self._state is _State.REQUEST
+        reusable = keep_alive and self._reusable and not self._body_left and self._state is _State.REQUEST
         self._state = _State.IDLE if reusable else _State.CLOSING
         self._wait_for_client(IDLE_S)
         if reusable and self._buffer:
             self._loop.call_soon(self.data_received, b"")  # after the response has been written
         return reusable
 
-    def evict(self) -> None:
-        """Close a waiting connection to make room for a new one."""
-        self._close(too_many_connections() if self._state in (_State.HEAD, _State.REQUEST) else None)
+    def evict(self, refusal: Refusal) -> None:
+        """Close a waiting connection. A client that expects a response gets ``refusal``."""
+        self._close(refusal if self._state in (_State.HEAD, _State.REQUEST) else None)
 
     def abort(self) -> None:
         """Close the connection, and discard any unsent data."""
@@ -233,6 +240,8 @@ class Connection(asyncio.Protocol):
 def _check_headers(head: bytes) -> None:
     if head.count(b"\n") > MAX_HEADERS + 2:
         raise Refusal(HTTPStatus.BAD_REQUEST, f"the request must have at most {MAX_HEADERS} headers")
+    if not head.isascii() and _BINARY_EXPECT.search(head):
+        raise Refusal(HTTPStatus.BAD_REQUEST, "the Expect header must be ASCII")
     if len(head) > HEADER_BYTES and any(
         len(line) > HEADER_BYTES and line[:7].lower() != b"cookie:" for line in head.splitlines()
     ):

@@ -13,6 +13,7 @@ import logging
 import os
 import socket
 from collections.abc import Callable
+from http import HTTPStatus
 from itertools import islice
 
 from .budget import Budget, Refusal
@@ -85,13 +86,15 @@ class Listener:
             self._watch(each)
 
     async def stop(self) -> None:
-        """Release the address. Open connections stay open."""
+        """Release the address, and refuse the requests whose bodies are incomplete. Other connections stay open."""
         sockets, self._sockets = self._sockets, []
         for each in sockets:
             if not self._polling:
                 self._loop.remove_reader(each.fileno())
             each.close()
         await asyncio.gather(*self._opening)
+        for connection in [each for each in self.connections.waiting if each.awaits_body]:
+            connection.evict(Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server is shutting down"))
 
     async def close(self) -> None:
         """Release the address, and close every connection."""
@@ -116,7 +119,7 @@ class Listener:
         if not room and (self.connections.waiting or self._opening):
             self._log_full()
             for connection in list(islice(self.connections.waiting, min(limit // 8 + 1, _BATCH_SIZE))):
-                connection.evict()
+                connection.evict(too_many_connections())
             return  # their files are free by the next call
         for _ in range(min(room, _BATCH_SIZE) or _BATCH_SIZE):
             try:
@@ -158,8 +161,9 @@ class Listener:
         self._times_full += 1
         if self._times_full.bit_count() == 1:  # the 1st, 2nd, 4th, 8th ... time
             log.warning(
-                "the listener on port %d has reached its limit of %d connections",
+                "the listener on port %d has reached its limit of %d connections (occurrence %d)",
                 self.address[1],
                 self.connections.budget.connections,
+                self._times_full,
                 extra={"event_key": "emq.http.listener_full"},
             )

@@ -151,7 +151,7 @@ class _Server:
             pass  # the client has disconnected
         finally:
             if not writer.is_closing():
-                connection.finish()
+                connection.finish(keep_alive=False)
                 writer.close()
 
 

@@ -44,7 +44,7 @@ class Echo:
     """A server that answers with the request's body. Requests for /held wait for `release`."""
 
     def __init__(self, stack, connections):
-        self.release, self.held = asyncio.Event(), 0
+        self.release, self.started, self.held = asyncio.Event(), 0, 0
         self._stack, self._budget = stack, Budget(connections, body_bytes=100)
         self.server = HttpListener(self._handle, self._budget, 0.1)
 
@@ -59,6 +59,7 @@ class Echo:
         return client
 
     async def _handle(self, request):
+        self.started += 1
         body = await read_body(request, self._budget)
         if request.path == "/held":
             self.held += 1
@@ -118,6 +119,24 @@ async def test_a_long_pipeline_is_not_buffered(echo):
     client = await echo.connect(GET * (LARGE_HEAD_BYTES // len(GET) + 2))
 
     assert [await client.response() for _ in range(2)] == [(200, b""), None]
+
+
+@served()
+async def test_nothing_follows_the_response_that_closes_a_connection(echo):
+    client = await echo.connect(POST.replace(b"4", b"-1") + b"{}")
+
+    assert await client.status() == 400
+    assert await client.response() is None
+
+
+@served()
+async def test_shutdown_does_not_wait_for_an_unfinished_body(echo):
+    client = await echo.connect(POST + b"pi")
+    await until(lambda: echo.started)
+
+    await echo.server.close()
+
+    assert await client.status() == 503
 
 
 @served()

@@ -59,3 +59,12 @@ async def test_metrics_are_served_whatever_version_is_asked_for(game, version):
         statuses = await asyncio.gather(*(status_of(each.port, each.encode()) for each in scrapes))
 
     assert statuses == [200, 200]
+
+
+async def test_an_expect_header_that_is_not_text_is_a_bad_request(game):
+    async with ordinary_requests(game) as requests:
+        budgeted = {each.listener: each for each in requests if not each.listener.startswith("local")}
+        for request in budgeted.values():
+            assert (
+                await status_of(request.port, replace(request, headers={"Expect": "\udcff"}).encode()) == 400
+            )
