@@ -365,14 +365,15 @@ async def test_stopping_lets_jobs_in_hand_finish_and_takes_no_more(
 ) -> None:
     # given
     await enqueued(jobs, 10)
-    release = asyncio.Event()
+    release, started = asyncio.Event(), []
 
     async def handle(job: HeldJob) -> None:
+        started.append(job.id)
         await release.wait()
 
     worker = Worker(conn.queue(queue), handle, options=WorkerOptions(concurrency=2))
     run = asyncio.create_task(worker.run())
-    await until(lambda: worker.stats.claimed == 2)
+    await until(lambda: len(started) == 2)
 
     # when
     worker.stop()
@@ -431,9 +432,10 @@ async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
 ) -> None:
     # given
     await enqueued(jobs, 1)
-    ended: list[str] = []
+    started, ended = asyncio.Event(), []
 
     async def handle(job: HeldJob) -> None:
+        started.set()
         try:
             await asyncio.sleep(3600)
         finally:
@@ -441,8 +443,7 @@ async def test_cancelling_a_worker_ends_it_at_once_and_leaves_nothing_running(
 
     worker = Worker(conn.queue(queue), handle)
     run = asyncio.create_task(worker.run())
-    await until(lambda: worker.stats.claimed == 1)
-    await asyncio.sleep(0.01)
+    await started.wait()
 
     # when
     run.cancel()
