@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from functools import partial
 from types import MappingProxyType
-from typing import Any
+from typing import Any, cast
 
 from aiohttp import web
 
@@ -30,11 +30,31 @@ PARSER_OPTIONS: MappingProxyType[str, Any] = MappingProxyType(
 
 Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
 
+# aiohttp quotes these in an error response, and fails with status 500 if one is not text.
+_QUOTED_HEADERS = ("Expect", "Upgrade", "Connection")
+
+
+class _AppRunner(web.AppRunner):
+    """Checks `_QUOTED_HEADERS`. A middleware would run too late, after the router has handled ``Expect``."""
+
+    async def setup(self) -> None:
+        await super().setup()
+        server = cast(web.Server, self.server)
+        route = server.request_handler
+
+        async def handle(request: web.BaseRequest) -> web.StreamResponse:
+            for name in _QUOTED_HEADERS:
+                if not request.headers.get(name, "").isascii():
+                    raise web.HTTPBadRequest(text=f"the {name} header must be ASCII\n")
+            return await route(request)
+
+        server.request_handler = handle
+
 
 def app_runner(app: web.Application, stop_s: float) -> web.AppRunner:
     """Return a runner for ``app`` that gives requests in flight ``stop_s`` seconds at shutdown."""
     app.on_response_prepare.append(_close_if_unread)
-    return web.AppRunner(app, shutdown_timeout=stop_s, **PARSER_OPTIONS)
+    return _AppRunner(app, shutdown_timeout=stop_s, **PARSER_OPTIONS)
 
 
 def handler_runner(handle: Handler, stop_s: float, body_bytes: int) -> web.ServerRunner:

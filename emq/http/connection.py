@@ -31,8 +31,6 @@ from .budget import (
 _END_OF_HEAD = re.compile(rb"\n\r?\n")
 # Only for counting the body's bytes. The parser rejects a request whose framing is ambiguous.
 _FRAMING = re.compile(rb"\n(?:content-length:[ \t]*0*(\d{1,19})|transfer-encoding:)", re.IGNORECASE)
-# aiohttp quotes an unknown expectation in its response, and fails if that is not text.
-_BINARY_EXPECT = re.compile(rb"\nexpect:[^\n\x80-\xff]*+[\x80-\xff]", re.IGNORECASE)
 _CHUNK_FRAMING_BYTES = 8
 _CLOSE_S = 1.0
 
@@ -240,8 +238,6 @@ class Connection(asyncio.Protocol):
 def _check_headers(head: bytes) -> None:
     if head.count(b"\n") > MAX_HEADERS + 2:
         raise Refusal(HTTPStatus.BAD_REQUEST, f"the request must have at most {MAX_HEADERS} headers")
-    if not head.isascii() and _BINARY_EXPECT.search(head):
-        raise Refusal(HTTPStatus.BAD_REQUEST, "the Expect header must be ASCII")
     if len(head) > HEADER_BYTES and any(
         len(line) > HEADER_BYTES and line[:7].lower() != b"cookie:" for line in head.splitlines()
     ):

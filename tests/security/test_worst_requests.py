@@ -61,10 +61,9 @@ async def test_metrics_are_served_whatever_version_is_asked_for(game, version):
     assert statuses == [200, 200]
 
 
-async def test_an_expect_header_that_is_not_text_is_a_bad_request(game):
+@pytest.mark.parametrize("name", ["Expect", "Upgrade", "Connection"])
+async def test_a_header_that_is_not_text_causes_no_server_error(game, name):
     async with ordinary_requests(game) as requests:
-        budgeted = {each.listener: each for each in requests if not each.listener.startswith("local")}
-        for request in budgeted.values():
-            assert (
-                await status_of(request.port, replace(request, headers={"Expect": "\udcff"}).encode()) == 400
-            )
+        for request in requests:
+            variant = replace(request, headers={**request.headers, name: "\udcff"})
+            assert await status_of(request.port, variant.encode()) < 500, request
