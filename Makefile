@@ -78,7 +78,7 @@ test: $(VENV)/tests lint ## Install dependencies, lint, and run the quick tests.
 	@$(BIN)/python $(QUICK_TESTS) --durations 5 --durations-min 1 $(ARGS)
 
 test-all: $(VENV)/tests $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
-	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES) + 1)) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
+	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
 
 # These two create their environment under build/ on every run, and leave $(VENV) as it is.
 UV := $(BIN)/uv --quiet
