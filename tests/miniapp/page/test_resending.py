@@ -52,7 +52,8 @@ async def test_each_guess_counts_once_after_drops_double_taps_and_reloads(game, 
 
     async def drop_after_commit(route: Route) -> None:
         network.cut()
-        assert (await route.fetch()).status == 202
+        # Playwright may try a kept connection before it notices the cut. It retries only after a reset.
+        assert (await route.fetch(max_retries=3)).status == 202
         await route.abort("connectionreset")
 
     async with phone.page.expect_response(GUESS_ROUTE) as resent:
