@@ -63,7 +63,7 @@ _ARGUMENTS = (
 """Arguments that lead to another parser, besides those that the commands offer for completion."""
 
 Fill = Callable[[int], str]
-"""Returns text of up to so many code points."""
+"""Returns text whose length in code points is at most the argument."""
 
 
 @cache

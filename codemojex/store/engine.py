@@ -190,9 +190,9 @@ class Store:
                 can be recomputed: a power failure may then undo it.
 
         Raises:
-            StoreDown: the database does not answer, or met others in every attempt. The transaction may have been
+            StoreDown: the database is unavailable, or every attempt had a conflict. The transaction may have been
                 committed.
-            StoreLocked: somebody keeps a lock that it needs. Nothing was committed.
+            StoreLocked: another transaction holds a required lock. Nothing was committed.
         """
         if self._log:
             self._log.check()
