@@ -122,7 +122,11 @@ local function finish(id, group, place, may_have_more, result)
   keep_books(base, group, place)
   if dedup then
     -- include: dedup
-    free_key(base, id, dedup)
+    local successor = free_key(base, id, dedup)
+    if successor then
+      -- include: successor
+      pcall(promote_successor, base, successor)
+    end
   end
 end
 

@@ -62,10 +62,18 @@ local function place_of_holder(id)
   return (job[2] == 'pending' or job[2] == 'scheduled') and job[3] == (job[4] or '0') and 'waits' or 'works'
 end
 
+-- Without a quiet period, a job that waits for its predecessor is already due. The step that ends the predecessor reads this.
+local function note_due(row)
+  if quiet == 0 and redis.call('HEXISTS', row, 'after') == 1 then
+    redis.call('HSET', row, 'due', digits(now))
+  end
+end
+
 -- What an earlier attempt has kept belongs to the old payload.
 local function replace(id)
   redis.call('HSET', base .. 'job:' .. id, 'payload', payload)
   redis.call('HDEL', base .. 'job:' .. id, 'checkpoint', 'due')
+  note_due(base .. 'job:' .. id)
   if redis.call('ZADD', schedule, 'XX', 'CH', digits(now + quiet), id) == 1 then
     wake_if_first(base, schedule, id)
   end
@@ -95,6 +103,7 @@ if quiet > 0 or place then
   redis.call('HSET', row, 'state', 'scheduled', 'attempts', '0', 'payload', payload)
   if place then
     redis.call('HSET', row, 'after', holder) -- see promote
+    note_due(row)
   end
   wake_if_first(base, schedule, id)
 elseif group == '' then

@@ -34,7 +34,7 @@ local limit = ARGV[1]
 -- include: unfinished
 -- include: unblock
 
--- The step that ends a predecessor makes its successor due at once. This interval covers clients that do not.
+-- The step that ends a predecessor releases its successor at once. This interval covers clients that do not.
 local RECHECK_MS = 5000
 
 limit = positive(limit)

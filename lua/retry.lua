@@ -96,12 +96,14 @@ else
   redis.call('ZADD', schedule, digits(now + delay), id)
 end
 take_out(base, id, group, place)
-if spent then
-  count(base, 'failed', 1)
-  free_key(base, id, job[7])
-end
 keep_books(base, group, place)
 if spent then
+  count(base, 'failed', 1)
+  local successor = free_key(base, id, job[7])
+  if successor then
+    -- include: successor
+    pcall(promote_successor, base, successor)
+  end
   return 'dead'
 end
 if delay == 0 then

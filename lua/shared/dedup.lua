@@ -1,5 +1,6 @@
 -- Release the natural key of a job that has ended. A key with a time to live is kept, unless the job was removed.
 -- `after` is the running job that a removed job was waiting for, which takes the key back.
+-- Return the debounced job that is due and was waiting only for this one, if there is one.
 local function free_key(base, id, dedup, removed, after)
   local holder = dedup and redis.pcall('GET', base .. 'de:' .. dedup)
   -- include: unfinished
@@ -12,12 +13,12 @@ local function free_key(base, id, dedup, removed, after)
   elseif type(holder) == 'string' then
     -- include: branded
     -- include: wake
-    -- A debounced job that became due while this one ran can start now.
     local ended, id = id, holder
     local successor = branded(id) and redis.pcall('HMGET', base .. 'job:' .. id, 'after', 'due') or {}
     if successor[1] == ended and successor[2] then
       redis.pcall('ZADD', base .. 'schedule', 'XX', successor[2], id)
       wake(base)
+      return id
     end
   end
 end

@@ -32,7 +32,11 @@ local function withdraw(base, id, job, remember)
   redis.call('ZREM', base .. 'schedule', id)
   redis.call('ZREM', base .. 'dead', id)
   redis.call('ZREM', base .. 'parents', id)
-  free_key(base, id, job.dedup, true, job.after)
+  local successor = free_key(base, id, job.dedup, true, job.after)
   keep_books(base, job.group, place)
   pcall(unblock_lane, base, job.group, id)
+  if successor then
+    -- include: successor
+    pcall(promote_successor, base, successor)
+  end
 end

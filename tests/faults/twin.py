@@ -131,7 +131,8 @@ class Twin:
         elif holder == id:
             del self.keys[job.key]
         elif holder in self.jobs and self.jobs[holder].after == id and self.jobs[holder].deferred:
-            self.jobs[holder].ripe = True
+            successor = self.jobs[holder]
+            successor.state, successor.after, successor.ripe, successor.deferred = "pending", "", False, False
 
     def claim(self, size: int, review: bool = False) -> list[tuple[str, int, int, bytes]]:
         if self.paused:

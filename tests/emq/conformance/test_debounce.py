@@ -46,8 +46,44 @@ async def test_the_new_job_starts_as_soon_as_the_old_one_ends(
     }[ending]()
 
     assert await make.wakes() == 1
-    assert [claim.payload for claim in await ready(jobs)] == [b"newest"]
+    assert [claim.payload for claim in await jobs.lanes.claim_any(9)] == [b"newest"]
     assert await wrong(jobs.conn, jobs.name) == []
+
+
+async def test_the_new_job_needs_no_promotion_however_the_old_one_ends(jobs: emq.Queue, make: Maker) -> None:
+    lanes = jobs.lanes
+    endings = [
+        lambda old: jobs.complete(old.id, old.token),
+        lambda old: jobs.retry(old.id, old.token, max_attempts=1),
+        lambda old: jobs.cancel(old.id),
+    ]
+    for limit in (1, 2):
+        await lanes.limit(A, limit)
+        for end, reaped, enqueues in zip(endings * 2, [False] * 3 + [True] * 3, [1, 2] * 3, strict=True):
+            await lanes.enqueue(A, emq.mint("JOB"), "old", key=KEY)
+            old = await lanes.claim()
+            for _ in range(enqueues):
+                _, id = await lanes.enqueue(A, emq.mint("JOB"), "new", key=KEY, debounce_ms=0)
+            if reaped:
+                await make.lapse(old.id)
+                await jobs.reap()
+
+            await end(old)
+
+            assert (await make.ring(), await make.members(make.keys.schedule)) == ([A], [])
+            assert await lanes.claim() == emq.Claim(id, b"new", 1, A)
+            await jobs.complete(id, 1)
+    assert await wrong(jobs.conn, jobs.name) == []
+
+
+async def test_draining_both_jobs_leaves_neither(jobs: emq.Queue, make: Maker, old: emq.Claim) -> None:
+    await jobs.enqueue("new", key=KEY, debounce_ms=0)
+    await jobs.retry(old.id, old.token, delay_ms=0)
+    await jobs.conn.command("ZADD", make.keys.schedule, 1, old.id)
+
+    await jobs.admin.drain(scheduled=True)
+
+    assert await make.members(make.keys.pending) == await make.members(make.keys.schedule) == []
 
 
 async def test_the_new_job_waits_for_the_retries_of_the_old_one(
