@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import inspect
 import json
+import logging
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import is_dataclass
 from inspect import Parameter
 from types import GenericAlias
 from typing import Any
@@ -15,6 +17,8 @@ from ..job import HeldJob
 from .annotations import resolve
 from .codec import Codec, dumps
 from .standard_types import Parameters
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 PREFIX = b'{"task":"'
 """How the payload of every task begins."""
@@ -52,9 +56,11 @@ class Arguments:
         MalformedArgument: an annotation cannot be resolved or is not supported.
     """
 
-    def __init__(self, function: Callable[..., object], name: str) -> None:
+    def __init__(self, function: Callable[..., object], name: str, strict: bool) -> None:
         self._function = function
         self._name = name
+        self._strict = strict
+        self._has_warned = False
         self._head = f'{{"task":{dumps(name)},"arguments":{{'
         self._whole = inspect.signature(function)
         self._codecs: dict[str, Codec] = {}
@@ -77,7 +83,7 @@ class Arguments:
                 hint = GenericAlias(dict, (str, hint))
             elif one.default is Parameter.empty:
                 required.add(one.name)
-            self._codecs[one.name] = Codec(hint, subject)
+            self._codecs[one.name] = self._codec(hint, subject, one.name in required)
             sent.append(one)
         self._signature = self._whole.replace(parameters=sent)
         self._by_keyword = all(
@@ -87,6 +93,37 @@ class Arguments:
         self._positional = [one.name for one in sent if one.kind is Parameter.POSITIONAL_OR_KEYWORD]
         readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
         self.parameters: Parameters = Parameters(readers, frozenset(required))
+
+    def _codec(self, hint: Any, subject: str, is_required: bool) -> Codec:
+        if self._strict:
+            return Codec(hint, subject)
+        try:
+            return Codec(hint, subject, self._warn_once)
+        except MalformedArgument as error:
+            # A dataclass with an unsupported field only affects calls that pass one, and an undefined field type may
+            # be defined by the time of the first call. Fail now if no call can succeed.
+            if is_required and is_dataclass(hint) and not isinstance(error.__cause__, NameError):
+                raise
+            try:
+                codec = Codec(hint, subject, self._warn_once, lazy=True)
+            except MalformedArgument:
+                raise error from error.__cause__
+            log.warning(
+                "%s. Calls that pass such a value may fail",
+                str(error),
+                extra={"event_key": "emq.tasks.unsupported_field"},
+            )
+            return codec
+
+    def _warn_once(self, subject: str, change: str) -> None:
+        if not self._has_warned:
+            self._has_warned = True
+            log.warning(
+                "%s changes in transit: %s. Annotate the exact type, or refuse such calls with @emq.task(strict=True)",
+                subject,
+                change,
+                extra={"event_key": "emq.tasks.argument_changed"},
+            )
 
     def encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
         """Return the payload of a call. Omitted arguments stay omitted, so the worker's defaults apply."""

@@ -1,4 +1,4 @@
-"""Serializes a value by its annotation, and refuses one that would not arrive equal."""
+"""Serializes a value by its annotation, and checks what would arrive."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from datetime import datetime
 from typing import Any
 
 from ...errors import MalformedArgument
+from .conversions import check_conversion
 from .standard_types import JSON_TYPES, Items, Reader, UnsupportedType, reader, to_json
 
 dumps: Callable[[object], str] = json.JSONEncoder(
@@ -23,17 +24,28 @@ class Codec:
     Args:
         annotation: the type of the values.
         subject: what the values are, for error messages.
+        on_change: allows values of the built-in types to arrive converted. It is called with the subject and a
+            description of each change that the annotation does not explain. Without it, values must arrive equal.
+        lazy: use the built-in form, and examine a dataclass only when a value contains one.
 
     Raises:
         MalformedArgument: the annotation is not supported.
     """
 
-    def __init__(self, annotation: Any, subject: str) -> None:
+    def __init__(
+        self,
+        annotation: Any,
+        subject: str,
+        on_change: Callable[[str, str], None] | None = None,
+        *,
+        lazy: bool = False,
+    ) -> None:
         self._subject = subject
+        self._on_change = on_change
         self._dump: Callable[[object], object] | None = None
         self._annotation = annotation
         try:
-            self.reader: Reader = self._choose(annotation)
+            self.reader: Reader = reader(annotation, lazy=True) if lazy else self._choose(annotation)
         except (UnsupportedType, NameError) as error:
             raise MalformedArgument(
                 f"{subject} has the unsupported type {annotation!r:.80}: {error}"
@@ -49,14 +61,15 @@ class Codec:
                 raise UnsupportedType(f"{unsupported}; for more types, pip install pydantic") from None
         rich = PydanticType(annotation)
         self._dump = rich.dump
+        self._on_change = None  # custom serializers can lose data in any way, as `SecretStr` does
         return Reader(JSON_TYPES, rich.read)
 
     def encode(self, value: object) -> str:
-        """Return ``value`` as JSON text that decodes to an equal value.
+        """Return ``value`` as JSON text, after checking that it can be decoded.
 
         Raises:
             TypeError: it has no JSON form.
-            ValueError: it does not match the annotation, or it would arrive as a different value.
+            ValueError: it does not match the annotation, or it would change in a way that is not allowed.
         """
         if type(value) is self._annotation:  # the most common values always survive JSON
             if type(value) is int and value.bit_length() <= 64:  # `str` rejects very long ones
@@ -67,7 +80,16 @@ class Codec:
             text = dumps(value if self._dump is None else self._dump(value))
             text.encode()  # refuses lone surrogates
             arrived = self.reader(json.loads(text))
-            if _equal(value, arrived):
+            try:
+                if _equal(value, arrived):
+                    return text
+            except Exception:  # a custom __eq__ failed, or the value is too deep to compare
+                if self._on_change is None:
+                    raise
+            if self._on_change is not None:
+                # Parse again, because a dataclass may have modified what it was given.
+                if change := check_conversion(value, json.loads(text), self.reader):
+                    self._on_change(self._subject, change)
                 return text
         except TypeError as error:
             raise TypeError(f"{self._subject}: {error}") from error

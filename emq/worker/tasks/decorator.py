@@ -54,6 +54,7 @@ def task(
     timeout: Duration | None = None,
     backoff: Duration | Backoff | None = None,
     process: bool = False,
+    strict: bool = False,
 ) -> Decorator: ...
 def task(
     function: Callable[..., Any] | None = None,
@@ -63,6 +64,7 @@ def task(
     timeout: Duration | None = None,
     backoff: Duration | Backoff | None = None,
     process: bool = False,
+    strict: bool = False,
 ) -> Any:
     """Turn a function into a `Task`, whose calls can be enqueued.
 
@@ -84,6 +86,8 @@ def task(
         backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
         process: run the task in a child process, which is killed on timeout or cancellation. Use this option for
             CPU-bound work.
+        strict: refuse an argument that would not arrive equal, such as a tuple for a ``list``, instead of
+            converting it.
 
     ``attempts``, ``timeout`` and ``backoff`` default to the worker's options.
 
@@ -93,6 +97,14 @@ def task(
 
     def decorate(function: Callable[..., Any]) -> Task[..., ..., Any]:
         kind = Task if is_async(function) else SyncTask
-        return kind(function, name=name, attempts=attempts, timeout=timeout, backoff=backoff, process=process)
+        return kind(
+            function,
+            name=name,
+            attempts=attempts,
+            timeout=timeout,
+            backoff=backoff,
+            process=process,
+            strict=strict,
+        )
 
     return decorate if function is None else decorate(function)

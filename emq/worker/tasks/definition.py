@@ -40,6 +40,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         name: identifies the task in the payloads of its jobs.
         attempts, timeout_ms, backoff: the task's own settings; ``None`` means that the worker's setting applies.
         process: whether a worker runs the task in a child process.
+        strict: whether an argument that would not arrive equal is refused instead of converted.
     """
 
     def __init__(
@@ -51,6 +52,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
         timeout: Duration | None = None,
         backoff: Duration | Backoff | None = None,
         process: bool = False,
+        strict: bool = False,
     ) -> None:
         if (
             not callable(function)
@@ -77,6 +79,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
             backoff if backoff is None or callable(backoff) else fixed(to_ms(backoff, "backoff"))
         )
         self.process: bool = process
+        self.strict: bool = strict
         self.is_async: bool = is_async(function)
 
     def __repr__(self) -> str:
@@ -137,7 +140,8 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
 
         Raises:
             TypeError: the function does not accept these arguments, or an argument is not JSON serializable.
-            ValueError: an argument does not match its annotation, or serialization would change its value.
+            ValueError: an argument does not match its annotation, or would be corrupted. A strict task also refuses
+                one that would not arrive equal.
         """
         return self.arguments.encode(args, kwargs)
 
@@ -178,7 +182,7 @@ class Task(Sender[Sent, R], Generic[Called, Sent, R]):
     @cached_property
     def arguments(self) -> Arguments:
         """The serializer of the arguments."""
-        return Arguments(self.function, self.name)
+        return Arguments(self.function, self.name, self.strict)
 
     @cached_property
     def returns(self) -> Returns:

@@ -98,7 +98,7 @@ class Sender(Generic[Sent, R]):
 
         Raises:
             TypeError: the function does not accept these arguments, or an argument is not JSON serializable.
-            ValueError: an argument does not match its annotation, or serialization would change its value.
+            ValueError: an argument does not match its annotation, or cannot be sent; see `Task.payload`.
             NotSent, ServerRefused: the job was not enqueued.
             Uncertain: the job may have been enqueued. Retrying with the same ``id`` or ``key`` is safe.
         """

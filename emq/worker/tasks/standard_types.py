@@ -12,12 +12,15 @@ from dataclasses import MISSING, dataclass, fields, is_dataclass
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, EnumType
-from functools import partial
+from functools import cache, partial
 from pathlib import Path, PurePath
 from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
 from uuid import UUID
 
 JSON_TYPES = (str, int, float, bool, type(None), list, dict)
+
+KEYS = None
+"""Selects the keys of a dict in `Reader.part`."""
 
 
 class UnsupportedType(Exception):
@@ -30,10 +33,12 @@ class Reader(NamedTuple):
     Attributes:
         takes: the JSON types that it accepts. A union chooses its member by these.
         read: the conversion, which is only called with those types.
+        part: returns the reader of a list's item by its index, of a dict's value by its key, or of a dict's `KEYS`.
     """
 
     takes: Collection[type]
     read: Callable[[Any], Any]
+    part: Callable[[Any], Reader] = lambda _: ANYTHING
 
     def __call__(self, loaded: object) -> Any:
         """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
@@ -60,7 +65,7 @@ class Parameters:
         for name, value in loaded.items():
             if name not in readers:
                 raise ValueError(f"{name!r:.60} is unexpected")
-            takes, read = readers[name]
+            takes, read, _ = readers[name]
             try:
                 # This runs for every argument of every job. Calling the reader costs a frame, so only a mismatch does.
                 values[name] = read(value) if type(value) in takes else readers[name](value)
@@ -103,10 +108,10 @@ def to_json(value: object) -> object:
     )
 
 
-_ANYTHING = Reader(JSON_TYPES, lambda loaded: loaded)
+ANYTHING: Reader = Reader(JSON_TYPES, lambda loaded: loaded)
 _SCALARS: dict[object, Reader] = {
-    Any: _ANYTHING,
-    object: _ANYTHING,
+    Any: ANYTHING,
+    object: ANYTHING,
     type(None): Reader([type(None)], lambda loaded: loaded),
     bool: Reader([bool], bool),
     int: Reader([int], int),
@@ -129,17 +134,20 @@ _COLLECTIONS: dict[object, Callable[[list[Any]], object]] = {
 }
 
 
-def reader(annotation: Any) -> Reader:
-    """Return the reader for ``annotation``.
+def reader(annotation: Any, *, lazy: bool = False) -> Reader:
+    """Return the reader for ``annotation``. With ``lazy``, a dataclass is examined only when one is read.
 
     Raises:
         UnsupportedType: it contains a type that this module does not know, or a union that is ambiguous in JSON.
     """
-    return _reader(annotation, {})
+    return _reader(annotation, None if lazy else {})
 
 
-def _reader(annotation: Any, records: dict[type, Parameters]) -> Reader:
-    """``records`` has the dataclasses and TypedDicts seen so far, because they may contain themselves."""
+def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
+    """``records`` has the dataclasses and TypedDicts seen so far, because they may contain themselves.
+
+    It is ``None`` for a lazy reader.
+    """
     annotation = getattr(annotation, "__supertype__", annotation)  # NewType
     inner = get_args(annotation)
     origin = get_origin(annotation) or annotation
@@ -153,18 +161,27 @@ def _reader(annotation: Any, records: dict[type, Parameters]) -> Reader:
         return _one_of(list(inner or annotation))
     if origin in _COLLECTIONS or (origin is tuple and (not inner or inner[1:] == (...,))):
         make, item = _COLLECTIONS.get(origin, tuple), _reader(inner[0] if inner else Any, records)
-        return Reader([list], lambda loaded: make([item(one) for one in loaded]))
+        return Reader([list], lambda loaded: make([item(one) for one in loaded]), lambda _: item)
     if origin is tuple:
         return _tuple([_reader(one, records) for one in inner])
     if origin in (dict, abc.Mapping) and (not inner or inner[0] is str):
-        value = _reader(inner[1] if inner else Any, records)
-        return Reader([dict], lambda loaded: {name: value(one) for name, one in loaded.items()})
+        key, value = (_SCALARS[str], _reader(inner[1], records)) if inner else (ANYTHING, ANYTHING)
+        return Reader(
+            [dict],
+            lambda loaded: {name: value(one) for name, one in loaded.items()},
+            lambda name: key if name is KEYS else value,
+        )
     if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
-        return _record(annotation, records)
+        return _lazy_record(annotation) if records is None else _record(annotation, records)
     raise UnsupportedType(f"{annotation!r:.80} has no built-in JSON form")
 
 
-def _record(kind: Any, records: dict[type, Parameters]) -> Reader:
+def _lazy_record(kind: Any) -> Reader:
+    record = cache(lambda: _record(kind, {}, lazy=True))
+    return Reader([dict], lambda loaded: record().read(loaded), lambda name: record().part(name))
+
+
+def _record(kind: Any, records: dict[type, Parameters], *, lazy: bool = False) -> Reader:
     if kind not in records:
         hints = get_type_hints(kind)
         if is_dataclass(kind):
@@ -179,9 +196,13 @@ def _record(kind: Any, records: dict[type, Parameters]) -> Reader:
             required |= {name for name in marks if marks[name] is typing.Required}
         readers: dict[str, Reader] = {}
         records[kind] = Parameters(readers, frozenset(required))
-        readers.update({name: _reader(hint, records) for name, hint in hints.items()})
+        readers.update({name: _reader(hint, None if lazy else records) for name, hint in hints.items()})
     parameters = records[kind]
-    return Reader([dict], lambda loaded: kind(**parameters.read(loaded)))
+    return Reader(
+        [dict],
+        lambda loaded: kind(**parameters.read(loaded)),
+        lambda name: _SCALARS[str] if name is KEYS else parameters.readers[name],
+    )
 
 
 def _union(readers: Collection[Reader]) -> Reader:
@@ -193,7 +214,11 @@ def _union(readers: Collection[Reader]) -> Reader:
             if kind in by_type and not (by_type[kind] is integer and one in fractional):
                 raise UnsupportedType(f"two members of the union have the same JSON type, {kind.__name__}")
             by_type.setdefault(kind, one)
-    return Reader(by_type.keys(), lambda loaded: by_type[type(loaded)].read(loaded))
+    return Reader(
+        by_type.keys(),
+        lambda loaded: by_type[type(loaded)].read(loaded),
+        lambda place: by_type[list if type(place) is int else dict].part(place),
+    )
 
 
 def _one_of(members: list[object]) -> Reader:
@@ -216,4 +241,4 @@ def _tuple(items: list[Reader]) -> Reader:
             raise ValueError(f"must have {len(items)} items, not {len(loaded)}")
         return tuple(item(one) for item, one in zip(items, loaded, strict=True))
 
-    return Reader([list], read)
+    return Reader([list], read, items.__getitem__)

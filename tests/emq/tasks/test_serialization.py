@@ -1,4 +1,4 @@
-"""Every argument and result of a task arrives equal, or is refused by its sender."""
+"""Every result, and every argument of a strict task, arrives equal, or is refused by its sender."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ REPEATED_HOUR = datetime(2026, 10, 25, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Be
 
 
 @cache
-def echo(annotation: Any) -> emq.Task[..., ..., Any]:
+def echo(annotation: Any, strict: bool = True) -> emq.Task[..., ..., Any]:
     """Return a task that takes and returns a value of this type."""
 
     async def function(value):
@@ -106,7 +106,7 @@ def echo(annotation: Any) -> emq.Task[..., ..., Any]:
         return value
 
     function.__annotations__ = {"value": annotation, "return": annotation}
-    return emq.task(function)
+    return emq.task(strict=strict)(function)
 
 
 received: list[object] = []
@@ -120,7 +120,9 @@ def handled(task: emq.Task[..., ..., Any], payload: str) -> bytes:
 
 
 def as_argument(annotation: Any, value: object) -> Any:
-    handled(echo(annotation), echo(annotation).payload(value))
+    payload = echo(annotation).payload(value)
+    assert echo(annotation, strict=False).payload(value) == payload
+    handled(echo(annotation, strict=False), payload)
     return received.pop()
 
 
@@ -284,7 +286,7 @@ def test_a_worker_names_what_does_not_match(annotation: Any, loaded: object, mes
 @pytest.mark.parametrize("annotation", [emq.Connector, list[emq.Connector]])
 def test_an_unsupported_type_is_refused_when_the_worker_starts(annotation: Any) -> None:
     with pytest.raises(MalformedArgument, match="argument 'value' of task function has the unsupported type"):
-        emq.tasks(echo(annotation))
+        emq.tasks(echo(annotation, strict=False))
 
 
 @pytest.mark.parametrize("annotation", [complex, dict[int, bool], str | date, int | Size, float | Literal[1]])
@@ -293,7 +295,7 @@ def test_without_pydantic_a_rich_type_says_what_to_install(annotation: Any, monk
     monkeypatch.setitem(sys.modules, "pydantic", None)
 
     with pytest.raises(MalformedArgument, match="pip install pydantic"):
-        emq.tasks(echo.__wrapped__(annotation))
+        emq.tasks(echo.__wrapped__(annotation, strict=False))
     assert echo.__wrapped__(Address).payload({"city": "Oslo"})
 
 

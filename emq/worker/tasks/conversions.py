@@ -1,0 +1,49 @@
+"""Decides whether an argument that does not arrive equal is converted or corrupted."""
+
+from __future__ import annotations
+
+from enum import Enum
+from typing import Any
+
+from .standard_types import ANYTHING, JSON_TYPES, KEYS, Reader, to_json
+
+
+def check_conversion(value: object, parsed: object, reader: Reader) -> str | None:
+    """Describe a change of type that the annotation does not explain, or return ``None`` if there is none.
+
+    Messages name types but never values, because they are logged.
+
+    Args:
+        value: the sender's value.
+        parsed: its parsed JSON form, which ``reader`` must accept.
+        reader: the reader of the annotation.
+
+    Raises:
+        ValueError: bytes would arrive as base64 text, or two keys of a dict would become one.
+    """
+    change = None
+    pending: list[tuple[Any, Any, Reader]] = [(value, parsed, reader)]
+    while pending:
+        sent, loaded, reader = pending.pop()
+        if reader is ANYTHING and not isinstance(sent, JSON_TYPES):
+            change = change or f"{type(sent).__name__} arrives as {type(loaded).__name__}"
+        while isinstance(sent, Enum):
+            sent = sent.value
+        if type(loaded) is str:
+            arrives_as_bytes = isinstance(reader(loaded), bytes)
+            if isinstance(sent, bytes) and not arrives_as_bytes:
+                raise ValueError("bytes would arrive as base64 text; annotate them as bytes, or decode them")
+            if arrives_as_bytes and not isinstance(sent, bytes):
+                change = change or f"{type(sent).__name__} is decoded as base64 and arrives as bytes"
+        elif type(loaded) is list:
+            pending.extend(zip(sent, loaded, map(reader.part, range(len(loaded))), strict=True))
+        elif type(loaded) is dict:
+            members: Any = sent if isinstance(sent, dict) else to_json(sent)
+            if len(members) != len(loaded):
+                raise ValueError("two keys of a dict are the same in JSON, such as 1 and '1'; use str keys")
+            if reader.part(KEYS) is ANYTHING and (
+                odd := [key for key in members if not isinstance(key, str)]
+            ):
+                change = change or f"a key of type {type(odd[0]).__name__} arrives as str"
+            pending.extend(zip(members.values(), loaded.values(), map(reader.part, loaded), strict=True))
+    return change

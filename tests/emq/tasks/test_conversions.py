@@ -1,0 +1,235 @@
+"""A task converts its arguments to the annotated types, as version 0.1.0 did, unless it is strict."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import UTC, date, datetime, timedelta
+from decimal import Decimal
+from enum import Enum
+from pathlib import Path, PurePosixPath
+from typing import Annotated, Any, NamedTuple
+from uuid import UUID
+
+import pytest
+from pydantic import BaseModel, SecretStr
+
+import emq
+from emq.errors import MalformedArgument, ResultError
+from emq.testing import held_job
+from tests.log_events import records
+
+WARNING = "emq.tasks.argument_changed"
+NOW = datetime(2026, 12, 21, 10, 30, tzinfo=UTC)
+NOW_TEXT = "2026-12-21T10:30:00+00:00"
+
+
+class Size(Enum):
+    SMALL = "s"
+    RAW = b"raw"
+
+
+class Pair(NamedTuple):
+    left: int
+    right: int
+
+
+@dataclass
+class Box:
+    size: int
+    tags: list[str] = field(default_factory=list)
+    extra: Any = None
+
+
+class GiftBox(Box):
+    pass
+
+
+@dataclass
+class Incomparable:
+    size: int
+
+    def __eq__(self, other: object) -> bool:
+        raise NotImplementedError
+
+
+@dataclass
+class Unsendable:
+    connector: emq.Connector
+
+
+@dataclass
+class Early:
+    late: Late  # noqa: F821  # a test defines it
+
+
+class Login(BaseModel):
+    password: SecretStr
+
+
+def echo(annotation: Any, **options: Any) -> emq.Task[..., ..., Any]:
+    async def function(value):
+        received.append(value)
+
+    function.__annotations__ = {"value": annotation}
+    return emq.task(**options)(function)
+
+
+received: list[object] = []
+
+
+async def arrival(task: emq.Task[..., ..., Any], value: object) -> Any:
+    await emq.tasks(task)(held_job(task.job(value)[1]))
+    return received.pop()
+
+
+# The annotation, the value that is sent, and the value that release 2272a5b passed to the function.
+EXPLAINED = [
+    (list[int], (1, 2), [1, 2]),
+    (list, (1, "a"), [1, "a"]),
+    (list[int], {1}, [1]),
+    (list[int], Pair(1, 2), [1, 2]),
+    (Annotated[list[int], "note"], (1,), [1]),
+    (Sequence[int], {1}, [1]),
+    (tuple[int, bytes], [1, b"a"], (1, b"a")),
+    (tuple[int, ...], [1, 2], (1, 2)),
+    (set[int], [1, 1], {1}),
+    (list[bytes], (b"a",), [b"a"]),
+    (Path, "/tmp/x", Path("/tmp/x")),
+    (Path | None, "a", Path("a")),
+    (UUID, str(UUID(int=5)), UUID(int=5)),
+    (Decimal, "1.10", Decimal("1.10")),
+    (Decimal, Decimal("NaN"), Decimal("NaN")),
+    (datetime, NOW_TEXT, NOW),
+    (datetime, NOW.date(), datetime.fromisoformat("2026-12-21")),
+    (date, "2026-12-21", NOW.date()),
+    (timedelta, 5, timedelta(seconds=5)),
+    (float, timedelta(seconds=5), 5.0),
+    (float, 2**70 + 1, float(2**70)),
+    (str, PurePosixPath("a"), "a"),
+    (str, UUID(int=5), str(UUID(int=5))),
+    (str, Size.SMALL, "s"),
+    (Size, "s", Size.SMALL),
+    (Box, {"size": 1}, Box(1)),
+    (Box, GiftBox(1), Box(1)),
+    (Box, Box(1, ("a",)), Box(1, ["a"])),
+    (list[Box] | dict[str, Box], [{"size": 1}], [Box(1)]),
+    (dict[str, str], {1: "a"}, {"1": "a"}),
+    (Mapping[str, list[int]], {"a": (1,)}, {"a": [1]}),
+    (dict[str, Any], Box(1), {"size": 1, "tags": [], "extra": None}),
+]
+UNEXPLAINED = [
+    (Any, (1, 2), [1, 2]),
+    (object, {1}, [1]),
+    (Any, Size.SMALL, "s"),
+    (Any, Box(1), {"size": 1, "tags": [], "extra": None}),
+    (dict, {1: "a"}, {"1": "a"}),
+    (dict[str, Any], {"at": NOW}, {"at": NOW_TEXT}),
+    (dict[str, Any] | list[int], {"a": {None: 1}}, {"a": {"null": 1}}),
+    (list, [Decimal("1.10")], ["1.10"]),
+    (tuple[int, Any], (1, (2,)), (1, [2])),
+    (Box, Box(1, extra=(2,)), Box(1, extra=[2])),
+    (bytes, "aGk=", b"hi"),
+]
+
+
+@pytest.mark.parametrize(
+    "case", EXPLAINED + UNEXPLAINED, ids=lambda case: f"{case[0]}-{type(case[1]).__name__}"
+)
+async def test_an_argument_is_converted_unless_the_task_is_strict(case, caplog) -> None:
+    annotation, sent, expected = case
+    task = echo(annotation)
+
+    for _ in range(2):
+        assert repr(await arrival(task, sent)) == repr(expected)
+    assert len(records(caplog, WARNING)) == any(case is other for other in UNEXPLAINED)
+    with pytest.raises(MalformedArgument, match="argument 'value' of task function"):
+        echo(annotation, strict=True).job(sent)
+
+
+@pytest.mark.parametrize(
+    ("annotation", "sent"),
+    [
+        (str, b"hello"),
+        (Path, b"hello"),
+        (Any, b"hello"),
+        (Any, Size.RAW),
+        (list[str], (b"hello",)),
+        (set[str], {b"hello"}),
+        (dict[str, Any], {"at": NOW, "data": [b"hello"], "until": NOW}),
+        (Box, {"size": 1, "extra": b"hello"}),
+        (dict, {1: "a", "1": "b"}),
+        (dict[str, str], {None: "a", "null": "b"}),
+        (Box, Box(1, extra=[{True: 1, "true": 2}])),
+        (Login, Login(password="hunter2")),
+        (int, "1"),
+        (Box, {"colour": 1}),
+        (str, "\ud800"),
+    ],
+)
+def test_an_argument_that_would_be_corrupted_is_refused(annotation: Any, sent: object, caplog) -> None:
+    with pytest.raises(MalformedArgument, match="argument 'value' of task function"):
+        echo(annotation).job(sent)
+    assert not records(caplog, WARNING)
+
+
+def test_each_task_warns_once_without_showing_values_and_still_refuses_corruption(caplog) -> None:
+    async def function(first: Any, second: Any) -> None: ...
+
+    for task in (emq.task(name="one")(function), emq.task(name="two")(function)):
+        task.job(("hunter2",), {"hunter2"})
+        with pytest.raises(MalformedArgument, match="base64"):
+            task.job(1, b"hello")
+
+    one, two = (record.getMessage() for record in records(caplog, WARNING))
+    assert "'first' of task one" in one
+    assert "'first' of task two" in two
+    assert "hunter2" not in one
+
+
+async def test_a_value_that_cannot_be_compared_is_sent() -> None:
+    @dataclass
+    class Subclass(Incomparable):
+        __eq__ = Incomparable.__eq__
+
+    assert (await arrival(echo(Incomparable), Subclass(1))).size == 1
+
+
+async def test_a_result_is_never_converted() -> None:
+    @emq.task
+    async def function() -> list[int]:
+        return (1, 2)
+
+    outcome = await emq.tasks(function)(held_job(function.payload()))
+    with pytest.raises(ResultError, match="completed without a result"):
+        function.decode_result(outcome.value)
+
+
+@pytest.mark.parametrize("has_pydantic", [True, False])
+async def test_an_unsupported_dataclass_fails_only_the_calls_that_pass_one(
+    has_pydantic: bool, monkeypatch, caplog
+) -> None:
+    if not has_pydantic:
+        monkeypatch.delitem(sys.modules, "emq.worker.tasks.pydantic_types", raising=False)
+        monkeypatch.setitem(sys.modules, "pydantic", None)
+
+    async def omitted(value: Unsendable = None) -> None: ...
+
+    task = echo(Unsendable | None)
+    assert await arrival(task, None) is None
+    assert len(records(caplog, "emq.tasks.unsupported_field")) == 1
+    assert emq.task(omitted).job()
+    with pytest.raises(MalformedArgument, match="Connector"):
+        task.job(Unsendable(None))
+    for unusable in (echo(Unsendable), echo(Unsendable | None, strict=True)):
+        with pytest.raises(MalformedArgument, match="unsupported type"):
+            emq.tasks(unusable)
+
+
+async def test_a_field_type_may_be_defined_after_the_handler_is_built(monkeypatch) -> None:
+    task = echo(Early)
+    emq.tasks(task)
+    monkeypatch.setitem(globals(), "Late", Box)
+
+    assert await arrival(task, Early(Box(1))) == Early(Box(1))
