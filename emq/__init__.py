@@ -99,7 +99,7 @@ if TYPE_CHECKING:
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
     from .worker.tasks import SyncTaskHandle, Task, TaskHandle, from_thread, task, tasks
 
-__version__ = "0.2.0"  # also the version of the game
+__version__ = "0.3.0"  # also the version of the game
 
 __path__.append(os.path.join(__path__[0], "compat", "modules"))  # import paths of earlier releases
 
