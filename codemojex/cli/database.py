@@ -33,7 +33,7 @@ def db_upgrade(as_json: Json = False) -> None:
     if settings.database_url is None:
         settings.make_home()
     message = revision.upgrade(settings.store_url, settings.daily_tz)
-    _report(settings, as_json, [message], {"revision": revision.head()})
+    _report(settings, as_json, [message], {"revision": revision.of(settings.store_url)})
 
 
 @db.command("downgrade")
@@ -42,47 +42,54 @@ def db_downgrade(
         bool, typer.Option("--force", help="Proceed even if points from deleted games would be lost.")
     ] = False,
     as_json: Json = False,
+    to: Annotated[
+        str, typer.Option("--to", metavar="VERSION", help="The version to return to: 0.2.0 or 0.1.0.")
+    ] = "0.1.0",
 ) -> None:
-    """Roll back the schema to the previous release, keeping every game. Stop this version's processes first."""
-    settings = load_admin_settings()
-    from codemojex.process.connections import open_database
+    """Roll back the schema to an earlier version, keeping every game. Stop all processes first.
+
+    Version 0.2.0 also runs without this. Returning to 0.1.0 deletes points and the Mini App's notes.
+    """
     from codemojex.store import backups, revision
 
-    async def current() -> str | None:
-        async with open_database(settings, any_revision=True) as store:
-            return await revision.current(store)
-
+    if to not in revision.RELEASE_REVISIONS:
+        versions = " or ".join(reversed(revision.RELEASE_REVISIONS))
+        raise typer.BadParameter(f"must be {versions}, not {to!r}", param_hint="--to")
+    settings, wanted = load_admin_settings(), revision.RELEASE_REVISIONS[to]
     backups.require_unused(settings.store_url)
-    lines = [
-        revision.downgrade(settings.store_url, force=force),
-        "Release 2272a5b deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
-    ]
-    _report(settings, as_json, lines, {"revision": runtime.run(current)})
+    lines = [revision.downgrade(settings.store_url, to=wanted, force=force)]
+    if to == "0.1.0":
+        lines.append(
+            "Version 0.1.0 deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0."
+        )
+    _report(settings, as_json, lines, {"revision": wanted})
 
 
 @db.command("check")
 def db_check(as_json: Json = False) -> None:
-    """Check that the schema matches this version and that a SQLite file is intact. Exits with 1 if not."""
+    """Check that this version can use the schema and that a SQLite file is intact. Exits with 1 if not."""
     settings = load_admin_settings()
     from codemojex.process.connections import open_database
     from codemojex.store import revision
     from codemojex.store.errors import StoreDown
     from codemojex.store.integrity import check_integrity
 
-    async def check() -> None:
+    async def check() -> str | None:
         async with open_database(settings) as store:
             await check_integrity(store)
             await revision.check_indexes(store)
             await revision.check_tables(store)
+            return await revision.current(store)
 
     try:
-        runtime.run(check)
+        found = runtime.run(check)
     except (revision.SchemaError, StoreDown) as error:
         if as_json:
             _report(settings, as_json, [str(error)], {"ok": False})
         raise
-    message = f"The schema of {_name(settings.store_url)} is {revision.head()}, as this version expects."
-    _report(settings, as_json, [message], {"ok": True, "revision": revision.head()})
+    verdict = "as this version expects" if found == revision.head() else "which is newer but compatible"
+    message = f"The schema of {_name(settings.store_url)} is {found}, {verdict}."
+    _report(settings, as_json, [message], {"ok": True, "revision": found})
 
 
 # The parser's own error for a second URL would print it, password included.

@@ -69,6 +69,7 @@ async def _database(settings: Settings) -> list[Finding]:
     try:
         async with connections.open_database(settings) as store:
             await check_integrity(store, quick=True)
+            schema = await revision.current(store)
             missing = await store.read(indexes.missing_indexes)
             owner = await store.read(deployment.known_owner)
             since = await store.read(deployment.maintenance_at)
@@ -77,7 +78,7 @@ async def _database(settings: Settings) -> list[Finding]:
             report = await connections.examine(store, settings, (await SharedClock.of(store))())
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))]
-    findings = [Finding("database", Level.OK, f"{store.name}, schema {revision.head()}"), *storage]
+    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *storage]
     if missing:
         findings.append(
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", indexes.INDEX_ADVICE)

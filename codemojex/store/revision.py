@@ -12,43 +12,35 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from sqlalchemy import (
-    URL,
-    Connection,
-    Engine,
-    create_engine,
-    event,
-    inspect,
-    select,
-    table,
-    text,
-)
+from sqlalchemy import URL, Connection, Engine, create_engine, event, text
 from sqlalchemy.exc import DBAPIError
-from sqlalchemy.sql import column
 
+from codemojex.store import version_table
 from codemojex.store.deployment import has_deleted_games
 from codemojex.store.engine import Store, outage
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
-from codemojex.store.indexes import INDEX_ADVICE
-from codemojex.store.schema import AnySelect, metadata
-from codemojex.store.sqlite import begin, copy, prepare
-from codemojex.store.urls import database_url, shown
-
-if TYPE_CHECKING:
-    from alembic.config import Config
-    from alembic.script import ScriptDirectory
 from codemojex.store.indexes import (
+    INDEX_ADVICE,
     OUTLIVED_INDEXES,
     drop_outlived_indexes,
     has_outlived_indexes,
     missing_indexes,
     repair_indexes,
 )
+from codemojex.store.schema import metadata
+from codemojex.store.sqlite import begin, copy, prepare
+from codemojex.store.urls import database_url, shown
+from codemojex.store.version_table import OLDEST_COMPATIBLE, Stamp, read_revision
+
+if TYPE_CHECKING:
+    from alembic.config import Config
+    from alembic.script import ScriptDirectory
 
 T = TypeVar("T")
 
 
 __all__ = [
+    "RELEASE_REVISIONS",
     "SchemaAhead",
     "SchemaBehind",
     "SchemaError",
@@ -64,21 +56,22 @@ __all__ = [
     "is_missing",
     "is_new",
     "must_know",
+    "of",
     "upgrade",
 ]
 
 # The newest migration. It is repeated here so that startup need not load the migrations.
-_HEAD = "0030"
-# The revision of the previous release, which `downgrade` returns to.
-_PREVIOUS = "0024"
+_HEAD = "0031"
+
+RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030"}
+"""The versions that `downgrade` can return to, with their revisions."""
+_FIRST_WITH_POINTS = "0025"
 
 _CURE = "Run `codemojex db upgrade`"
 _CREATE_OR_RESTORE = (
     f"{_CURE} for a new installation, or `codemojex restore FILE` to recover lost data from a backup"
 )
 _AGAIN = " Run it again after all older processes have stopped, to drop the indexes that only they need."
-
-_VERSION = table("alembic_version", column("version_num"))
 
 # An arbitrary advisory lock key that other programs are unlikely to use.
 _MIGRATING = 0x636F_6465_6D6F_6A78
@@ -95,11 +88,11 @@ async def current(store: Store) -> str | None:
     Raises:
         StoreDown: the database is unavailable.
     """
-    return await store.read(_revision)
+    return await store.read(read_revision)
 
 
 async def check(store: Store) -> None:
-    """Check that the database is at the required revision.
+    """Check that the database is at the required revision, or at a newer one that is compatible with it.
 
     Raises:
         SchemaMissing, SchemaBehind, SchemaAhead: it is not. The message gives the fix.
@@ -110,16 +103,21 @@ async def check(store: Store) -> None:
             f"The database at {store.name} does not exist yet. To use another, set DATABASE_URL or run "
             f"`codemojex --env-file FILE ...`. {_CREATE_OR_RESTORE}."
         )
-    found, wanted = await current(store), head()
-    if found == wanted:
-        return
-    if found is None:
+    stamp, wanted = await store.read(version_table.read), head()
+    if stamp is None:
         raise SchemaMissing(f"The database at {store.name} has no tables yet. {_CREATE_OR_RESTORE}.")
+    found = stamp.revision
+    if found == wanted or _is_newer_but_compatible(stamp):
+        return
     if found in _known():
         raise SchemaBehind(
             f"The database at {store.name} is at revision {found}, but this version needs {wanted}. {_CURE}."
         )
     raise _ahead(store.url, found)
+
+
+def _is_newer_but_compatible(stamp: Stamp | None) -> bool:
+    return stamp is not None and stamp.oldest_compatible <= head() < stamp.revision
 
 
 async def check_indexes(store: Store) -> None:
@@ -152,7 +150,10 @@ async def check_tables(store: Store) -> None:
 
 
 def differences(connection: Connection) -> list[str]:
-    """Describe how the schema differs from the expected one, ignoring other programs' tables."""
+    """Describe how the schema differs from the expected one, ignoring other programs' tables.
+
+    The additions of a newer, compatible revision are ignored too.
+    """
     from alembic.autogenerate import compare_metadata
     from alembic.migration import MigrationContext
 
@@ -161,7 +162,10 @@ def differences(connection: Connection) -> list[str]:
 
     options = {"compare_type": True, "compare_server_default": True, "include_name": is_ours}
     found = compare_metadata(MigrationContext.configure(connection, opts=options), metadata)
-    return [_told(each[0] if isinstance(each, list) else each) for each in found]
+    changes = [each[0] if isinstance(each, list) else each for each in found]
+    if _is_newer_but_compatible(version_table.read(connection)):
+        changes = [each for each in changes if not each[0].startswith("remove")]
+    return [_told(each) for each in changes]
 
 
 _DIFFERS = {"add": "is missing", "remove": "is unexpected", "modify": "was modified"}
@@ -188,10 +192,15 @@ def is_missing(url: URL) -> bool:
     return not Path(url.database).exists()
 
 
+def of(url: str) -> str | None:
+    """Return the revision of the database at ``url``, or None if it has none. Blocks, and raises as `upgrade` does."""
+    target = database_url(url)
+    return None if is_missing(target) else _exclusively(target, read_revision)
+
+
 def is_new(url: str) -> bool:
     """Return whether the database has no schema yet. Blocks, and raises as `upgrade` does."""
-    target = database_url(url)
-    return is_missing(target) or _exclusively(target, _revision) is None
+    return of(url) is None
 
 
 def upgrade(url: str, tz: str = "UTC") -> str:
@@ -209,46 +218,49 @@ def upgrade(url: str, tz: str = "UTC") -> str:
     Raises:
         MalformedDatabaseUrl: the URL is invalid.
         StoreDown: the database is unavailable.
-        SchemaAhead: a newer version of the program has migrated it.
+        SchemaAhead: a newer version has migrated it to a revision that this one cannot use.
     """
     target = database_url(url)
     return _exclusively(target, lambda connection: _upgrade(connection, target, tz))
 
 
-def downgrade(url: str, *, force: bool = False) -> str:
-    """Return the schema to the previous release's revision, keeping every game, and describe the result.
+def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
+    """Return the schema to an earlier release's revision, keeping every game, and describe the result.
 
     Args:
+        to: one of `RELEASE_REVISIONS`.
         force: proceed even if a later upgrade could not rebuild the dropped points exactly.
 
     Raises:
-        SchemaError: the database is not at this version's revision, or ``force`` is required.
+        SchemaError: the database is older than ``to`` or newer than this version, or ``force`` is required.
         StoreDown: the database is unavailable.
     """
     target = database_url(url)
     if is_missing(target):
         raise SchemaMissing(f"The database at {shown(target)} does not exist. Check DATABASE_URL.")
-    return _exclusively(target, lambda connection: _downgrade(connection, target, force))
+    return _exclusively(target, lambda connection: _downgrade(connection, target, to, force))
 
 
-def _downgrade(connection: Connection, target: URL, force: bool) -> str:
+def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str:
     from alembic import command
 
-    found = _revision(connection)
-    if found == _PREVIOUS:
+    found = read_revision(connection)
+    if found == to:
         return f"The database at {shown(target)} is at revision {found} already."
-    if found != head():
+    if found is None or not to < found <= head():
         raise SchemaError(
-            f"The database at {shown(target)} must be at revision {head()} to downgrade, found {found or 'no tables'}."
+            f"The database at {shown(target)} must be at a revision from {to} to {head()} to downgrade, "
+            f"found {found or 'no tables'}."
         )
-    if not force and has_deleted_games(connection):
+    if to < _FIRST_WITH_POINTS and not force and has_deleted_games(connection):
         raise SchemaError(
             "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
             "them. Run `codemojex backup FILE`, then add --force."
         )
     kept = _keep(target, found)
-    command.downgrade(_config(connection=connection), _PREVIOUS)
-    return f"The database at {shown(target)} went from {found} to revision {_PREVIOUS}.{kept}"
+    with version_table.as_alembic_expects(connection):
+        command.downgrade(_config(connection=connection), to)
+    return f"The database at {shown(target)} went from {found} to revision {to}.{kept}"
 
 
 def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
@@ -278,7 +290,11 @@ def _exclusively(target: URL, work: Callable[[Connection], T]) -> T:
 
 
 def _upgrade(connection: Connection, target: URL, tz: str) -> str:
-    found, kept = _revision(connection), ""
+    found, kept = read_revision(connection), ""
+    if _is_newer_but_compatible(version_table.read(connection)):
+        return (
+            f"The database at {shown(target)} is at the newer revision {found}, which this version can use."
+        )
     if found is None and connection.dialect.name == "sqlite":
         _make_tables(connection)
     elif found != head():
@@ -286,10 +302,10 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
             must_know(target, found)
             kept = _keep(target, found)
         _run_migrations(connection, tz)
-    is_current = _revision(connection) == head()
+    is_current = read_revision(connection) == head()
     made = repair_indexes(connection) if is_current else []
     dropped = " Dropped obsolete indexes." if found == head() and has_outlived_indexes(connection) else ""
-    if is_current and found in (None, head()):
+    if is_current and (found is None or found >= OLDEST_COMPATIBLE):
         drop_outlived_indexes(connection)
     again = _AGAIN if has_outlived_indexes(connection) else ""
     more = f"{kept}{again}"
@@ -310,13 +326,11 @@ def _keep(target: URL, found: str) -> str:
 
 def create_schema(connection: Connection, wanted: str) -> None:
     """Create the tables of revision ``wanted`` in an empty database, inside the caller's transaction."""
-    from alembic import command
-
     if wanted == head() and connection.dialect.name == "sqlite":
         _make_tables(connection)
     else:
-        command.upgrade(_config(connection=connection), wanted)
-    if wanted == head():
+        _migrate(connection, wanted)
+    if wanted >= OLDEST_COMPATIBLE:
         drop_outlived_indexes(connection)
 
 
@@ -326,18 +340,19 @@ def _make_tables(connection: Connection) -> None:
     Running the migrations would take ten times as long, while a player waits.
     """
     metadata.create_all(connection, checkfirst=False)  # an existing table belongs to another program
-    connection.exec_driver_sql(
-        "CREATE TABLE alembic_version (version_num VARCHAR(32) NOT NULL,"
-        " CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num))"
-    )
-    connection.execute(_VERSION.insert(), {"version_num": head()})
+    version_table.create(connection, head())
 
 
 def _run_migrations(connection: Connection, tz: str = "UTC") -> None:
+    _migrate(connection, "head", tz)
+    _check_references(connection)
+
+
+def _migrate(connection: Connection, wanted: str, tz: str = "UTC") -> None:
     from alembic import command
 
-    command.upgrade(_config(connection=connection, tz=tz), "head")
-    _check_references(connection)
+    with version_table.as_alembic_expects(connection):
+        command.upgrade(_config(connection=connection, tz=tz), wanted)
 
 
 def must_know(url: URL, found: str) -> None:
@@ -407,14 +422,6 @@ def _check_references(connection: Connection) -> None:
         raise RuntimeError(
             f"the migration left {len(orphans)} rows of {orphans[0][0]} with a dangling foreign key"
         )
-
-
-def _revision(connection: Connection) -> str | None:
-    if not inspect(connection).has_table("alembic_version"):
-        return None
-    query: AnySelect = select(_VERSION.c.version_num)
-    found = connection.execute(query).scalar_one_or_none()
-    return None if found is None else str(found)
 
 
 def _folder() -> Path:

@@ -620,6 +620,8 @@ notices = Table(
     Column("card_id", RowId, ForeignKey("cards.id")),
     Column("priority", Integer, nullable=False, default=0, server_default=text("0")),  # see `Priority`
     Column("broadcast_id", BigInteger),
+    # The newest release that could not render it, or 0; see play/outbox/unreadable.py.
+    Column("unreadable_by", Integer, nullable=False, server_default=text("0")),
     Index(None, "game_id"),
     Index(None, "player_id"),
     # One refresh of a card waits at a time; it shows whatever holds when it is sent.
@@ -676,6 +678,15 @@ Index(
     notices.c.id,
     sqlite_where=text("sent_at IS NULL AND failure IS NULL"),
     postgresql_where=text("sent_at IS NULL AND failure IS NULL"),
+)
+UNREADABLE_NOTICES = text(
+    "sent_at IS NULL AND (failure = 'unreadable' OR (failure IS NULL AND unreadable_by > 0))"
+)
+Index(
+    "ix_notices_unreadable",
+    notices.c.unreadable_by,
+    sqlite_where=UNREADABLE_NOTICES,
+    postgresql_where=UNREADABLE_NOTICES,
 )
 # What a chat was told that is not its own player's: all there can be of somebody who is not known.
 OF_OTHERS = text("chat_id > 0 AND (player_id IS NULL OR player_id <> chat_id)")

@@ -15,6 +15,7 @@ from codemojex.play.upkeep.audit import audit
 from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
+from codemojex.store.version_table import read_revision
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from tests.commands import codemojex_here
 from tests.play.histories import TZ, play_history
@@ -97,18 +98,15 @@ def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path)
     def downgrade():
         return codemojex_here("db", "downgrade", home=tmp_path, DATABASE_URL=own_database_url)
 
-    engine, version = (
-        create_engine(own_database_url, poolclass=NullPool),
-        text("SELECT * FROM alembic_version"),
-    )
+    engine = create_engine(own_database_url, poolclass=NullPool)
     with engine.connect() as other:
-        assert other.scalar(version) == revision.head()
+        assert read_revision(other) == revision.head()
         other.rollback()
         refused = downgrade()
-        assert (refused.returncode, other.scalar(version)) == (1, revision.head())
+        assert (refused.returncode, read_revision(other)) == (1, revision.head())
         assert "Stop bots" in refused.stderr
 
     # PostgreSQL lists a closed connection until its server process has exited.
     assert any(downgrade().returncode == 0 for _ in range(20))
     with engine.connect() as other:
-        assert other.scalar(version) == "0024"
+        assert read_revision(other) == "0024"

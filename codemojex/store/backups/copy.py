@@ -25,6 +25,7 @@ from codemojex.store.backups.transfer import Progress, no_progress, transfer
 from codemojex.store.errors import SchemaBehind, SchemaMissing, StoreError
 from codemojex.store.schema import deployment
 from codemojex.store.urls import database_url, shown
+from codemojex.store.version_table import read_revision
 
 Audit: TypeAlias = Callable[[Connection], dict[str, int]]
 """Returns the number of violations of each audit check that fails."""
@@ -108,7 +109,7 @@ def _frozen(url: URL) -> Iterator[Connection]:
     # A separate transaction, so that the snapshot includes the last commit of a client that is disconnecting.
     with transaction(url) as tx:
         require_no_clients(tx)
-        found, names = tables.revision_of(tx), tables.existing(tx)
+        found, names = read_revision(tx), tables.existing(tx)
     if found is None:
         raise SchemaMissing(f"The database at {shown(url)} has no tables to copy.")
     if found != revision.head():
@@ -123,7 +124,7 @@ def _frozen(url: URL) -> Iterator[Connection]:
 
 
 def _require_empty(target: Connection) -> None:
-    names, found = set(tables.existing(target)), tables.revision_of(target)
+    names, found = set(tables.existing(target)), read_revision(target)
     if found is not None:
         revision.must_know(target.engine.url, found)
     # Without a revision, the tables belong to another application.

@@ -12,7 +12,9 @@ from codemojex.store.backups import access, checksum, pg_archives, sqlite_files,
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.backups.staging import staged
 from codemojex.store.backups.transfer import transfer
+from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, shown
+from codemojex.store.version_table import read_revision
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,11 +50,14 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
 
     with staged(file) as part:
         with access.transaction(source) as tx:
-            found, names = tables.revision_of(tx), tables.existing(tx)
+            found, names = read_revision(tx), tables.existing(tx)
             if found is None:
                 raise BadBackup(f"The database at {shown(source)} has no tables to back up.")
-            if not path:
-                revision.must_know(source, found)  # a newer schema's additional tables would be left out
+            if not path and found > revision.head():
+                raise SchemaAhead(
+                    f"The database at {shown(source)} is at the newer revision {found}, whose additional tables this "
+                    "version would leave out. Make the backup with the version that upgraded it."
+                )
             players = tables.count_rows(tx, "players")
             needs_pg_dump = not path and not access.is_pooled(tx)
             if path:

@@ -21,9 +21,11 @@ from psycopg.conninfo import make_conninfo
 from sqlalchemy import URL
 
 from codemojex.store.backups.errors import BadBackup, DamagedBackup
+from codemojex.store.version_table import Stamp
 
 _COPY = re.compile(rb"COPY \S+ .*FROM stdin;\n")
 _COPY_REVISION = re.compile(rb"COPY \S*\balembic_version .*FROM stdin;\n")
+_NULL = "\\N"
 _END_OF_COPY = b"\\.\n"
 _SKIPPED = (
     b"\\restrict ",  # commands for psql
@@ -65,7 +67,8 @@ def validate(file: Path) -> str | None:
     with closing(_script(file)) as lines:
         for line in lines:
             if _COPY_REVISION.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
-                found = row.decode(errors="replace").strip()
+                values = row.decode(errors="replace").split()[:2]
+                found = Stamp.from_row(*(value for value in values if value != _NULL)).revision
     return found
 
 

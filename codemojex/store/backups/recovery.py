@@ -16,6 +16,7 @@ from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup,
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, shown
+from codemojex.store.version_table import read_revision
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +75,7 @@ def _header(file: Path) -> bytes:
 
 def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> Restored:
     with sqlite_files.open_backup(file) as backup:
-        found = _known_revision(target, file, tables.revision_of(backup))
+        found = _known_revision(target, file, read_revision(backup))
         _require_complete(backup, file, found)
         players, maintenance = tables.count_rows(backup, "players"), _in_maintenance(backup, found)
         if path := access.sqlite_path(target):

@@ -9,13 +9,13 @@ import psycopg
 from psycopg import sql
 from sqlalchemy import Connection, MetaData, NullPool, Table, create_engine, func, inspect, select, table
 
-from codemojex.store import revision
+from codemojex.store import revision, version_table
 from codemojex.store.backups.access import driver_of, require_no_clients
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.schema import metadata
 from codemojex.store.urls import shown
 
-VERSION = "alembic_version"
+VERSION = version_table.NAME
 # Never carried over: the processes they describe would be reported as dead.
 HEARTBEATS = "heartbeats"
 
@@ -23,13 +23,6 @@ HEARTBEATS = "heartbeats"
 def existing(tx: Connection) -> list[str]:
     """Return the names of the game's tables that exist, including the one that holds the revision."""
     return sorted({*metadata.tables, VERSION}.intersection(inspect(tx).get_table_names()))
-
-
-def revision_of(tx: Connection) -> str | None:
-    """Return the schema revision, or None if the database has none."""
-    if not inspect(tx).has_table(VERSION):
-        return None
-    return tx.exec_driver_sql("SELECT version_num FROM alembic_version").scalar()
 
 
 def count_rows(tx: Connection, name: str) -> int:

@@ -1,0 +1,39 @@
+"""Record the actual revision beside the oldest compatible one, and which release could not render a notice."""
+
+from __future__ import annotations
+
+import sqlalchemy as sa
+
+from alembic import op
+
+revision = "0031"
+down_revision = "0030"
+branch_labels = None
+depends_on = None
+
+_UNREADABLE = sa.text(
+    "sent_at IS NULL AND (failure = 'unreadable' OR (failure IS NULL AND unreadable_by > 0))"
+)
+
+
+def upgrade() -> None:
+    # The `db downgrade` of version 0.2.0 leaves these in place.
+    if "unreadable_by" in {each["name"] for each in sa.inspect(op.get_bind()).get_columns("notices")}:
+        return
+    op.add_column("alembic_version", sa.Column("latest_num", sa.String(32)))
+    op.add_column(
+        "notices", sa.Column("unreadable_by", sa.Integer(), nullable=False, server_default=sa.text("0"))
+    )
+    op.create_index(
+        "ix_notices_unreadable",
+        "notices",
+        ["unreadable_by"],
+        sqlite_where=_UNREADABLE,
+        postgresql_where=_UNREADABLE,
+    )
+
+
+def downgrade() -> None:
+    op.drop_index("ix_notices_unreadable", "notices")
+    op.drop_column("notices", "unreadable_by")
+    op.drop_column("alembic_version", "latest_num")

@@ -1,0 +1,80 @@
+"""Read and write `alembic_version`, which says what a database's revision is and which programs may use it.
+
+``version_num`` is the oldest revision whose programs can use the database, and ``latest_num`` is the actual revision.
+Version 0.2.0 starts only if ``version_num`` equals its own revision, so this lets it run on a newer schema.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from sqlalchemy import Connection, column, inspect, select, table
+from sqlalchemy.exc import NoSuchTableError
+
+NAME = "alembic_version"
+
+OLDEST_COMPATIBLE = "0030"
+"""Later migrations only add things that the programs of this revision can ignore.
+
+A migration that removes or restricts something must set this to its own revision.
+"""
+
+_LAST_WITH_ONE_COLUMN = "0030"
+_TABLE = table(NAME, column("version_num"), column("latest_num"))
+
+
+class Stamp(NamedTuple):
+    """A database's revision, and the oldest revision whose programs can use it."""
+
+    revision: str
+    oldest_compatible: str
+
+    @classmethod
+    def from_row(cls, version_num: str, latest_num: str | None = None) -> Stamp:
+        """Interpret the table's only row."""
+        # The `db downgrade` of version 0.2.0 lowers the first column and leaves the second.
+        if latest_num is None or version_num < _LAST_WITH_ONE_COLUMN:
+            return cls(version_num, version_num)
+        return cls(max(version_num, latest_num), version_num)
+
+
+def read(tx: Connection) -> Stamp | None:
+    """Return the database's stamp, or None if it has none."""
+    try:
+        names = {each["name"] for each in inspect(tx).get_columns(NAME)}
+    except NoSuchTableError:
+        return None
+    row = tx.execute(select(*(each for each in _TABLE.c if each.name in names))).one_or_none()
+    return None if row is None else Stamp.from_row(*row)
+
+
+def read_revision(tx: Connection) -> str | None:
+    """Return the database's revision, or None if it has none."""
+    stamp = read(tx)
+    return None if stamp is None else stamp.revision
+
+
+def create(tx: Connection, revision: str) -> None:
+    """Create the table in a database whose schema was built without running the migrations."""
+    tx.exec_driver_sql(
+        "CREATE TABLE alembic_version (version_num VARCHAR(32) NOT NULL, latest_num VARCHAR(32),"
+        " CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num))"
+    )
+    tx.execute(_TABLE.insert(), _row(revision))
+
+
+@contextmanager
+def as_alembic_expects(tx: Connection) -> Iterator[None]:
+    """Keep the actual revision in ``version_num`` while migrations run. Other transactions never see it there."""
+    if (before := read_revision(tx)) is not None:
+        tx.execute(_TABLE.update().values(version_num=before))
+    yield
+    tx.execute(_TABLE.update().values(_row(tx.execute(select(_TABLE.c.version_num)).scalar_one())))
+
+
+def _row(revision: str) -> dict[str, str]:
+    if revision <= _LAST_WITH_ONE_COLUMN:
+        return {"version_num": revision}
+    return {"version_num": min(revision, OLDEST_COMPATIBLE), "latest_num": revision}
