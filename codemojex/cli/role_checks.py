@@ -2,23 +2,56 @@
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
 from typing import Any
 
+import emq
 from codemojex.cli.findings import Finding, Level
 from codemojex.ops.roles import RoleState, RoleStatus, read_roles
+from codemojex.play.outbox import unreadable
 from codemojex.process.connections import open_database
 from codemojex.settings import Settings
 from codemojex.store.errors import StoreError
+from codemojex.store.heartbeats import release_number
+from emq.display import number_of
 
 
 async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]]:
-    """Return a finding for each role, and the `roles` object of `--json`."""
+    """Return the findings about each role and about mixed versions, and the `roles` object of `--json`."""
     try:
         async with open_database(settings) as store:
             statuses = await store.read(read_roles)
+            skipped = await store.read(unreadable.count_pending)
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))], {}
-    return [_finding(status) for status in statuses], {status.role: _as_json(status) for status in statuses}
+    findings = [*map(_finding, statuses), *_mixed_versions(statuses), *_skipped_notices(skipped)]
+    return findings, {status.role: _as_json(status) for status in statuses}
+
+
+def _mixed_versions(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
+    """Yield a note unless every running process has the version of this command."""
+    roles_by_version: dict[str, Counter[str]] = defaultdict(Counter)
+    for process in (process for status in statuses for process in status.live):
+        roles_by_version[process.version][process.role] += 1
+    if roles_by_version.keys() <= {emq.__version__}:
+        return
+    parts = [
+        f"{version} ({', '.join(number_of(count, role) for role, count in roles_by_version[version].items())})"
+        for version in sorted(roles_by_version, key=release_number)
+    ]
+    seen = f"running {' and '.join(parts)}; this command is {emq.__version__}"
+    fix = "to finish the upgrade or rollback, restart the remaining processes in any order"
+    yield Finding("versions", Level.NOTE, f"mixed; {seen}", fix)
+
+
+def _skipped_notices(count: int) -> Iterator[Finding]:
+    if count:
+        seen = (
+            f"{number_of(count, 'pending message')} that a notifier could not render; other messages are sent"
+        )
+        fix = "start a process of the newest version that you have run, or see `codemojex notices list`"
+        yield Finding("messages", Level.NOTE, seen, fix)
 
 
 def _finding(status: RoleStatus) -> Finding:

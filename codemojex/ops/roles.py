@@ -4,19 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import datetime
 from enum import StrEnum
 
 from sqlalchemy import Connection, exists, select
 
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
-from codemojex.store.heartbeats import Heartbeat, ProcessState, Role
+from codemojex.store.heartbeats import Heartbeat, ProcessState, Role, is_recent
 from codemojex.store.schema import guesses, notices, updates
 from emq.display import age, number_of
-
-# Long enough for a restart or three missed heartbeats, short enough to report a failure within a minute.
-TIMEOUT = timedelta(seconds=40)
 
 _HAS_WORKED = {
     Role.BOT: exists().select_from(updates),
@@ -62,7 +59,7 @@ class RoleStatus:
     @property
     def live(self) -> list[Heartbeat]:
         """The processes that are still sending heartbeats."""
-        return [process for process in self.processes if _is_live(process, self.now)]
+        return [process for process in self.processes if process.is_live(self.now)]
 
     @property
     def latest(self) -> Heartbeat | None:
@@ -80,7 +77,7 @@ class RoleStatus:
     def state_of(self, process: Heartbeat) -> str:
         """Return a process's reported state, or "lost" if its heartbeats ended without a clean shutdown."""
         stopped = process.state == ProcessState.STOPPED
-        return process.state if stopped or _is_live(process, self.now) else "lost"
+        return process.state if stopped or process.is_live(self.now) else "lost"
 
     @property
     def summary(self) -> str:
@@ -109,7 +106,7 @@ class RoleStatus:
 def read_roles(tx: Connection) -> list[RoleStatus]:
     """Return the status of every role."""
     recent, now = heartbeats.read(tx), database_time(tx)
-    bot_started = any(each.role == Role.BOT and not _is_recent(each.started_at, now) for each in recent)
+    bot_started = any(each.role == Role.BOT and not is_recent(each.started_at, now) for each in recent)
     statuses = []
     for role in Role:
         processes = [each for each in recent if each.role == role]
@@ -125,7 +122,7 @@ def read_roles(tx: Connection) -> list[RoleStatus]:
 
 
 def _state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
-    live = {process.state for process in processes if _is_live(process, now)}
+    live = {process.state for process in processes if process.is_live(now)}
     for state in (RoleState.RUNNING, RoleState.STALLED, RoleState.STANDBY):
         if state in live:
             return state
@@ -134,15 +131,6 @@ def _state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
         (process.seen_at for process in processes if process.state != ProcessState.STARTING),
         default=min(process.started_at for process in processes),
     )
-    if _is_recent(absent_since, now):
+    if is_recent(absent_since, now):
         return RoleState.STARTING if live else RoleState.RESTARTING
     return RoleState.STALLED if live else RoleState.DOWN
-
-
-def _is_live(process: Heartbeat, now: datetime) -> bool:
-    return process.state != ProcessState.STOPPED and _is_recent(process.seen_at, now)
-
-
-def _is_recent(at: datetime, now: datetime) -> bool:
-    # After the clock is set back, a dead process's heartbeat lies in the future.
-    return abs(now - at) <= TIMEOUT

@@ -57,7 +57,7 @@ class GroupBoard:
         """
         typed = [notice for notice in pending if _is_typed(notice)]
         unseen = [notice for notice in typed if not self._is_visible_from(notice)]
-        requests = [notice for notice in pending if notice.data == cards.ANEW and self.view.game.open]
+        requests = [notice for notice in pending if cards.asks_to_repost(notice) and self.view.game.open]
         if self.card.message_id is None:
             return self._board(pending, (requests or typed or pending)[-1].thread_id)
         causes = requests or unseen
@@ -101,7 +101,7 @@ class GroupBoard:
         """Serve whichever has waited longer: the typed guesses, or the players who use the board's buttons."""
         others = [notice for notice in pending if notice not in unseen]
         if any(notice.priority == Priority.REPLY and notice.id < unseen[0].id for notice in others):
-            request = next((notice for notice in others if notice.data == cards.ANEW), None)
+            request = next((notice for notice in others if cards.asks_to_repost(notice)), None)
             move = request and CatchUp(self.card.id, self.budgets.board_lag_s, move_to=request.thread_id)
             return self._board(others, catch_up=move)
         results = [notice for notice in unseen if notice.thread_id == unseen[0].thread_id]
@@ -125,7 +125,7 @@ class GroupBoard:
         view = self.view._replace(guesses=found.lines, page=page, pages=max(1, -(-found.total // most)))
         face = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
         reacts = len(results) == 1 and not self._has("quiet") and not self._has("clean")
-        chores = self._housekeeping(new=new_in is not None, last=any(n.data == cards.LAST for n in shown))
+        chores = self._housekeeping(new=new_in is not None, last=any(map(cards.is_final, shown)))
         return self._message(shown, face.text)._replace(
             thread_id=self.card.topic if new_in is None else new_in,
             markup=face.keys,

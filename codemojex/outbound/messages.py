@@ -233,7 +233,7 @@ class NextMessage:
 
     Attributes:
         message: what to send next, or None when nothing of it can be told.
-        unreadable: ids of notices no sentence exists for; they must not hold up the rest.
+        unreadable: ids of the notices that this version cannot render.
     """
 
     message: Outgoing | None
@@ -252,15 +252,15 @@ def compose(waiting: Sequence[Notice], texts: Texts, now: datetime) -> NextMessa
     unreadable: list[str] = []
     answers: set[str] = set()
     for notice in waiting:
-        rendered = _rendered(notice, texts)
-        if rendered is None:
+        alone = render(notice, texts, now)
+        if alone is None:
             unreadable.append(notice.id)
             continue
-        text, markup = rendered
+        text = alone.text
         if message is None or first is None:
-            message, first = _alone(notice, text, markup, now), notice
+            message, first = alone, notice
         else:
-            longer = _merged(message, first, notice, None if text in answers else text, markup)
+            longer = _merged(message, first, notice, None if text in answers else text, alone.markup)
             if longer is None:
                 break
             message = longer
@@ -271,7 +271,25 @@ def compose(waiting: Sequence[Notice], texts: Texts, now: datetime) -> NextMessa
     return NextMessage(message, tuple(unreadable))
 
 
-def _alone(notice: Notice, text: Html, markup: Markup, now: datetime) -> Outgoing:
+def render(notice: Notice, texts: Texts, now: datetime) -> Outgoing | None:
+    """Return the message for a single notice, or log an error and return None if this version cannot render it."""
+    try:
+        return _render(notice, texts, now)
+    except Exception as error:
+        if is_outage(error):
+            raise
+        # The data is not logged, because it may contain a secret.
+        log.error(
+            "cannot render a notice; leaving it for a newer version",
+            event_key="notice.render_failed",
+            kind=notice.kind,
+            error=type(error).__name__,
+            **named(notice=[notice.id], guess=guesses_of([notice])),
+        )
+        return None
+
+
+def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
     # A guess that was put together with buttons has no message: its number is below 0.
     guess = notice.reply_to
     return Outgoing(
@@ -280,8 +298,8 @@ def _alone(notice: Notice, text: Html, markup: Markup, now: datetime) -> Outgoin
         ids=(notice.id,),
         attempt=notice.sends + 1,
         taken_at=now,
-        text=text,
-        markup=markup,
+        text=texts.notice(notice.kind, notice.data),
+        markup=notice.data.get("markup") or texts.buttons(notice.kind, notice.data, notice.game_id),
         reply_to=guess if guess is not None and guess > 0 else None,
         guess_ids=guesses_of([notice]),
         edits=notice.data.get("edits"),
@@ -334,26 +352,3 @@ def _merged(
         reply_to=None,
         celebrates=message.celebrates or _is_win(notice),
     )
-
-
-def _rendered(notice: Notice, texts: Texts) -> tuple[Html, Markup] | None:
-    """The words of a notice and the buttons below them: those it carries, or those of its kind."""
-    try:
-        if notice.kind == _DOCUMENT and not notice.data.keys() & {"content", "packed"}:
-            raise KeyError("content")
-        markup = notice.data.get("markup") or texts.buttons(notice.kind, notice.data, notice.game_id)
-        return texts.notice(notice.kind, notice.data), markup
-    except Exception as error:
-        if is_outage(error):
-            raise
-        # One row of a kind this version does not know must not silence its chat for good. The data is not
-        # logged: it may name a secret.
-        about = named(notice=[notice.id], guess=guesses_of([notice]))
-        log.error(
-            "cannot render a notice",
-            event_key="notice.render_failed",
-            kind=notice.kind,
-            error=type(error).__name__,
-            **about,
-        )
-        return None

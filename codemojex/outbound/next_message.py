@@ -14,18 +14,20 @@ from typing import NamedTuple
 import structlog
 from sqlalchemy import Connection
 
+import emq
 from codemojex.outbound import render_cards
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.group_boards import GroupBoard
 from codemojex.outbound.messages import Outgoing, compose
 from codemojex.outbound.rate_limits import Budgets
-from codemojex.play.outbox import board_messages, cards, outbox
+from codemojex.play.outbox import board_messages, cards, outbox, unreadable
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind, Waiting
 from codemojex.play.outbox.outbox import ANSWER_LOST, Notice
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.views.cards import CardView
 from codemojex.store.engine import TryAgain
+from codemojex.store.heartbeats import release_number
 from codemojex.texts import Texts
 
 log = structlog.get_logger(__name__)
@@ -34,6 +36,7 @@ HEAD = 50  # notices of a group looked at for one message
 
 _AT_ONCE = 2_000  # notices read by one statement
 _LOOK_AGAIN = timedelta(seconds=1)
+_RELEASE = release_number(emq.__version__)
 
 
 class MessageGroup(NamedTuple):
@@ -85,9 +88,6 @@ def _heads(tx: Connection, chat_id: int) -> list[MessageGroup]:
     there = cards.waited_for(tx, chat_id)
     groups = [MessageGroup(outbox.waiting(tx, chat_id, HEAD, cards.shown_by(card)), card) for card in there]
     return [*groups, MessageGroup(outbox.waiting(tx, chat_id, HEAD, cards.apart_from(there)))]
-
-
-UNREADABLE = "unreadable"
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,8 +204,7 @@ class ChatSelection:
             if not notice.spent:
                 head.append(self._beside_its_board(notice))
         composed = compose(head, self.texts, self.now)
-        if composed.unreadable:
-            outbox.failed(self.tx, composed.unreadable, UNREADABLE, self.now)
+        unreadable.skip(self.tx, composed.unreadable, _RELEASE)
         self.message = composed.message
         if composed.message is None:
             self._await_other(group)
@@ -254,8 +253,9 @@ class ChatSelection:
                 card=card.id,
                 error=type(error).__name__,
             )
-            outbox.failed(self.tx, ids, UNREADABLE, self.now)
             results, sends = [notice.id for notice in wanted.results], waiting[0].sends
+            cards.give_back(self.tx, ids, sends + 1, self.now)
+            unreadable.skip(self.tx, ids, _RELEASE)
             outbox.release(self.tx, results, sends + 1, self.now, sends)
             self._choose_notices(MessageGroup(list(wanted.results)))
             return

@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections import OrderedDict
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
@@ -52,8 +52,9 @@ class ResultCard:
 
     @classmethod
     def read(cls, data: Mapping[str, Any]) -> ResultCard:
-        """Read the data of a notice."""
-        return cls(**{**data, "rows": tuple((exact, misplaced) for exact, misplaced in data["rows"])})
+        """Read the data of a notice, ignoring fields that a newer release has added."""
+        known = {field.name: data[field.name] for field in fields(cls) if field.name in data}
+        return cls(**{**known, "rows": tuple((exact, misplaced) for exact, misplaced, *_ in data["rows"])})
 
 
 class Uploads:

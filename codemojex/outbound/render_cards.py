@@ -55,10 +55,10 @@ def show(
     refreshes = [notice for notice in waiting if notice.card_id is not None]
     results = [notice for notice in waiting if notice.card_id is None]
     topic = (results or refreshes)[-1].thread_id  # where the player has guessed or asked for the card
-    how = [notice.data for notice in refreshes]
-    tells = bool(results) or cards_.LAST in how
+    tells = bool(results) or any(map(cards_.is_final, refreshes))
     # Only a result or a request moves the card; a tap would move it from under the player's finger.
-    anew = (view.game.open and cards_.ANEW in how) or (tells and (view.far or topic != view.topic))
+    requested = view.game.open and any(map(cards_.asks_to_repost, refreshes))
+    anew = requested or (tells and (view.far or topic != view.topic))
     anew |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
     face = texts.card(view, now, spoken=texts.in_words)
     return Outgoing(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from datetime import datetime, timedelta
@@ -9,10 +10,13 @@ from enum import StrEnum
 
 from sqlalchemy import Connection, select
 
+from codemojex.store.clock import database_time
 from codemojex.store.schema import heartbeats
 from codemojex.store.statements import upsert
 
 RETENTION = timedelta(minutes=10)
+# Long enough for a restart or three missed heartbeats, short enough to report a failure within a minute.
+TIMEOUT = timedelta(seconds=40)
 
 
 class Role(StrEnum):
@@ -50,6 +54,22 @@ class Heartbeat:
     started_at: datetime
     seen_at: datetime
 
+    def is_live(self, now: datetime) -> bool:
+        """Return whether the process is still sending heartbeats."""
+        return self.state != ProcessState.STOPPED and is_recent(self.seen_at, now)
+
+
+def is_recent(at: datetime, now: datetime) -> bool:
+    """Return whether a time is within `TIMEOUT` of ``now``."""
+    # After the clock is set back, a dead process's heartbeat lies in the future.
+    return abs(now - at) <= TIMEOUT
+
+
+def release_number(version: str) -> int:
+    """Return a number that orders versions, such as 3001 for "0.3.1"."""
+    major, minor, patch, *_ = *map(int, re.findall("[0-9]+", version)), 0, 0, 0
+    return (major * 1_000 + minor) * 1_000 + patch
+
 
 def record(tx: Connection, reports: Sequence[Heartbeat]) -> None:
     """Store heartbeats and delete the expired ones of the same roles.
@@ -69,3 +89,9 @@ def read(tx: Connection) -> list[Heartbeat]:
     """Return all heartbeats, the most recently started process first."""
     rows = tx.execute(select(heartbeats).order_by(heartbeats.c.started_at.desc()))
     return [Heartbeat(**row) for row in rows.mappings()]
+
+
+def read_live(tx: Connection) -> list[Heartbeat]:
+    """Return the heartbeats of the running processes."""
+    now = database_time(tx)
+    return [each for each in read(tx) if each.is_live(now)]

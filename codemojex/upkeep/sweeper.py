@@ -7,6 +7,7 @@ under its row lock, and a chat is only marked as having pending messages.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import time
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, field
@@ -29,6 +30,7 @@ from codemojex.play.upkeep import broadcasts, future_times, sweep
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
+from codemojex.upkeep import unreadable_notices
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from emq import mint
@@ -38,6 +40,7 @@ log = structlog.get_logger(__name__)
 _BATCH = 1_000
 _RESCHEDULED = 100  # in one transaction; some take a statement each
 _SELDOM = timedelta(minutes=10)
+_SHUTDOWN_S = 0.5
 # What the next round cures.
 _PASSING = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
 
@@ -110,6 +113,7 @@ class Sweeper:
             (self._settle, None),
             (self._begin, None),
             (self._tell, None),
+            (self._restore_unreadable, None),
             (self._remind, None),
             (self._broadcast, None),
             (reconciler.repair_notices, _SELDOM),
@@ -139,6 +143,10 @@ class Sweeper:
                         times=failures,
                     )
             await rest(self._stop, self._pace.every_s)
+        # During a rollback, this may be the last process that can render its own notices.
+        with contextlib.suppress(StoreDown, TimeoutError):
+            async with asyncio.timeout(_SHUTDOWN_S):
+                await self._restore_unreadable(self._clock())
 
     def stop(self) -> None:
         """Let `run` return after the step in hand."""
@@ -161,6 +169,7 @@ class Sweeper:
         for step in (
             self._settle,
             self._tell,
+            self._restore_unreadable,
             reconciler.repair_notices,
             self._requeue,
             reconciler.repair_jobs,
@@ -201,6 +210,13 @@ class Sweeper:
         refs = await self._store.transact(lambda tx: sweep.untold(tx, _BATCH, now, mint))
         self.counts.noticed += len(refs)
         self._announce(refs)
+
+    async def _restore_unreadable(self, now: datetime) -> None:
+        """Restore the notices that an older sender could not render."""
+        more = await self._store.read(partial(unreadable_notices.exist, now=now))
+        while more:
+            refs, more = await self._store.transact(partial(unreadable_notices.restore, now=now))
+            self._announce(refs)
 
     async def _remind(self, now: datetime) -> None:
         """Queue a batch of the reminders that are due. Thousands of players may have chosen the same hour."""

@@ -168,6 +168,16 @@ class Desk:
 
         return await self.looking.read(one)
 
+    async def is_skipped(self, ref: NoticeRef) -> bool:
+        """Return whether a notice is pending and unclaimed, but left for a newer release."""
+        row = await self.row(ref)
+        return row.unreadable_by > 0 and (row.sent_at, row.failure, row.sending_at, row.sends) == (
+            None,
+            None,
+            None,
+            0,
+        )
+
     async def waiting(self, chat_id: int) -> list[Notice]:
         return await self.looking.read(lambda tx: outbox.waiting(tx, chat_id, 1_000))
 

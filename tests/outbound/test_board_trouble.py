@@ -11,7 +11,6 @@ from structlog.testing import capture_logs
 
 import emq
 from codemojex.outbound.messages import Unsent
-from codemojex.outbound.next_message import UNREADABLE
 from codemojex.outbound.notifier import REPEAT_AFTER_S
 from codemojex.outbound.send import deliver
 from codemojex.play.outbox import cards
@@ -238,10 +237,10 @@ async def test_results_on_a_board_that_cannot_be_shown_are_told_by_themselves(
     # when
     with capture_logs() as logs:
         async with desk.running():
-            await desk.settled(ref, *refs)
+            await desk.settled(*refs)
 
     # then
-    assert (await desk.row(ref)).failure == UNREADABLE
+    assert await desk.is_skipped(ref)
     assert any(NEAR in text for text in match.requests(SEND))
     assert await match.told() == [True]
     assert [line["error"] for line in events(logs, "card.render_failed")] == ["KeyError"]

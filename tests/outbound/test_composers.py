@@ -11,7 +11,6 @@ from sqlalchemy import update
 from codemojex.local.telegram import Message
 from codemojex.local.telegram import Person as TelegramPerson
 from codemojex.outbound.messages import Unsent
-from codemojex.outbound.next_message import UNREADABLE
 from codemojex.play.admission import drafts
 from codemojex.play.outbox import buttons
 from codemojex.play.outbox.outbox import NoticeRef
@@ -376,6 +375,6 @@ async def test_a_composer_that_cannot_be_read_leaves_those_taken_with_it_alone(d
     # then
     assert desk.store.transactions == before + 1
     assert hers.message is None
-    assert (await desk.row(ref)).failure == UNREADABLE
+    assert await desk.is_skipped(ref)
     assert his.message is not None
     assert his.message.ids == (other.id,)

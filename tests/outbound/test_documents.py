@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 
-from codemojex.outbound.next_message import UNREADABLE
 from tests.outbound.desk import Desk
 
 
@@ -41,8 +40,8 @@ async def test_a_document_that_lacks_its_content_does_not_silence_its_chat(desk:
 
     # when
     async with desk.running():
-        await desk.settled(broken, good)
+        await desk.settled(good)
 
     # then
-    assert (await desk.row(broken)).failure == UNREADABLE
+    assert await desk.is_skipped(broken)
     assert desk.sent_to(ada.id) == ["hello"]

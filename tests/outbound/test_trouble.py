@@ -13,7 +13,6 @@ from structlog.testing import capture_logs
 
 from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S
 from codemojex.outbound import outbox
-from codemojex.outbound.next_message import UNREADABLE
 from codemojex.outbound.notifier import REPEAT_AFTER_S
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outbox import UNREACHABLE
@@ -514,22 +513,6 @@ async def test_a_refused_token_stops_the_notifier_and_keeps_what_waits(desk: Des
     assert (row.sends, row.sending_at, row.failure) == (0, None, None)
     assert "TELEGRAM_TOKEN" in str(caught.value)
     assert "Wrong" not in repr(caught.value)
-
-
-async def test_a_notice_nobody_can_read_does_not_silence_its_chat(desk: Desk) -> None:
-    # given
-    ada = await desk.person()
-    odd = await desk.write(ada.id, "riddle", {"answer": 42})
-    broken = await desk.write(ada.id, "result", {"mode": "classic"})
-    good = await desk.tell(ada.id, "hello")
-
-    # when
-    async with desk.running():
-        await desk.settled(odd, broken, good)
-
-    # then
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert [(await desk.row(ref)).failure for ref in (odd, broken, good)] == [UNREADABLE, UNREADABLE, None]
 
 
 async def test_a_database_that_does_not_answer_is_waited_out_before_anything_is_sent(desk: Desk) -> None:

@@ -26,6 +26,7 @@ ADVICE = {
     "miniapp.prepare_share_failed": "The player shares a link instead.",
     "miniapp.request_failed": _BUG,
     "miniapp.subscription_failed": "Restore the queue server, or let its user subscribe to the guess queue's channels.",
+    "notice.render_failed": "After a rollback, start the newer version to send it. Otherwise report it as a bug.",
     "polling.database_unavailable": _DATABASE,
     "polling.failed": "Check the network if it continues. Telegram keeps updates for a day.",
     "polling.standby": "Nothing, if the other process is yours. This one takes over when it stops.",

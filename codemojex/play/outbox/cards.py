@@ -21,13 +21,23 @@ from sqlalchemy import (
     delete,
     false,
     func,
+    literal_column,
     or_,
     select,
     text,
     update,
 )
 
-from codemojex.play.outbox.outbox import CLAIMED, DROPPED, WAITS, Mint, Notice, NoticeRef, as_notice, dumped
+from codemojex.play.outbox.outbox import (
+    CLAIMED,
+    DROPPED,
+    SENDABLE,
+    Mint,
+    Notice,
+    NoticeRef,
+    as_notice,
+    dumped,
+)
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.predicates import any_row
 from codemojex.store.records import fetch
@@ -70,6 +80,16 @@ class Card(NamedTuple):
     message_id: int | None
     topic: int
     shown_at: datetime | None
+
+
+def asks_to_repost(notice: Notice) -> bool:
+    """Return whether a notice requests that its card be sent as a new message."""
+    return notice.kind == KIND and notice.data.items() >= ANEW.items()
+
+
+def is_final(notice: Notice) -> bool:
+    """Return whether a notice shows its card for the last time, because the game is over."""
+    return notice.kind == KIND and notice.data.items() >= LAST.items()
 
 
 def board_card(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> int:
@@ -327,9 +347,10 @@ def _create(dialect: str) -> Any:
 def put(dialect: str, *, anew: bool = False) -> Any:
     """Write a notice of a card, or lock the one that waits; with ``anew`` that one becomes such a one, too."""
     put = upsert(dialect, notices)
-    placed = {"data": put.excluded.data, "thread_id": put.excluded.thread_id}
-    changed = placed if anew else {"card_id": put.excluded.card_id}
-    waiting = put.on_conflict_do_update(index_elements=["card_id"], index_where=text(_WAITING), set_=changed)
+    changed = {"data": put.excluded.data, "thread_id": put.excluded.thread_id} if anew else {}
+    # The card's content has changed, so a sender that could not render it tries again.
+    again = {"unreadable_by": literal_column("0"), **changed}
+    waiting = put.on_conflict_do_update(index_elements=["card_id"], index_where=text(_WAITING), set_=again)
     return waiting.returning(notices.c.id)
 
 
@@ -396,7 +417,7 @@ def _waiting_each() -> AnySelect:
     return (
         select(notices, *beside)
         .outerjoin(cards, here & (cards.c.game_id == notices.c.game_id) & shows)
-        .where(listed(notices.c.chat_id, "chats"), WAITS)
+        .where(listed(notices.c.chat_id, "chats"), SENDABLE)
         .order_by(notices.c.chat_id, notices.c.id)
         .limit(bindparam("most"))
     )
@@ -407,7 +428,7 @@ _WAITED_FOR = (
     select(cards)
     .where(cards.c.kind.in_(list(CardKind)), cards.c.chat_id == bindparam("chat"))
     .where(
-        cards.c.game_id.in_(select(notices.c.game_id).where(notices.c.chat_id == bindparam("chat"), WAITS))
+        cards.c.game_id.in_(select(notices.c.game_id).where(notices.c.chat_id == bindparam("chat"), SENDABLE))
     )
     .order_by(cards.c.id)
 )

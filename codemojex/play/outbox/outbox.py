@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, bindparam, case, func, literal_column, select, true, update
 
+from codemojex.play.outbox import version_0_2
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.locks import lock_guess_ids
 from codemojex.store.schema import AnyRow, JobId, TelegramId, UtcDateTime, broadcasts, guesses, notices
@@ -31,10 +32,13 @@ MOST_SENDS = 2
 ONCE = ("reminder",)
 """Kinds that are handed over once: they are rather lost than repeated."""
 ANSWER_LOST = "answer lost"
+UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
 """Reminders and broadcasts are written only as fast as they are sent, so that they stay current."""
 
 WAITS = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
+SENDABLE = WAITS & (notices.c.unreadable_by == literal_column("0"))
+"""The notice is pending, and no sender has failed to render it."""
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
 SPENT = (notices.c.sends >= MOST_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(ONCE))
 CLAIMED = (notices.c.sends == bindparam("attempt")) & (notices.c.sending_at == bindparam("claimed_at"))
@@ -137,6 +141,9 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
     if not rows:
         return []
     written = set(tx.execute(_write(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
+    pairs = zip(rows, drafts, strict=True)
+    if newer := [row["id"] for row, draft in pairs if not version_0_2.can_read(draft.kind, draft.data)]:
+        _hide_from_version_0_2(tx, newer, now)
     if shown := [row["id"] for row in rows if row["sent_at"] and row["guess_id"]]:
         tx.execute(_told(tx.dialect.name), {"ids": shown, "now": now})
     return [
@@ -144,6 +151,14 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
         for row in rows
         if row["id"] in written and row["sent_at"] is None
     ]
+
+
+def _hide_from_version_0_2(tx: Connection, ids: Sequence[str], now: datetime) -> None:
+    """Keep notices from senders that would drop them. The sweep then restores them as text; see `unreadable`."""
+    if version_0_2.is_sending(tx):
+        for part in chunks(ids):
+            these = update(notices).where(notices.c.id.in_(part), WAITS)
+            tx.execute(these.values(failure=UNREADABLE, failed_at=now))
 
 
 def dumped(data: Mapping[str, Any]) -> str:
@@ -156,7 +171,7 @@ _ENCODER = json.JSONEncoder(ensure_ascii=False)  # `json.dumps` would create one
 
 def waiting(tx: Connection, chat_id: int, limit: int, *which: ColumnElement[bool]) -> list[Notice]:
     """What ``chat_id`` has not been told, oldest first, at most ``limit``; of ``which`` alone, if given."""
-    query = select(notices).where(notices.c.chat_id == chat_id, WAITS, *which).order_by(notices.c.id)
+    query = select(notices).where(notices.c.chat_id == chat_id, SENDABLE, *which).order_by(notices.c.id)
     return [as_notice(row) for row in tx.execute(query.limit(limit))]
 
 
@@ -170,7 +185,9 @@ def chats_waiting(
         since: ignore notices written after this time.
     """
     chat = notices.c.chat_id
-    query = select(chat, func.min(notices.c.priority)).where(WAITS).group_by(chat).order_by(chat).limit(limit)
+    query = (
+        select(chat, func.min(notices.c.priority)).where(SENDABLE).group_by(chat).order_by(chat).limit(limit)
+    )
     if after is not None:
         query = query.where(notices.c.chat_id > after)
     if since is not None:
@@ -180,13 +197,17 @@ def chats_waiting(
 
 def bulk_room(tx: Connection) -> int:
     """Return how many more bulk notices may be written now."""
-    pending = select(notices.c.id).where(WAITS, notices.c.priority == Priority.BULK).limit(MAX_PENDING_BULK)
+    pending = (
+        select(notices.c.id).where(SENDABLE, notices.c.priority == Priority.BULK).limit(MAX_PENDING_BULK)
+    )
     return MAX_PENDING_BULK - tx.execute(select(func.count()).select_from(pending.subquery())).scalar_one()
 
 
 def in_doubt(tx: Connection) -> bool:
     """Whether something waits that was handed over before and may have arrived."""
-    return (tx.execute(select(notices.c.id).where(WAITS, notices.c.sends > 0).limit(1))).first() is not None
+    return (
+        tx.execute(select(notices.c.id).where(SENDABLE, notices.c.sends > 0).limit(1))
+    ).first() is not None
 
 
 @cache

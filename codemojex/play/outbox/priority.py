@@ -14,3 +14,8 @@ class Priority(IntEnum):
     """An edit that shows the guess a player is composing. The tap's toast has already shown it."""
     BULK = 2
     """A message that the bot sends on its own: a broadcast, a reminder or a scheduled post."""
+
+    @classmethod
+    def _missing_(cls, value: object) -> Priority:
+        """Treat a priority that a newer release has added as the lowest."""
+        return cls.BULK

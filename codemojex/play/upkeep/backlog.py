@@ -13,7 +13,7 @@ from sqlalchemy import (
     select,
 )
 
-from codemojex.play.outbox.outbox import WAITS
+from codemojex.play.outbox.outbox import SENDABLE, WAITS
 from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import (
     coachings,
@@ -72,7 +72,7 @@ def unfinished(tx: Connection) -> bool:
 _UNFINISHED = select(
     or_(
         exists().where(is_waiting()),
-        exists().where(WAITS),
+        exists().where(SENDABLE),
         exists(select(requests.c.player_id)),
         exists().where(coachings.c.answered_at.is_(None)),
     )

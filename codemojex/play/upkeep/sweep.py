@@ -27,7 +27,7 @@ from codemojex.play.admission.guesses import GuessJob, guess_job
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle.scores import RESULTS, app_boards, result_drafts, stored_result
 from codemojex.play.outbox import addressees, cards, outbox
-from codemojex.play.outbox.outbox import ANSWER_LOST, DROPPED, ONCE, SPENT, WAITS, Mint, NoticeRef
+from codemojex.play.outbox.outbox import ANSWER_LOST, DROPPED, ONCE, SENDABLE, SPENT, WAITS, Mint, NoticeRef
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.results.standings import standings
 from codemojex.play.rooms.rooms import RoomKind
@@ -250,7 +250,7 @@ def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]
 
 def overdue(tx: Connection, limit: int, now: datetime) -> list[NoticeRef]:
     """Notices that wait for longer than any chat has to, ``limit`` at most."""
-    late = WAITS & (notices.c.created_at < now - NOTICE_PATIENCE)
+    late = SENDABLE & (notices.c.created_at < now - NOTICE_PATIENCE)
     rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(late).limit(limit))
     return [NoticeRef(row.id, row.chat_id) for row in rows]
 

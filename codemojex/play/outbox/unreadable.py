@@ -1,0 +1,76 @@
+"""Notices that a sender cannot render, usually because a newer release wrote them.
+
+The sender records its release in ``unreadable_by`` and goes on with the chat's other notices. The notice stays pending,
+but no sender reads it again until a newer release restores it.
+
+Version 0.2.0 does not know that column. It marks such a notice as failed, and a writer that sees one of its senders
+running does so in advance. These notices are restored in the same way.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Any
+
+from sqlalchemy import ColumnElement, Connection, and_, func, or_, select, update
+
+from codemojex.play.outbox import cards, outbox
+from codemojex.play.outbox.outbox import Notice, as_notice, dumped
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.store.schema import UNREADABLE_NOTICES, notices
+
+# A notice that failed before this is not restored, so that an upgrade does not send old news.
+_MAX_FAILED_AGE = timedelta(days=1)
+
+
+def skip(tx: Connection, ids: Sequence[str], release: int) -> None:
+    """Record that a release cannot render these notices. ``release`` comes from `heartbeats.release_number`."""
+    if ids:
+        tx.execute(update(notices).where(notices.c.id.in_(ids)).values(unreadable_by=release))
+
+
+def any_skipped_before(tx: Connection, release: int, now: datetime) -> bool:
+    """Return whether there is a notice that only releases older than ``release`` have failed to render."""
+    return tx.execute(select(notices.c.id).where(_skipped_before(release, now)).limit(1)).first() is not None
+
+
+def lock_skipped_before(
+    tx: Connection, release: int, now: datetime, limit: int, *, with_text_form: bool
+) -> list[Notice]:
+    """Lock and return up to ``limit`` such notices, except those that another transaction has locked.
+
+    Args:
+        with_text_form: leave out cards and documents, which a text cannot replace.
+    """
+    query = select(notices).where(_skipped_before(release, now))
+    if with_text_form:
+        query = query.where(notices.c.kind.not_in([cards.KIND, "document"]))
+    return [as_notice(row) for row in tx.execute(query.limit(limit).with_for_update(skip_locked=True))]
+
+
+def _skipped_before(release: int, now: datetime) -> ColumnElement[bool]:
+    return and_(
+        UNREADABLE_NOTICES,
+        notices.c.unreadable_by < release,
+        or_(notices.c.failure.is_(None), notices.c.failed_at > now - _MAX_FAILED_AGE),
+        notices.c.chat_id >= LOWEST_CHAT,
+    )
+
+
+def restore(tx: Connection, notice: Notice, as_text: Mapping[str, Any] | None = None) -> None:
+    """Make a locked notice available to the senders again.
+
+    Args:
+        as_text: the data of a ``text`` notice that replaces its content.
+    """
+    values = {} if as_text is None else {"kind": "text", "data": dumped(as_text)}
+    tx.execute(update(notices).where(notices.c.id == notice.id).values(unreadable_by=0, **values))
+    if notice.failure is not None:
+        (outbox.retry if notice.card_id is None else cards.retry)(tx, [notice.id])
+
+
+def count_pending(tx: Connection) -> int:
+    """Return the number of pending notices that a sender has skipped."""
+    query = select(func.count()).where(UNREADABLE_NOTICES, notices.c.failure.is_(None))
+    return tx.execute(query).scalar_one()

@@ -1,0 +1,32 @@
+"""What the senders of version 0.2.0 can read.
+
+Later senders skip a notice that they cannot render. These drop it, or stop sending to its chat, so the outbox hides
+such a notice from them; see `unreadable`. The lists describe a released program and never change.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sqlalchemy import Connection
+
+from codemojex.store import heartbeats
+from codemojex.store.heartbeats import Role
+
+KINDS = frozenset({
+    "card", "coach_fails", "coach_helps", "coach_reviews", "coach_waits", "daily_done", "document", "duel", "ended",
+    "hint", "in_daily", "joined", "late", "left", "picture", "put_out", "ranked", "rematch", "rematch_sent",
+    "remind_ask", "reminder", "result", "safe", "text", "vote",
+})  # fmt: skip
+_PICTURE_FIELDS = frozenset({"rows", "places", "limit", "cracked", "note", "skipped", "hints", "streak"})
+
+
+def can_read(kind: str, data: Mapping[str, Any]) -> bool:
+    """Return whether these senders can render a notice. They ignore unknown fields, except those of a picture."""
+    return kind in KINDS and (kind != "picture" or _PICTURE_FIELDS.issuperset(data.get("card", ())))
+
+
+def is_sending(tx: Connection) -> bool:
+    """Return whether one of these senders is running."""
+    return any(each.role == Role.NOTIFIER and each.version == "0.2.0" for each in heartbeats.read_live(tx))

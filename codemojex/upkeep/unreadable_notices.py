@@ -1,0 +1,51 @@
+"""Restore the notices that an older sender could not render; see `codemojex.play.outbox.unreadable`.
+
+While an older sender is running, a notice is rendered here and stored as text, which every release can send. A card or
+a file has no such form, and waits until the last older sender has stopped.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from sqlalchemy import Connection
+
+import emq
+from codemojex.play.outbox import addressees, unreadable
+from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.outbox.priority import Priority
+from codemojex.store import heartbeats
+from codemojex.store.heartbeats import Role, release_number
+
+_RELEASE = release_number(emq.__version__)
+_BATCH_SIZE = 200
+
+
+def exist(tx: Connection, now: datetime) -> bool:
+    """Return whether there may be notices to restore, without locking anything."""
+    return unreadable.any_skipped_before(tx, _RELEASE, now)
+
+
+def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
+    """Restore a batch of notices. Return those that can now be sent, and whether there may be more."""
+    # Imported here because a worker otherwise never loads the catalogs.
+    from codemojex.outbound.messages import render
+    from codemojex.texts import texts_in
+
+    senders = [each for each in heartbeats.read_live(tx) if each.role == Role.NOTIFIER]
+    # Without any sender, the next one to start may be older.
+    as_text = not senders or any(release_number(each.version) < _RELEASE for each in senders)
+    batch = unreadable.lock_skipped_before(tx, _RELEASE, now, _BATCH_SIZE, with_text_form=as_text)
+    languages = addressees.languages_of(tx, {notice.chat_id for notice in batch})
+    restored = []
+    for notice in batch:
+        if notice.card_id is not None:
+            unreadable.restore(tx, notice)  # only a sender can tell whether a card renders
+        elif (message := render(notice, texts_in(languages[notice.chat_id]), now)) is None:
+            unreadable.skip(tx, [notice.id], _RELEASE)
+            continue
+        else:
+            text = {"text": message.text, "markup": message.markup, "edits": message.edits}
+            unreadable.restore(tx, notice, text if as_text else None)
+        restored.append(NoticeRef(notice.id, notice.chat_id, Priority(notice.priority)))
+    return restored, len(batch) == _BATCH_SIZE
