@@ -112,9 +112,15 @@ class Claim(NamedTuple):
 
 
 class Suspect(Claim):
-    """The claim of a job that may be crashing workers. ``strikes`` is the number of its leases that expired."""
+    """The claim of a job that may be crashing workers.
+
+    Attributes:
+        strikes: the number of its leases that expired.
+        excused: how many of those did not count as attempts, since the job was enqueued or last requeued.
+    """
 
     strikes: int = 0
+    excused: int = 0
 
 
 class Held(Protocol):

@@ -32,7 +32,7 @@ BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit 
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  {{id, payload, attempts, group, uncounted, strikes} ...}  served, lanes first; 3 or 5 fields if the rest are empty
+REPLY  {{id, payload, attempts, group, uncounted, strikes, excused} ...}  served, lanes first; 3 or 5 fields if the rest are empty
        {}                   paused
        {ms}                 none served: rates hold jobs back, and let the next through in ms
        n                    none served after n looks in vain (0: nothing waits; 1000 or more: ask again)

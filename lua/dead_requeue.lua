@@ -69,6 +69,6 @@ if dedup then
   redis.pcall('SET', base .. 'de:' .. dedup, id, 'NX')
 end
 redis.call('HSET', row, 'state', 'pending', 'uncounted', attempts)
-redis.call('HDEL', row, 'last_error', 'traceback', 'dead_at')
+redis.call('HDEL', row, 'last_error', 'traceback', 'dead_at', 'excused')
 redis.call('ZREM', dead, id)
 return 1

@@ -89,6 +89,7 @@ local line = digits(now) .. ' ' .. attempts .. ' ' .. string.gsub(string.sub(rea
 redis.call('HSET', row, 'last_error', reason, 'history', chronicle(job[5], line), 'spent', token, 'traceback', trace)
 if spent then
   redis.call('HSET', row, 'state', 'dead', 'dead_at', digits(now))
+  redis.pcall('HDEL', row, 'excused') -- here too, because emq 0.2.0 keeps it when it requeues the job
   redis.call('ZADD', dead, 0, id)
 else
   block_lane(base, group, id)

@@ -107,8 +107,18 @@ def work(
         ),
     ] = 7,
     attempts: Annotated[
-        int, typer.Option(min=1, help="Failed attempts before a job is dead-lettered.")
+        int,
+        typer.Option(
+            min=1, help="Failed attempts before a job is dead-lettered. With 1, a job runs at most once."
+        ),
     ] = MAX_ATTEMPTS,
+    rerun_interrupted: Annotated[
+        bool,
+        typer.Option(
+            "--rerun-interrupted",
+            help="Run a job with a single attempt again after a crash or shutdown, instead of dead-lettering it.",
+        ),
+    ] = False,
     backoff: Annotated[
         str,
         typer.Option(
@@ -169,6 +179,7 @@ def work(
         metrics=_metrics_address(metrics, processes or 1) if metrics else None,
         log_level=log_level and log_level.value,
         supervised=processes is not None,
+        rerun_interrupted=rerun_interrupted,
     )
     try:
         totals, failed = (run_process(config), False) if processes is None else _supervise(config, processes)

@@ -257,12 +257,12 @@ def _read_claim(served: Sequence[bytes]) -> Claim:
     if len(served) == 3:
         id, payload, token = served
         return _claim(Claim, (id.decode(), payload, int(token), None, 0))
-    id, payload, token, group, uncounted, *strikes = served
+    id, payload, token, group, uncounted, *expiries = served
     fields = (id.decode(), payload, int(token), group.decode() or None, int(uncounted or 0))
-    if not strikes:
+    if not expiries:
         return _claim(Claim, fields)
     suspect = Suspect(*fields)
-    suspect.strikes = int(strikes[0])
+    suspect.strikes, suspect.excused = map(int, expiries)
     return suspect
 
 

@@ -47,6 +47,10 @@ MOST_PREFETCHED = 2 * AT_ONCE
 STRIKES = 2
 """A job runs alone after this many expired leases. One is usually a killed worker, and not worth a stall."""
 
+EXPIRED = "its lease expired, so its handler may have run; a job with a single attempt is not run again"
+INTERRUPTED = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
+"""The reasons for dead-lettering a job that runs at most once."""
+
 log: logging.Logger = logging.getLogger("emq.worker")
 
 Work = Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]
@@ -85,6 +89,9 @@ class Dispatcher:
     While handlers are fast it prefetches jobs, so that they do not wait for claims. A job that does not start promptly
     is released, because another worker may be idle.
 
+    A job with a single attempt runs at most once. The server does not know whether a claimed job has started, so the
+    dispatcher dead-letters such a job after any expired lease, and always releases one that it knows has not started.
+
     Args:
         work: runs the handler and returns an outcome for each job.
         per_call: the most jobs in one call.
@@ -119,6 +126,9 @@ class Dispatcher:
         self._most_prefetched = (
             max(1, MOST_PREFETCHED // per_call) if options.prefetch is None else options.prefetch // per_call
         )
+        # The attempt limit of jobs that run at most once. No job has a limit of 0.
+        self._once_limit = 0 if options.rerun_interrupted else 1
+        self._may_prefetch = True
         # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
         self._waiting: deque[Call] = deque()
         self._running: dict[Slot, Call] = {}
@@ -179,7 +189,9 @@ class Dispatcher:
         if not claims:
             return
         self._context = copy_context()
-        if (at := _first_suspect(claims, limits)) is not None:
+        # A crash would dead-letter prefetched jobs that run at most once.
+        self._may_prefetch = self._options.prefetch is not None or self._once_limit not in limits
+        if (at := self._first_suspect(claims, limits)) is not None:
             (self.suspect,) = self._calls_of([claims[at]], [limits[at]], [timeouts[at]], leased_at)
             self.suspect.start_by = math.inf
             others = [*claims[:at], *claims[at + 1 :]]
@@ -232,7 +244,7 @@ class Dispatcher:
             await self.changed.wait()
 
     async def interrupt(self) -> None:
-        """Cancel the running handlers, wait briefly for their cleanup, and release every held job."""
+        """Cancel the running handlers, wait briefly for their cleanup, and give up every held job."""
         self.give_up_suspect(Release.UNSTARTED)
         self.release_waiting()
         if self._expiry is not None:
@@ -260,7 +272,7 @@ class Dispatcher:
     @property
     def _prefetch(self) -> int:
         """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_S``."""
-        if self._took_s > PREFETCH_S:
+        if self._took_s > PREFETCH_S or not self._may_prefetch:
             return 0
         return min(int(self.slots.size * PREFETCH_S / max(self._took_s, 1e-6)), self._most_prefetched)
 
@@ -268,16 +280,35 @@ class Dispatcher:
         """Dead-letter the claims that have no attempt left. Return the others, with their limits and timeouts."""
         limits, timeouts = self._policies.limits(claims)
         fit = [claim.token - claim.uncounted <= limit for claim, limit in zip(claims, limits, strict=True)]
-        if all(fit):
+        if all(fit) and Suspect not in map(type, claims):
             return claims, limits, timeouts
-        for claim, limit in zip(claims, limits, strict=True):
-            if claim.attempt > limit:
-                reason = (
+        for at, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
+            if limit == self._once_limit and isinstance(claim, Suspect) and claim.excused:
+                fit[at] = False
+                self._dead_letter(claim, EXPIRED)
+            elif not fit[at]:
+                self._dead_letter(
+                    claim,
                     f"no attempts left ({claim.attempt - 1} of {limit} used): "
-                    "its lease expired, so it may be crashing its workers"
+                    "its lease expired, so it may be crashing its workers",
                 )
-                self._completer.settle([Ending(claim.id, claim.token, Dead(reason))])
         return list(compress(claims, fit)), list(compress(limits, fit)), list(compress(timeouts, fit))
+
+    def _dead_letter(self, job: Claim | HeldJob, reason: str) -> None:
+        log.warning("dead-lettering %s: %s", job.id, reason, extra={"event_key": "emq.worker.dead_lettered"})
+        self._completer.settle([Ending(job.id, job.token, Dead(reason))])
+
+    def _first_suspect(self, claims: Sequence[Claim], limits: Sequence[int]) -> int | None:
+        """Return the index of the first job that must run alone. A job that runs at most once never has to."""
+        if Suspect in map(type, claims):
+            for at, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
+                if (
+                    isinstance(claim, Suspect)
+                    and limit != self._once_limit
+                    and claim.strikes >= min(STRIKES, limit)
+                ):
+                    return at
+        return None
 
     def _calls_of(
         self, claims: Sequence[Claim], limits: Sequence[int], timeouts: Sequence[float], leased_at: float
@@ -316,7 +347,9 @@ class Dispatcher:
         slot.enter()
         context, until = copy_context(), time.monotonic() + QUICK_S
         while (call := self._start_next(slot)) is not None:
-            held = call.jobs if len(call.jobs) == 1 and call.jobs[0].lease.held else _still_held(call.jobs)
+            held = (
+                call.jobs if len(call.jobs) == 1 and call.jobs[0].lease.held else self._startable(call.jobs)
+            )
             outcomes = await self._work(held) if held else {}
             self._end(slot, outcomes)
             if (
@@ -327,6 +360,13 @@ class Dispatcher:
                 or not _alike(copy_context(), context)
             ):
                 return
+
+    def _startable(self, jobs: Sequence[HeldJob]) -> list[HeldJob]:
+        """Return the jobs that are still held. The others will not start."""
+        held = held_of([job.lease for job in jobs])
+        if not all(held):
+            self._release_lost([job for job, is_held in zip(jobs, held, strict=True) if not is_held])
+        return list(compress(jobs, held))
 
     def _start_next(self, slot: Slot) -> Call | None:
         """Take the next call at the last moment: a handler ahead of it may have blocked the loop."""
@@ -464,27 +504,28 @@ class Dispatcher:
         endings: list[Ending] = []
         for job, held in zip(jobs, held_of([job.lease for job in jobs]), strict=True):
             self._drop(job, held)
-            if held:
+            if held and how is Release.INTERRUPTED and job.max_attempts == self._once_limit:
+                self._dead_letter(job, INTERRUPTED)
+            elif held:
                 endings.append(Ending(job.id, job.token, how))
+            elif how is Release.UNSTARTED:
+                self._release_lost([job])
         self._completer.release(endings)
+
+    def _release_lost(self, unstarted: Sequence[HeldJob]) -> None:
+        """Release unstarted jobs whose lost leases would dead-letter them. A token is valid until the next claim."""
+        self._completer.release(
+            [
+                Ending(job.id, job.token, Release.UNSTARTED)
+                for job in unstarted
+                if job.max_attempts == self._once_limit and not job.lease.cancelled
+            ]
+        )
 
     def _drop(self, job: HeldJob, held: bool) -> None:
         self.cancelled += job.lease.cancelled
         self.lost += not held and not job.lease.cancelled
         self._keeper.untrack(job.lease)
-
-
-def _first_suspect(claims: Sequence[Claim], limits: Sequence[int]) -> int | None:
-    """Return the index of the first job that must run alone."""
-    if Suspect in map(type, claims):
-        for at, claim in enumerate(claims):
-            if isinstance(claim, Suspect) and claim.strikes >= min(STRIKES, limits[at]):
-                return at
-    return None
-
-
-def _still_held(jobs: Sequence[HeldJob]) -> list[HeldJob]:
-    return list(compress(jobs, held_of([job.lease for job in jobs])))
 
 
 def _alike(one: Context, other: Context) -> bool:

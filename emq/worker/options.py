@@ -73,10 +73,11 @@ class WorkerOptions:
         beat_ms: the approximate interval, in milliseconds, at which the worker reaps expired leases and polls for jobs
             in case it missed a wake-up.
         max_attempts: a job is dead-lettered after this many attempts. Pass a number, or a function that takes the claim
-            and returns one. An expired lease counts as an attempt only once the job has crashed a worker while running
-            alone.
+            and returns one. A job with a single attempt runs at most once: it is dead-lettered if its lease expires or
+            a shutdown interrupts it. With more attempts, an expired lease counts as an attempt only once the job has
+            crashed a worker while running alone.
         backoff: a function that takes the number of attempts so far and returns the retry delay in milliseconds.
-        grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled and released.
+        grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled.
         events: publish job outcomes on the queue's events channel when it has a subscriber.
         timeout_ms: a handler call that takes longer than this is cancelled and counts as a failed attempt. Pass a
             number, or a function that takes the claim and returns one; ``None`` means no limit. A batch uses the
@@ -89,7 +90,10 @@ class WorkerOptions:
             ``job.state``.
         prefetch: the maximum number of claimed jobs that may wait for a free handler, rounded down to whole batches; 0
             turns prefetching off. The default is 400 jobs, or one batch if that is larger. The worker prefetches only
-            as many jobs as it expects to start within 20 ms, and releases any that have not started after 200 ms.
+            as many jobs as it expects to start within 20 ms, and releases any that have not started after 200 ms. By
+            default it stops prefetching while it receives jobs that run at most once, which a crash would dead-letter.
+        rerun_interrupted: treat jobs with a single attempt like all others, so that they run again after a crash, an
+            expired lease or a shutdown.
 
     Raises:
         MalformedArgument: an option is invalid.
@@ -107,6 +111,7 @@ class WorkerOptions:
     middleware: Sequence[Middleware] = ()
     lifespan: Lifespan | None = None
     prefetch: int | None = None
+    rerun_interrupted: bool = False
 
     def __post_init__(self) -> None:
         for name in ("lease_ms", "batch", "concurrency", "beat_ms", "max_attempts", "grace_ms", "timeout_ms"):
@@ -117,6 +122,10 @@ class WorkerOptions:
                 require_count(name, value)
         if self.prefetch is not None:
             require_count("prefetch", self.prefetch, least=0)
+        if type(self.rerun_interrupted) is not bool:
+            raise MalformedArgument(
+                f"rerun_interrupted must be True or False, not {quoted(self.rerun_interrupted)}"
+            )
         require_backoff(self.backoff)
         if self.lifespan is not None:
             _require_lifespan(self.lifespan)

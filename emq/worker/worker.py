@@ -53,9 +53,9 @@ class Worker:
     ``emq.Later`` and ``emq.Dead`` to choose another outcome. Each claim is split evenly between jobs in lanes and jobs
     without a lane, as long as both kinds are waiting.
 
-    Delivery is at least once, so make handlers idempotent by job id. When a lease is lost, ``job.lease.held`` becomes
-    false and the worker records no outcome for that job. A handler call is cancelled once the leases of all its jobs
-    are lost.
+    Delivery is at least once, so make handlers idempotent by job id. The exception is a job with a single attempt,
+    which runs at most once. When a lease is lost, ``job.lease.held`` becomes false and the worker records no outcome
+    for that job. A handler call is cancelled once the leases of all its jobs are lost.
 
     Args:
         queue: the queue to process, from ``conn.queue``. The worker opens one more connection to extend leases.
@@ -168,7 +168,7 @@ class Worker:
     async def run(self, *, until_empty: bool = False) -> None:
         """Process jobs until ``stop()`` is called.
 
-        Cancelling this coroutine skips the grace period and releases the running jobs.
+        Cancelling this coroutine shuts down like :meth:`stop`, but without the grace period.
 
         Args:
             until_empty: also return once every job is settled and none can be claimed. The worker waits for jobs that a
@@ -216,7 +216,7 @@ class Worker:
         """Shut down gracefully: stop claiming and release the jobs that have not started.
 
         Running jobs have ``grace_ms`` to finish. After that, they are cancelled and released without using up an
-        attempt.
+        attempt. A cancelled job with a single attempt is dead-lettered instead, unless ``rerun_interrupted`` is set.
         """
         self._stopping.set()
         self._dispatcher.release_waiting()
@@ -346,7 +346,7 @@ class Worker:
                 await self._dispatcher.changed.wait()
 
     async def _release_the_rest(self) -> None:
-        """Interrupt the jobs that are still running, and give the server a moment to confirm their release."""
+        """Interrupt the jobs that are still running, and give the server a moment to confirm their settlement."""
         await self._dispatcher.interrupt()
         if self._fault is None:
             with contextlib.suppress(TimeoutError):
@@ -359,6 +359,11 @@ class Worker:
                 "%d jobs were left unsettled; they return to the queue when their leases expire",
                 left,
                 extra={"event_key": "emq.worker.left_unsettled"},
+            )
+        if self._claiming is not None and not self._claiming.done():
+            log.warning(
+                "the last claim got no reply; any jobs that it took return to the queue when their leases expire",
+                extra={"event_key": "emq.worker.claim_unanswered"},
             )
 
     async def _release_interrupted_claim(self) -> None:

@@ -1,6 +1,7 @@
 -- Decide whether the previous claim of a job that was just claimed again counts as an attempt, and amend the reply.
 -- An expired lease is a strike. It is excused, because any job in the dead worker may have been the cause, unless the job
 -- ran alone: then its earlier strikes count too. A job that runs alone and is settled loses its strikes.
+-- The reply includes the excused expiries, because a worker must not run a job with a single attempt after one.
 local function review_claim(base, served)
   local id, previous = served[1], tonumber(served[3]) - 1
   local row = base .. 'job:' .. id
@@ -24,6 +25,6 @@ local function review_claim(base, served)
     redis.call('HSET', row, 'uncounted', digits(uncounted), 'strikes', digits(strikes), 'excused', digits(excused))
   end
   if strikes > 0 then
-    served[4], served[5], served[6] = served[4] or '', digits(uncounted), digits(strikes)
+    served[4], served[5], served[6], served[7] = served[4] or '', digits(uncounted), digits(strikes), digits(excused)
   end
 end

@@ -231,7 +231,7 @@ class Twin:
         job.spent, job.ripe = token, False
         job.state = "dead" if job.attempts - job.uncounted >= most else "scheduled"
         if job.state == "dead":
-            self.failed += 1
+            self.failed, job.excused = self.failed + 1, 0
             self.free_key(id)
             self.hear(job.parent, id, job.fatal)
         return job.state

@@ -37,6 +37,7 @@ class Config:
     metrics: tuple[str, int] | None
     log_level: str | None
     supervised: bool
+    rerun_interrupted: bool = False  # a supervisor that was started before an upgrade does not send it
 
     @property
     def shutdown_s(self) -> float:
@@ -55,6 +56,7 @@ class Config:
             backoff=fixed(first_ms) if most_ms is None else exponential(first_ms, most_ms),
             timeout_ms=self.timeout_ms,
             grace_ms=max(1, self.grace_ms),
+            rerun_interrupted=self.rerun_interrupted,
         )
 
     def start_logging(self) -> None:

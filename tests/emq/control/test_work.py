@@ -141,7 +141,7 @@ async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) ->
 
 async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
-    running = await work.start("letters:hang", "--grace", "0", "--attempts", "1")
+    running = await work.start("letters:hang", "--grace", "0", "--attempts", "1", "--rerun-interrupted")
     assert await running.line() == "begun"
 
     code, _, _ = await running.ended(signal.SIGTERM)

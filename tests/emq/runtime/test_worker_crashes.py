@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from dataclasses import replace
 
 import pytest
 
@@ -11,6 +12,8 @@ import emq
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
+
+RERUN = emq.WorkerOptions(max_attempts=1, rerun_interrupted=True)
 
 WORKER = """
 import asyncio, os, sys
@@ -24,7 +27,7 @@ async def handle(job):
 
 async def main():
     async with emq.connect(sys.argv[1]) as conn:
-        options = emq.WorkerOptions(max_attempts=int(sys.argv[3]))
+        options = emq.WorkerOptions(max_attempts=int(sys.argv[3]), rerun_interrupted=sys.argv[3] == "1")
         await emq.Worker(conn.queue(sys.argv[2]), handle, options=options).run(until_empty=True)
 
 asyncio.run(main())
@@ -101,9 +104,7 @@ async def test_a_suspect_waits_for_the_other_workers_of_the_process(
 
     async with running(other.worker):
         await until(lambda: other.worker.stats.held == 1)
-        async with running(
-            emq.Worker(make.jobs, handle, options=emq.WorkerOptions(max_attempts=1))
-        ) as worker:
+        async with running(emq.Worker(make.jobs, handle, options=RERUN)) as worker:
             await until(lambda: worker.stats.held == 1)
             await asyncio.sleep(0.1)
             assert not company
@@ -120,7 +121,7 @@ async def test_a_suspect_that_cannot_run_alone_is_returned_uncounted(
     other = Busy(conn, queue)
     await enqueued(other.jobs, 1)
     await make.reaped()
-    worker = emq.Worker(make.jobs, other.handle, options=emq.WorkerOptions(max_attempts=1, lease_ms=lease_ms))
+    worker = emq.Worker(make.jobs, other.handle, options=replace(RERUN, lease_ms=lease_ms))
 
     async with running(other.worker):
         await until(lambda: other.worker.stats.held == 1)
@@ -129,7 +130,5 @@ async def test_a_suspect_that_cannot_run_alone_is_returned_uncounted(
         other.go.set()
 
     assert getattr(worker.stats, outcome) == 1
-    async with running(
-        emq.Worker(make.jobs, other.handle, options=emq.WorkerOptions(max_attempts=1))
-    ) as worker:
+    async with running(emq.Worker(make.jobs, other.handle, options=RERUN)) as worker:
         await until(lambda: worker.stats.completed == 1)

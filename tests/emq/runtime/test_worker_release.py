@@ -37,7 +37,7 @@ async def test_stop_releases_unstarted_jobs_while_running_ones_finish(
 ) -> None:
     monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
     ids, handler = await enqueued(jobs, 160), Mixed(100)
-    worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=2, max_attempts=1))
+    worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400))
     async with running(worker):
         await until(lambda: len(handler.started) == 102)
 
@@ -52,7 +52,7 @@ async def test_stop_releases_unstarted_jobs_while_running_ones_finish(
 async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.Jobs) -> None:
     await enqueued(jobs, 160)
     slow, fast = Mixed(100), Mixed(1_000)
-    options = emq.WorkerOptions(concurrency=2, max_attempts=1)
+    options = emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400)
     async with running(emq.Worker(jobs, slow, options=options)):
         await until(lambda: len(slow.started) == 102)
 
@@ -111,7 +111,8 @@ async def test_an_interrupted_job_is_released_and_its_token_fenced(
             if cleanup == "fails":
                 raise ConnectionError("closed during cleanup") from None
 
-    worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(max_attempts=1, grace_ms=10))
+    options = emq.WorkerOptions(max_attempts=1, rerun_interrupted=True, grace_ms=10)
+    worker = emq.Worker(jobs, handle, options=options)
     run = asyncio.create_task(worker.run())
     await until(lambda: bool(started))
 

@@ -15,6 +15,7 @@ import sys
 import tempfile
 import time
 from collections import Counter
+from dataclasses import replace
 from pathlib import Path
 
 from tests.faults.workers.rounds import Report, Round, play
@@ -26,6 +27,7 @@ SHOWN = 10
 def play_round(seed: int) -> Report:
     dice = random.Random(seed)
     plan = Round(seed, restarts=10, attempts=dice.randint(1, 3), concurrency=dice.choice([2, 4, 8, 16]))
+    plan = replace(plan, rerun_interrupted=dice.random() < 0.3)
     kind = Kind.REDIS7 if seed % 2 and binary_of(Kind.REDIS7) else Kind.VALKEY
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     server = ServerProcess(kind, folder / "server").start()

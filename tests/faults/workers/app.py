@@ -60,6 +60,9 @@ class Handler:
         except emq.Again:
             run.outcome = "failed"
             raise
+        except emq.Later:
+            run.outcome = "postponed"
+            raise
         finally:
             run.ended_at, run.held_at_end = now(), job.lease.held
             record(run)

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from emq.queue.views import State
+from emq.worker.dispatcher import EXPIRED, INTERRUPTED
 from tests.faults.workers.app import DOOMED, Kind
 from tests.faults.workers.journal import Run
 from tests.faults.workers.load import LANE_LIMITS, ORDERED, Job
@@ -23,12 +24,21 @@ ENDED = {State.COMPLETED, State.DEAD, State.CANCELLED}
 
 @dataclass
 class History:
-    """Everything that is known about a round after it has ended."""
+    """Everything that is known about a round after it has ended.
+
+    Attributes:
+        reasons: why each dead job was dead-lettered.
+        at_most_once: whether the jobs had a single attempt, without ``--rerun-interrupted``.
+        leases_expired: whether anything happened that lets leases expire, such as a crash.
+    """
 
     jobs: dict[str, Job]
     states: dict[str, State]
     runs: list[Run]
     concurrency: int
+    reasons: dict[str, str]
+    at_most_once: bool
+    leases_expired: bool
 
     @cached_property
     def runs_of(self) -> dict[str, list[Run]]:
@@ -46,6 +56,12 @@ class History:
         ends = (run.ended_at for run in self.runs_of[job.id] if run.outcome == "done")
         return min(ends, default=math.inf)
 
+    def may_have_been_interrupted(self, job: Job) -> bool:
+        """Return whether a job was dead-lettered so as not to run twice, for a reason that matches the journal."""
+        if self.reasons[job.id] == INTERRUPTED:
+            return any(run.outcome == "interrupted" for run in self.runs_of[job.id])
+        return self.reasons[job.id] == EXPIRED and self.leases_expired
+
     def _freed_at(self, run: Run) -> float:
         return self.jobs[run.id].cancelling_at or math.inf
 
@@ -59,8 +75,16 @@ def every_job_and_parent_ends(history: History) -> Iterator[str]:
 def no_healthy_job_is_dead(history: History) -> Iterator[str]:
     for job in history.jobs.values():
         orphaned = any(each.required and history.states[each.id] != State.COMPLETED for each in job.children)
-        if history.states[job.id] == State.DEAD and job.kind not in DOOMED and not orphaned:
-            yield f"{job} is dead after {history.runs_of[job.id]}"
+        if history.states[job.id] != State.DEAD or job.kind in DOOMED or orphaned:
+            continue
+        if not (history.at_most_once and history.may_have_been_interrupted(job)):
+            yield f"{job} is dead ({history.reasons[job.id]}) after {history.runs_of[job.id]}"
+
+
+def a_single_attempt_runs_at_most_once(history: History) -> Iterator[str]:
+    for job in history.jobs.values() if history.at_most_once else ():
+        if any(run.outcome != "postponed" for run in history.runs_of[job.id][:-1]):
+            yield f"{job} ran again: {history.runs_of[job.id]}"
 
 
 def a_job_is_charged_only_for_its_own_failures(history: History) -> Iterator[str]:
@@ -143,6 +167,7 @@ def a_job_ends_with_its_latest_payload(history: History) -> Iterator[str]:
 CHECKS = (
     every_job_and_parent_ends,
     no_healthy_job_is_dead,
+    a_single_attempt_runs_at_most_once,
     a_job_is_charged_only_for_its_own_failures,
     final_states_match_what_happened,
     no_job_starts_after_its_cancellation_reached_the_worker,

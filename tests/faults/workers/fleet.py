@@ -21,7 +21,7 @@ class Service:
     """Runs `emq work` with a random grace period and prefetch limit at each start.
 
     Attributes:
-        stops: the number of graceful shutdowns.
+        stops, kills: the number of graceful shutdowns, and of SIGKILLs.
         overruns: how often a shutdown ran out of time and left jobs to expire, as it may on a starved machine.
         problems: log lines that show an internal error.
     """
@@ -36,6 +36,7 @@ class Service:
         crashes: bool,
     ) -> None:
         self.stops = 0
+        self.kills = 0
         self.overruns = 0
         self.problems: list[str] = []
         self._arguments = arguments
@@ -46,6 +47,7 @@ class Service:
         self._crash_codes = {1 if "--processes" in arguments else CRASH_CODE} if crashes else set()
         self._process: asyncio.subprocess.Process | None = None
         self._stopped: asyncio.subprocess.Process | None = None
+        self._exit_code = 0  # expected of the stopped process
         self._working = asyncio.Event()
 
     async def run(self) -> None:
@@ -59,14 +61,16 @@ class Service:
             while not self._working.is_set():
                 await self._working.wait()
 
-    async def restart(self) -> None:
-        """Send SIGTERM once the command has started, and wait for its exit."""
+    async def restart(self, *, kill: bool = False) -> None:
+        """Send SIGTERM or SIGKILL once the command has started, and wait for its exit."""
         await self.working()
         self._working.clear()
         process = self._stopped = self._process
         with contextlib.suppress(ProcessLookupError):  # a job has just crashed it
-            os.kill(process.pid, signal.SIGTERM)
-            self.stops += 1
+            os.kill(process.pid, signal.SIGKILL if kill else signal.SIGTERM)
+            self.stops += not kill
+            self.kills += kill
+        self._exit_code = -signal.SIGKILL if kill else 0
         await asyncio.wait_for(process.wait(), WITHIN_S)
 
     async def _run_once(self) -> None:
@@ -95,5 +99,5 @@ class Service:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(process.pid, signal.SIGKILL)
                 await process.communicate()
-        if code not in self._crash_codes and (code or process is not self._stopped):
+        if code not in self._crash_codes and (code != self._exit_code or process is not self._stopped):
             raise AssertionError(f"emq work exited with {code}; see {self._log}")

@@ -19,7 +19,7 @@ class Run:
         serial: identifies the payload, which debouncing replaces.
         confirmed_at: when the worker sent the last claim or extension that the server granted before the start.
         cancelled_at_start: whether the worker knew of a cancellation when it started the job.
-        outcome: ``done``, ``failed`` or ``interrupted``; ``None`` if the process died first.
+        outcome: ``done``, ``failed``, ``postponed`` or ``interrupted``; ``None`` if the process died first.
     """
 
     id: str

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import itertools
 import random
 import time
@@ -13,11 +14,13 @@ from pathlib import Path
 
 import emq
 from emq.queue.views import State
+from emq.worker.dispatcher import EXPIRED, INTERRUPTED
 from tests.faults.workers import journal
 from tests.faults.workers.app import LEASE_VARIABLE, Kind
 from tests.faults.workers.checks import ENDED, History, violations
 from tests.faults.workers.fleet import Service
 from tests.faults.workers.load import Job, Load
+from tests.proxy import FaultProxy
 
 STUCK_S = 60
 """The round gives up when no job has ended for this long."""
@@ -28,7 +31,8 @@ class Round:
     """The settings of a round.
 
     Attributes:
-        restarts: the load lasts for this many graceful restarts.
+        restarts: the load lasts for this many restarts.
+        abrupt: restart with SIGKILL, and before every other restart disconnect the workers for longer than a lease.
         healthy: every job succeeds, and none is cancelled.
     """
 
@@ -38,6 +42,8 @@ class Round:
     concurrency: int = 8
     lease_s: float = 1.5
     healthy: bool = False
+    abrupt: bool = False
+    rerun_interrupted: bool = False
 
 
 @dataclass(frozen=True)
@@ -51,8 +57,12 @@ async def play(plan: Round, url: str, folder: Path) -> Report:
     """Play a round on the server at ``url``. The journal and the workers' logs are written to ``folder``."""
     queues = [f"mixed.{uuid.uuid4().hex[:8]}.{name}" for name in "ab"]
     (path := folder / "journal").touch()
-    services = _services(plan, queues, url, path)
-    async with emq.connect(url) as conn, asyncio.TaskGroup() as tasks:
+    async with (
+        emq.connect(url) as conn,
+        FaultProxy(url) if plan.abrupt else contextlib.nullcontext() as proxy,
+        asyncio.TaskGroup() as tasks,
+    ):
+        services = _services(plan, queues, proxy.url if proxy else url, path)
         running = [tasks.create_task(service.run()) for service in services]
         for service in services:
             await service.working()
@@ -60,24 +70,45 @@ async def play(plan: Round, url: str, folder: Path) -> Report:
         finished = asyncio.Event()
         loading = tasks.create_task(load.run(finished))
         dice = random.Random(f"{plan.seed} restarts")
+        outages = 0
         for service in itertools.islice(itertools.cycle(services), plan.restarts):
             await service.working()
             await asyncio.sleep(dice.uniform(0.3, 1.5))
-            await service.restart()
+            if proxy and service is services[0]:
+                await proxy.stop()
+                await asyncio.sleep(plan.lease_s * 1.2)
+                await proxy.start()
+                outages += 1
+                await asyncio.sleep(dice.uniform(0.3, 1.5))
+            await service.restart(kill=plan.abrupt)
         finished.set()
         await loading
         states = await _final_states(conn, load.jobs)
         for task in running:
             task.cancel()
-    history = History(load.jobs, states, journal.read(path), plan.concurrency)
+        reasons = {
+            letter.id: letter.reason
+            for queue in queues
+            for letter in await conn.queue(queue).dead_letters.browse(len(load.jobs))
+        }
+    history = History(
+        load.jobs,
+        states,
+        journal.read(path),
+        plan.concurrency,
+        reasons,
+        at_most_once=plan.attempts == 1 and not plan.rerun_interrupted,
+        leases_expired=plan.abrupt or not plan.healthy or any(service.overruns for service in services),
+    )
     problems = [problem for service in services for problem in service.problems]
-    return Report(history, violations(history) + problems, _totals(history, services))
+    return Report(history, violations(history) + problems, _totals(history, services, outages))
 
 
 def _services(plan: Round, queues: list[str], url: str, journal_path: Path) -> list[Service]:
     """Return a single worker process, and a supervisor with two."""
     arguments = [*queues, "--url", url, "--attempts", str(plan.attempts), "--backoff", "0.02:0.1"]
     arguments += ["--concurrency", str(plan.concurrency), "--lease", str(plan.lease_s)]
+    arguments += ["--rerun-interrupted"] * plan.rerun_interrupted
     environment = {journal.VARIABLE: str(journal_path), LEASE_VARIABLE: str(plan.lease_s)}
     return [
         Service(
@@ -105,12 +136,16 @@ async def _final_states(conn: emq.Connector, jobs: dict[str, Job]) -> dict[str, 
     return states
 
 
-def _totals(history: History, services: list[Service]) -> Counter[str]:
+def _totals(history: History, services: list[Service], outages: int) -> Counter[str]:
     jobs, runs = history.jobs.values(), history.runs
+    expired = [id for id, reason in history.reasons.items() if reason == EXPIRED]
     return Counter(
         {
             "jobs": len(jobs),
             **Counter(f"jobs {state}" for state in history.states.values()),
+            "jobs dead after a shutdown": sum(reason == INTERRUPTED for reason in history.reasons.values()),
+            "jobs dead after an expired lease": len(expired),
+            "jobs dead after an expired lease, unstarted": sum(not history.runs_of[id] for id in expired),
             "jobs in lanes": sum(job.lane is not None for job in jobs),
             "jobs with keys": sum(job.key is not None for job in jobs),
             "parents": sum(bool(job.children) for job in jobs),
@@ -121,5 +156,7 @@ def _totals(history: History, services: list[Service]) -> Counter[str]:
             "crashes": sum(history.jobs[run.id].kind == Kind.CRASHING for run in runs),
             "shutdowns that left jobs to expire": sum(service.overruns for service in services),
             "graceful restarts": sum(service.stops for service in services),
+            "kills": sum(service.kills for service in services),
+            "outages": outages,
         }
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,8 @@ from tests.faults.lengths import SEED, WHOLE
 from tests.faults.workers.rounds import Round, play
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
+
+ONE_ATTEMPT = Round(SEED, restarts=20, attempts=1, concurrency=4, lease_s=10, healthy=True)
 
 
 async def test_workers_keep_their_promises_under_a_mixed_load(valkey_url: str, tmp_path: Path) -> None:
@@ -23,8 +26,36 @@ async def test_workers_keep_their_promises_under_a_mixed_load(valkey_url: str, t
         assert report.totals[exercised], exercised
 
 
-async def test_graceful_restarts_with_one_attempt_leave_no_dead_job(valkey_url: str, tmp_path: Path) -> None:
-    plan = Round(SEED, restarts=20 if WHOLE else 3, attempts=1, concurrency=4, lease_s=10, healthy=True)
+async def test_graceful_restarts_dead_letter_no_job_that_did_not_start(
+    valkey_url: str, tmp_path: Path
+) -> None:
+    plan = replace(ONE_ATTEMPT, restarts=20 if WHOLE else 3)
+
+    report = await play(plan, valkey_url, tmp_path)
+
+    print(dict(report.totals))
+    assert not report.violations, f"{plan}; the journal and logs are in {tmp_path}"
+    assert report.totals["graceful restarts"] == plan.restarts
+    assert report.totals["jobs dead after a shutdown"] or not WHOLE
+
+
+@pytest.mark.usefixtures("at_length")
+async def test_kills_and_outages_never_repeat_a_job_with_one_attempt(valkey_url: str, tmp_path: Path) -> None:
+    plan = replace(ONE_ATTEMPT, lease_s=1.5, abrupt=True)
+
+    report = await play(plan, valkey_url, tmp_path)
+
+    print(dict(report.totals))
+    assert not report.violations, f"{plan}; the journal and logs are in {tmp_path}"
+    assert (report.totals["kills"], report.totals["outages"]) == (20, 10)
+    assert report.totals["runs ended by a crash"]
+
+
+@pytest.mark.usefixtures("at_length")
+async def test_graceful_restarts_with_rerun_interrupted_leave_no_dead_job(
+    valkey_url: str, tmp_path: Path
+) -> None:
+    plan = replace(ONE_ATTEMPT, rerun_interrupted=True)
 
     report = await play(plan, valkey_url, tmp_path)
 
