@@ -39,7 +39,9 @@ def defaults(page: str, first: str, column: int = 1) -> dict[str, str]:
 
 def test_every_option_of_a_worker_has_its_default_and_its_flag() -> None:
     options = emq.WorkerOptions()
-    flags = {flag for row in rows("working.md", "`WorkerOptions`") for flag in re.findall(r"--\w+", row[1])}
+    flags = {
+        flag for row in rows("working.md", "`WorkerOptions`") for flag in re.findall(r"--[\w-]+", row[1])
+    }
     command = get_command(emq.cli.main.app).commands["work"]  # type: ignore[attr-defined]
     taken = {name for option in command.params for name in option.opts if name.startswith("--")}
 
