@@ -581,9 +581,10 @@ async def test_no_log_line_carries_what_is_told_or_the_token(desk: Desk) -> None
         async with desk.running() as notifier:
             await until(lambda: notifier.counts.unknown == 1)
             desk.clock.advance(REPEAT_AFTER_S)
-            await desk.settled(*refs, odd)
+            await desk.settled(*refs)
 
     # then
+    assert await desk.is_skipped(odd)
     assert len(logs) >= 4
     assert not any("secret" in repr(line) or desk.tg.token in repr(line) for line in logs)
 
