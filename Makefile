@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release
+.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -77,7 +77,7 @@ QUICK_TESTS = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(
 test: $(VENV)/tests lint ## Install dependencies, lint, and run the quick tests.
 	@$(BIN)/python $(QUICK_TESTS) --durations 5 --durations-min 1 $(ARGS)
 
-test-all: $(VENV)/tests $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
+test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,test) ## Run all tests, including each server and database, real processes and a browser.
 	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not smoke and $(EXPENSIVE)") --durations 40 --durations-min 5 $(ARGS)
 
 # These two create their environment under build/ on every run, and leave $(VENV) as it is.
@@ -94,7 +94,7 @@ test-python: $(VENV)/tests ## Run the quick tests on another Python: WITH=3.14, 
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS) $(ARGS)
 
-faults: $(VENV)/tests $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
+faults: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)
 
 soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
@@ -127,6 +127,9 @@ audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabili
 
 freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
+
+previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the rolling upgrade tests.
+	@$(BIN)/python -m tests.compat.rolling.releases
 
 screenshots: $(VENV)/tests $(JS_TOOLS) ## Test the Mini App on two phones, light and dark, and save its screens in build/screenshots. Needs Chromium and Node.js.
 	@SCREENSHOTS=$(or $(SCREENSHOTS),build/screenshots) $(BIN)/python $(PYTEST) -n $(CORES) tests/miniapp/page $(ARGS)

@@ -8,7 +8,14 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 import pytest
 import pytest_asyncio
 
-from tests.databases import database_url, postgres_url, sqlite_url, store  # fixtures by import
+from tests.compat.rolling.fixtures import servers
+from tests.databases import (  # fixtures by import
+    database_url,
+    empty_postgres_url,
+    postgres_url,
+    sqlite_url,
+    store,
+)
 from tests.faults import places
 from tests.faults.lengths import WHOLE
 from tests.faults.stage import Stage
