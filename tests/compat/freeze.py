@@ -31,6 +31,7 @@ def main():
     if target.exists():
         sys.exit(f"{target.name} is already frozen. A frozen release never changes.")
 
+    os.environ.pop("PYTHONPATH", None)  # it would take precedence over the release's own code
     with tempfile.TemporaryDirectory() as temporary:
         source, result = Path(temporary, "source"), Path(temporary, "result")
         python = install(commit, source)

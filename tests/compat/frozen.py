@@ -12,8 +12,21 @@ SEAL = "COMMIT"
 
 
 def interface(release, probe):
-    """Return the lines that a probe recorded for a release."""
-    return (FOLDER / release / "interface" / f"{probe}.txt").read_text("utf-8").splitlines()
+    """Return the lines that a probe recorded for a release. There are none if the probe was added later."""
+    file = FOLDER / release / "interface" / f"{probe}.txt"
+    return file.read_text("utf-8").splitlines() if file.exists() else []
+
+
+def missing(offered, *probes):
+    """Return the lines that these probes recorded for any release and that are not among ``offered``."""
+    offered = set(offered)
+    return [
+        f"{release}: {line}"
+        for release in RELEASES
+        for probe in probes
+        for line in interface(release, probe)
+        if line not in offered
+    ]
 
 
 def git(*words, cwd=ROOT):

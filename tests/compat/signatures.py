@@ -5,6 +5,7 @@ import inspect
 import pkgutil
 from inspect import Parameter
 
+from tests.compat.probes.defaults import of_parameters
 from tests.compat.probes.python_api import members
 
 POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
@@ -24,6 +25,15 @@ def breaks(line):
             return [f"{path} is missing"]
         value = getattr(value, member, None)
     return [f"{path} {problem}" for problem in call_breaks(frozen, value)] if frozen else []
+
+
+def defaults_of(path):
+    """Return today's lines of ``python_defaults.txt`` for a public name, under old and new argument names."""
+    try:
+        function = pkgutil.resolve_name(path)
+    except (ImportError, AttributeError):
+        return []
+    return [line for form in _forms(function) for line in of_parameters(path, function, form)]
 
 
 def call_breaks(frozen, function):

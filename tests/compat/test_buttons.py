@@ -1,20 +1,27 @@
 """Buttons that earlier releases left in chats still work."""
 
-import pytest
-from sqlalchemy import select
+import re
 
-from codemojex.bot.handlers import handlers
+import pytest
+
 from codemojex.compat.buttons import COMMANDS
 from codemojex.game import refusals
 from codemojex.play.outbox.buttons import read_tap
 from codemojex.store import schema
-from tests.compat.frozen import RELEASES, interface
+from tests.compat.frozen import RELEASES, interface, missing
+from tests.compat.probes import button_effects, internals
 from tests.compat.probes.buttons import players
 from tests.play.makers import rows
 
-BUTTONS = sorted(
+WITH_EFFECTS = {
+    tuple(line.split(" | ")[:3]) for release in RELEASES for line in interface(release, "button_effects")
+}
+WITHOUT_EFFECTS = sorted(
     {tuple(line.split(" ", 1)) for release in RELEASES for line in interface(release, "buttons")}
+    - {(kind, data) for kind, _, data in WITH_EFFECTS}
 )
+# Since 0.3.0, only starting or joining a game or saving a setting stores a player. The changelog lists this.
+NO_LONGER_REGISTER = re.compile(r"71dd5f3: group \| the menus \| /(daily|new \?|rules).* \| registered = 1")
 NOT_UNDERSTOOD = {
     refusal.reason
     for refusal in (refusals.BadOption, refusals.OneOfAKind, refusals.NotASetting, refusals.UnknownArgument)
@@ -25,19 +32,23 @@ async def is_understood(game, player, data):
     """Press a button. A refusal because of the game's state, such as "no game in progress", counts as understood."""
     if read_tap(data):
         return True
-    commands = {f"/{name}" for handler in handlers() for name in getattr(handler, "commands", ())}
     await player.forges(data)
-    latest = select(schema.updates.c.reason).order_by(schema.updates.c.update_id.desc()).limit(1)
-    reason = await game.app.store.read(lambda tx: tx.scalar(latest))
-    return COMMANDS.get(data, data).split()[0] in commands and reason not in NOT_UNDERSTOOD
+    reason = await internals.last_refusal(game)
+    return COMMANDS.get(data, data).split()[0] in internals.bot_commands() and reason not in NOT_UNDERSTOOD
+
+
+async def test_frozen_buttons_have_the_same_effects(game):
+    changed = missing(await button_effects.describe(game, WITH_EFFECTS), "button_effects")
+
+    assert [line for line in changed if not NO_LONGER_REGISTER.fullmatch(line)] == []
 
 
 @pytest.mark.parametrize("kind", ["private", "group"])
-async def test_every_frozen_button_is_understood(game, kind):
+async def test_every_other_frozen_button_is_understood(game, kind):
     player = (await players(game))[kind]
     await player.says("/help")
     invalid = ["x:unknown", "/unknown", "/settings mode unknown", "/new unknown", "/top unknown"]
-    frozen = [data for chat, data in BUTTONS if chat == kind]
+    frozen = [data for chat, data in WITHOUT_EFFECTS if chat == kind]
     assert frozen
 
     assert [data for data in invalid + frozen if not await is_understood(game, player, data)] == invalid

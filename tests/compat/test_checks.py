@@ -1,11 +1,15 @@
 """The compatibility checks detect what they are meant to detect."""
 
+import inspect
 import shutil
+from dataclasses import dataclass, field
 
 import pytest
 
 from emq.compat.calls import accepts_connector, argument_aliases
 from tests.compat.frozen import FOLDER, RELEASES, ROOT, SEAL, changed_since_sealed, git
+from tests.compat.probes.defaults import of_parameters
+from tests.compat.probes.shapes import shape
 from tests.compat.signatures import breaks, call_breaks
 
 
@@ -36,6 +40,44 @@ def test_signature_changes_are_classified(frozen, today, expected):
 @pytest.mark.parametrize("path", ["emq.nowhere:Worker", "emq:Nothing", "emq:Worker.nothing"])
 def test_a_missing_module_name_or_attribute_is_reported(path):
     assert breaks(path) == [f"{path} is missing"]
+
+
+@pytest.mark.parametrize(
+    ("frozen", "today", "lost"),
+    [
+        ({"a": 1}, {"a": 2.5, "new": True}, set()),
+        ({"a": None}, {"a": "text"}, set()),
+        ({"a": None}, {"renamed": None}, {".a"}),
+        ({"a": 1}, {"a": "1"}, {".a: number"}),
+        ({"a": 1}, {"a": None}, {".a: number"}),
+        ({"a": [{"b": None}]}, {"a": [{}]}, {".a.b"}),
+        ({"a": ["x"]}, {"a": [1]}, {".a: array of string"}),
+        ({"state": "dead"}, {"state": "failed"}, {'.state = "dead"'}),
+        ({"sizes": {"x": 1}}, {"sizes": {"y": 2}}, set()),
+        ({"a": "2026-01-02T03:04:05"}, {"a": "yesterday"}, {".a: time like 2000-01-01T00:00:00"}),
+    ],
+)
+def test_json_changes_are_classified(frozen, today, lost):
+    old, new = (set(shape("", each, enums={"state"}, maps={"sizes"})) for each in (frozen, today))
+
+    assert old - new == lost
+
+
+def test_defaults_include_factories_and_nested_options_but_not_functions():
+    @dataclass(frozen=True)
+    class Limits:
+        seconds: float = 30.0
+
+    @dataclass
+    class Options:
+        required: int
+        limits: Limits = field(default_factory=Limits)
+        names: frozenset = frozenset("ba")
+        clock: object = print
+
+    lines = of_parameters("Options", Options, inspect.signature(Options).parameters.values())
+
+    assert list(lines) == ["Options limits.seconds = 30", "Options names = ['a', 'b']"]
 
 
 def test_every_release_is_sealed():

@@ -1,10 +1,12 @@
-"""Everything that a release offered is still offered. On a failure, restore the item or add an alias for it."""
+"""What a release offered is still offered and behaves the same. On a failure, restore it or add an alias."""
+
+import re
 
 import pytest
 
-from tests.compat.frozen import RELEASES, interface
-from tests.compat.probes import declared, running
-from tests.compat.signatures import breaks
+from tests.compat.frozen import RELEASES, interface, missing
+from tests.compat.probes import declared, defaults, environment, miniapp, operations
+from tests.compat.signatures import breaks, defaults_of
 
 # 2272a5b inserted fields into these result types, so the two releases disagree and the later one stands.
 # docs/operating/upgrade.md lists them. A new break never belongs here.
@@ -18,16 +20,6 @@ CONFLICTS = {
 }
 
 
-def missing(probe, offered):
-    offered = set(offered)
-    return [
-        f"{release}: {line}"
-        for release in RELEASES
-        for line in interface(release, probe)
-        if line not in offered
-    ]
-
-
 @pytest.mark.parametrize("release", RELEASES)
 def test_python_names_exist_and_accept_the_same_calls(release):
     found = {problem for line in interface(release, "python") for problem in breaks(line)}
@@ -35,10 +27,43 @@ def test_python_names_exist_and_accept_the_same_calls(release):
     assert found == CONFLICTS.get(release, set())
 
 
+def test_python_defaults_are_the_same():
+    paths = {line.split()[0] for release in RELEASES for line in interface(release, "python_defaults")}
+
+    assert missing((line for path in paths for line in defaults_of(path)), "python_defaults") == []
+
+
 def test_commands_flags_settings_and_other_declared_names_exist():
-    assert missing("declared", declared.describe()) == []
+    assert missing(declared.describe(), "declared") == []
+
+
+def test_flag_defaults_are_the_same():
+    assert missing(defaults.describe_flags(), "flag_defaults") == []
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_a_running_system_serves_the_same_routes_metrics_and_json_keys(game):
-    assert missing("running", await running.describe(game)) == []
+async def test_commands_variables_and_metrics_behave_the_same(game):
+    probes = await operations.describe(game)
+    lines = [line for each in probes.values() for line in each]
+
+    assert missing(lines, *probes) == []
+
+    # Anything new needs a probe, so that the next release freezes it.
+    with_json = matches(r"flag (.+) --json$", declared.describe())
+    assert with_json - matches(r"json (.+?) \.", lines) == set()
+    variables = environment.named_in_source() | matches(r"setting (\w+)", declared.describe())
+    assert variables - matches(r"variable (\w+)", lines) == set()
+
+
+@pytest.mark.game(**miniapp.SETUP)
+async def test_the_mini_app_api_behaves_the_same(game):
+    lines = await miniapp.describe(game)
+
+    assert missing(lines, "miniapp") == []
+
+    # A new route needs a successful request in the probe.
+    assert matches(r"route (\w+ api/.*)", lines) - matches(r"(\w+ api/\S+)(?: \(.*\))?: 2", lines) == set()
+
+
+def matches(pattern, lines):
+    return {match[1] for line in lines if (match := re.match(pattern, line))}

@@ -7,6 +7,7 @@ from aiohttp.test_utils import TestClient, TestServer
 
 from tests.compat.frozen import FOLDER
 from tests.docs.test_pages import BLOCK, Reader
+from tests.docs.test_pages import PAGES as CURRENT_PAGES
 
 pytestmark = pytest.mark.usefixtures("starts_processes")
 
@@ -15,9 +16,14 @@ PAGES = {
     for page in sorted(FOLDER.glob("*/programs/*"))
 }
 FLOWS = [name for name, text in PAGES.items() if "(game):\n" in text]
+# tests/docs runs these in the same way, so a frozen page needs its own run only once the current page differs.
+CURRENT = [
+    BLOCK.findall(text) for page in CURRENT_PAGES if "\nimport emq\n" in (text := page.read_text("utf-8"))
+]
+PROGRAMS = [name for name, text in PAGES.items() if name not in FLOWS and BLOCK.findall(text) not in CURRENT]
 
 
-@pytest.mark.parametrize("page", [name for name in PAGES if name not in FLOWS])
+@pytest.mark.parametrize("page", PROGRAMS)
 def test_documented_emq_programs_print_the_same(page, tmp_path, valkey_url, queue):
     for number, (language, text) in enumerate(BLOCK.findall(PAGES[page])):
         # Each program of 80f80da expects an empty queue; on later pages they build on each other.

@@ -1,5 +1,9 @@
-"""Probes that describe the public interface of the installed version, one line per item.
+"""Probes that describe the public interface and behaviour of the installed version, one line per fact.
 
-`tests.compat.freeze` runs them with a release's interpreter, and the tests run them on the working tree. They must work
-with every release, so they import nothing from `tests`.
+`tests.compat.freeze` runs them with a release's interpreter, and the tests run them on the working tree. A test fails
+if a frozen line is no longer produced. Therefore:
+
+- Add situations freely, but never change the wording of an existing line.
+- A line must not depend on timing, chance or the machine.
+- Import nothing from `tests`, and import internal modules only in `internals`.
 """

@@ -1,8 +1,9 @@
 """The callback data of the buttons that a release leaves in chats, as lines like ``private s:language:en``."""
 
+SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR_MISS = "🍌🍎🍇🍓🍒🍍"
 MENUS = ("/start", "/help", "/rules", "/settings", "/new ?", "/top", "/stats")
-DURING_A_GAME = ("/new", NEAR_MISS, "/board", "/new hard", "/hint", "/coach", "🍎🍌🍇🍓🍒🍍")
+DURING_A_GAME = ("/new", NEAR_MISS, "/board", "/new hard", "/hint", "/coach", SECRET)
 AFTERWARDS = (
     "/stats",
     "/share",

@@ -2,26 +2,20 @@
 
 import re
 import tomllib
-from importlib import import_module
-from importlib.util import find_spec
-from pathlib import Path
-
-from typer.main import get_command
 
 import emq
-from codemojex.bot.handlers import handlers
-from codemojex.settings import Settings
 
-ROOT = Path(emq.__file__).parents[1]
+from . import internals
+from .internals import ROOT
 
 
 def describe():
     """Yield commands, flags, settings, packaging names, alerts, queue keys and routes."""
     yield from (f"export emq.{name}" for name in emq.__all__)
-    for program in ("codemojex", "emq"):
-        yield from _command(program, get_command(_cli_module(program).app))
-    yield from (f"setting {name.upper()}" for name in Settings.model_fields)
-    yield from (f"bot command /{name}" for each in handlers() for name in getattr(each, "commands", ()))
+    for path, command in commands():
+        yield from _command(path, command)
+    yield from (f"setting {name}" for name in internals.setting_names())
+    yield from (f"bot command {name}" for name in internals.bot_commands())
     yield from (f"make {name}" for name in _find(r"^([a-z-]+):.*## ", "Makefile"))
     yield from _packaging()
     yield from _alerts()
@@ -29,10 +23,12 @@ def describe():
     yield from _local_routes()
 
 
-def _cli_module(program):
-    """Return the module that defines a program's Typer application."""
-    is_package = find_spec(f"{program}.cli").submodule_search_locations
-    return import_module(f"{program}.cli.main" if is_package else f"{program}.cli")
+def commands():
+    """Yield every command and group of commands, like ``codemojex db check``, with its parser."""
+    found = list(internals.programs().items())
+    for path, command in found:
+        yield path, command
+        found += [(f"{path} {name}", each) for name, each in getattr(command, "commands", {}).items()]
 
 
 def _command(path, command):
@@ -46,8 +42,6 @@ def _command(path, command):
     for option in options:
         for flag in (*option.opts, *option.secondary_opts):
             yield f"flag {path} {flag}{'' if option.is_flag else ' VALUE'}"
-    for name, subcommand in getattr(command, "commands", {}).items():
-        yield from _command(f"{path} {name}", subcommand)
 
 
 def _packaging():
@@ -59,10 +53,7 @@ def _packaging():
 
 
 def _alerts():
-    names = _find(r"- alert: (\w+)", "deploy/prometheus/*.yaml")
-    # 80f80da had no rules file, only a table in the manual.
-    names = names or _find(r"^\| ([A-Z][a-z]+[A-Z]\w+) \| `", "docs/operations.md")
-    return [f"alert {name}" for name in names]
+    return [f"alert {name}" for name in _find(r"- alert: (\w+)", "deploy/prometheus/*.yaml")]
 
 
 def _queue_keys():
@@ -75,9 +66,9 @@ def _queue_keys():
 
 def _local_routes():
     """The routes of the `play --web` page, and those in the reference of the local Telegram's control API."""
-    for method, path in _find(r'router\.add_(\w+)\(f"\{root\}([^"]*)"', "codemojex/**/site.py"):
+    for method, path in _find(r'router\.add_(\w+)\(f"\{root\}([^"]*)"', internals.LOCAL_PAGE_FILES):
         yield f"route page {method.upper()} {path.format()}"
-    for method, path in _find(r"^    (GET|POST|DELETE) +(\S+)", "codemojex/**/control*.py"):
+    for method, path in _find(r"^    (GET|POST|DELETE) +(\S+)", internals.LOCAL_CONTROL_FILES):
         yield f"route control {method} /{path.removeprefix('/control/')}"
 
 

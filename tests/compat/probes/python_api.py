@@ -45,15 +45,19 @@ NAMES = {
 
 
 def describe():
-    """Yield every public name. The members of a class are listed under the first of its import paths."""
+    return [f"{path}{_call_form(value)}" for path, value in public_values()]
+
+
+def public_values():
+    """Yield every public name with its value. The members of a class are listed under the first of its import paths."""
     described = set()
     for module, name in dict.fromkeys(_public_names()):
         value = getattr(import_module(module), name)
-        yield f"{module}:{name}{_call_form(value)}"
+        yield f"{module}:{name}", value
         if inspect.isclass(value) and value not in described:
             described.add(value)
             for member in members(value):
-                yield f"{module}:{name}.{member}{_call_form(getattr(value, member, None))}"
+                yield f"{module}:{name}.{member}", getattr(value, member, None)
 
 
 def members(cls):
@@ -114,11 +118,14 @@ def _is_ours(value):
     return getattr(value, "__module__", "").startswith(("emq", "codemojex"))
 
 
-def _call_form(value):
+def has_signature(value):
     if inspect.isclass(value):
-        if not (_is_ours(value.__init__) or hasattr(value, "_fields")):
-            return ""
-    elif not ((inspect.isfunction(value) or inspect.ismethod(value)) and _is_ours(value)):
+        return _is_ours(value.__init__) or hasattr(value, "_fields")
+    return (inspect.isfunction(value) or inspect.ismethod(value)) and _is_ours(value)
+
+
+def _call_form(value):
+    if not has_signature(value):
         return ""
     parameters = [
         each.replace(annotation=each.empty, default=each.empty if each.default is each.empty else ...)
