@@ -31,7 +31,9 @@ def main():
     if target.exists():
         sys.exit(f"{target.name} is already frozen. A frozen release never changes.")
 
-    os.environ.pop("PYTHONPATH", None)  # it would take precedence over the release's own code
+    # These would override the release's own code, and the variables of its Makefile.
+    for name in ("PYTHONPATH", "MAKEFLAGS"):
+        os.environ.pop(name, None)
     with tempfile.TemporaryDirectory() as temporary:
         source, result = Path(temporary, "source"), Path(temporary, "result")
         python = install(commit, source)
