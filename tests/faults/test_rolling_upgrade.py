@@ -31,3 +31,9 @@ async def test_every_command_and_button_works_with_either_release(servers, tmp_p
     plan = Plan(Setup(webhook=True), upgrade=BOTS_FIRST, rollback=BOTS_FIRST, restart=["bot 1"], regulars=1)
 
     await rehearse(plan, [*ACTIVITIES, explore_every_command], tmp_path, servers)
+
+
+async def test_both_releases_share_the_embedded_queue_server(servers, short_folder):
+    plan = Plan(Setup(webhook=False), upgrade=INTERLEAVED, rollback=INTERLEAVED, regulars=1)
+
+    await rehearse(plan, ACTIVITIES, short_folder, {"DATABASE_URL": servers["DATABASE_URL"]})

@@ -1,6 +1,6 @@
 """What players do while releases are mixed. To cover a new feature, add a function with `@activity`.
 
-New commands, their completions, the buttons under their replies and new Mini App routes are picked up automatically.
+New commands and Mini App routes are picked up automatically. `explore_every_command` also finds new buttons.
 A new kind of notice fails the test until an activity causes it, or it is listed in `NOT_CAUSED`.
 """
 

@@ -37,6 +37,7 @@ class Balancer:
 
     async def _forward(self, request: web.BaseRequest) -> web.Response:
         headers = {name: request.headers[name] for name in _FORWARDED if name in request.headers}
+        headers["Connection"] = "close"  # a bot may close an idle connection just as it is reused
         body = await request.read()
         sender = headers.get("Authorization") or _sender_of(await request.json())
         self._turns[sender] += 1
