@@ -44,8 +44,15 @@ def renamed_command(release: str, command: str) -> str:
     return "/top month" if release == "2272a5b" and command in ("/top today", "/top week") else command
 
 
-def with_challenges(reply: str, tables: Tables, player_id: int) -> str:
+def counts_open_dailies(release: str) -> bool:
+    """Return whether a release's `/stats` included a finished daily before its day had ended."""
+    return release not in ("80f80da", "2272a5b")
+
+
+def with_challenges(release: str, reply: str, tables: Tables, player_id: int) -> str:
     """Add the challenges that a player cracked to a `/stats` reply of 2272a5b, which left them out."""
+    if release != "2272a5b":
+        return reply
     duels = {game["id"] for game in tables["games"] if game.get("challenge_id")}
     own = [each for each in tables["finishes"] if each["player_id"] == player_id and each["game_id"] in duels]
     took = [each["guesses"] for each in own if each["cracked"]]

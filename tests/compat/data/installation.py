@@ -2,26 +2,21 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import AsyncIterator
-from datetime import datetime, timedelta
+from contextlib import AbstractAsyncContextManager
 from pathlib import Path
-from unittest import mock
 
 from sqlalchemy import make_url
 
-from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group
-from codemojex.testing.setup import Servers, Setup, running_game
+from codemojex.testing.setup import Servers
 from tests.commands import codemojex_here
 from tests.compat.data import database_dump, queue_dump
 from tests.compat.data.changes import migrated
-from tests.compat.data.recordings import data_of, read, read_json
-from tests.compat.data.rows import read_tables
-
-_DOWNTIME = timedelta(minutes=5)
-_ABOVE_RECORDED_IDS = 1_000_000
+from tests.compat.data.recorders.restart import restarted
+from tests.compat.data.recorders.stage import QUEUE
+from tests.compat.data.recordings import DOWNTIME, data_of, read, read_json
+from tests.compat.data.rows import Tables, as_text, read_tables
 
 
 class Installation:
@@ -29,7 +24,9 @@ class Installation:
 
     Attributes:
         files: the recording's folder.
-        report: what the release told its players; see recorders/history.py.
+        report: what the release's players exported; see recorders/history.py.
+        restarts: what they saw each time the release restarted on this data; see recorders/restart.py.
+            Releases before 0.2.0 recorded no restarts, and their replies are in ``report``.
         expected: the rows that must exist after the upgrade.
     """
 
@@ -37,26 +34,21 @@ class Installation:
         self.release, self.database_url = release, database_url
         self.files = data_of(release) / make_url(database_url).get_backend_name()
         self.report = read_json(self.files / "report.json.gz")
-        self._servers = Servers(redis_url, "cm", database_url, home)
+        self.restarts = self.report.get("restarts", [])
+        self._servers = Servers(redis_url, QUEUE, database_url, home)
         database_dump.load(read(self.files / "database.gz"), database_url)
-        queue_dump.load(self.files / "queue.json", redis_url, age=_DOWNTIME)
-        self.expected = migrated(release, read_tables(database_url))
+        queue_dump.load(self.files / "queue.json", redis_url, age=DOWNTIME)
+        self._recorded = read_tables(database_url)
+        self.expected = migrated(release, self._recorded)
 
     def command(self, *words: str) -> None:
         """Run `codemojex` and assert that it succeeds."""
         run = codemojex_here(*words, home=self._servers.home, DATABASE_URL=self.database_url)
         assert run.returncode == 0, run.stdout + run.stderr
 
-    @contextlib.asynccontextmanager
-    async def running(self) -> AsyncIterator[Game]:
+    def running(self) -> AbstractAsyncContextManager[Game]:
         """Run the bot and a worker with default settings, shortly after the release stopped."""
-        setup = Setup(secret=None, at=datetime.fromisoformat(self.report["stopped_at"]) + _DOWNTIME)
-        with mock.patch("codemojex.testing.setup.LocalTelegram", self._telegram):
-            async with running_game(setup, self._servers) as game:
-                for player in self.report["players"]:
-                    await game.person(player["name"], id=player["id"])
-                await game.sweep()  # includes retention
-                yield game
+        return restarted(self.report, self._servers, DOWNTIME)
 
     async def group(self, game: Game) -> Group:
         """Return the recorded group chat, with every player in it."""
@@ -66,15 +58,19 @@ class Installation:
             group.add(await game.person(player["name"]))
         return group
 
-    def _telegram(self, options: Options) -> LocalTelegram:
-        """Return a Telegram that continues the recorded one: same bot, same chats, later ids."""
-        telegram = LocalTelegram(self.report["token"], options=options)
-        for counter in ("update", "message"):
-            telegram.world.counters.past(counter, _ABOVE_RECORDED_IDS)
-        people = [
-            telegram.person(player["first_name"], player["id"], player["language"], known=True)
-            for player in self.expected["players"]
-            if player["id"] > 0
+    def settled_rows(self) -> Tables:
+        """Return the expected rows that finishing the work in flight does not change."""
+        tables = {}
+        for name, rows in self._recorded.items():
+            changed = {row for restart in self.restarts for row in restart["changed"].get(name, ())}
+            tables[name] = [row for row in rows if as_text(row) not in changed] if changed else rows
+        tables["guesses"] = [
+            guess for guess in tables["guesses"] if guess["told_at"] or guess.get("dropped_at")
         ]
-        telegram.group(members=people[1:], owner=people[0], known=True, **self.report["group"])
-        return telegram
+        tables["notices"] = [notice for notice in tables["notices"] if notice["sent_at"] or notice["failure"]]
+        return migrated(self.release, tables)
+
+    def replies(self, name: str) -> list[dict[str, str]]:
+        """Return each recorded set of the release's replies to a player's commands."""
+        [player] = [each for each in self.report["players"] if each["name"] == name]
+        return [restart["replies"][name] for restart in self.restarts] or [player["replies"]]

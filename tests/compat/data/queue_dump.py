@@ -6,6 +6,7 @@ RDB files and DUMP payloads are not portable between Valkey and Redis, so keys a
 from __future__ import annotations
 
 import json
+import re
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,8 @@ import redis
 
 # A sorted-set score above this is a server time in milliseconds: a due time or a lease deadline.
 _FIRST_TIMESTAMP_MS = 10**12
+# The same inside a value, such as the expiry of a rate limit's bucket.
+_TIMESTAMP_MS = re.compile(r"\b\d{13}\b")
 # Latin-1 maps every byte to one character, so binary payloads survive JSON.
 _ENCODING = "latin-1"
 
@@ -71,12 +74,16 @@ def _raw(text: str) -> bytes:
     return text.encode(_ENCODING)
 
 
+def _shifted(text: str, shift_ms: int) -> bytes:
+    return _raw(_TIMESTAMP_MS.sub(lambda found: str(int(found[0]) + shift_ms), text))
+
+
 def _write(client: redis.Redis, key: bytes, kind: str, value: Any, shift_ms: int) -> None:
     match kind:
         case "string":
-            client.set(key, _raw(value))
+            client.set(key, _shifted(value, shift_ms))
         case "hash":
-            client.hset(key, mapping={_raw(field): _raw(text) for field, text in value.items()})
+            client.hset(key, mapping={_raw(field): _shifted(text, shift_ms) for field, text in value.items()})
         case "list":
             client.rpush(key, *map(_raw, value))
         case "set":

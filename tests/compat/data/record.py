@@ -1,40 +1,59 @@
 """Have a release write the data that every later version must open.
 
     sqlite/, postgresql/
-        database.gz       months of games, stopped with work in flight (recorders/history.py)
+        database.gz       months of games, crashed with work in flight (recorders/history.py)
         queue.json        the game's queues at that moment
-        report.json.gz    what the release told its players: exports, /verify, /stats, /top
-        backup.gz         the output of `codemojex backup`, if the release has that command
+        report.json.gz    the players' exports, and what they saw when the release restarted (recorders/restart.py)
+        backup.gz         the output of `codemojex backup`
+        backup-pooled.gz  the same behind PgBouncer, for PostgreSQL only
     emq/
         queue.json        jobs in every state (recorders/jobs.py)
         report.json       their ids
     play/                 CODEMOJEX_HOME after `codemojex play` and `play --web`, each file compressed
 
-Recording needs pg_dump and the PostgreSQL server that the tests use.
+Recording works for 0.2.0 and later. It needs pg_dump, PgBouncer and the PostgreSQL server that the tests use.
 """
 
 from __future__ import annotations
 
+import contextlib
 import gzip
 import json
 import os
+import re
+import shutil
 import signal
 import subprocess
 import tempfile
-import tomllib
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
+from datetime import datetime, timedelta
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 from codemojex.testing.servers import postgres_database
 from emq.testing import queue_server
-from tests.compat.data import database_dump, queue_dump
+from tests.compat.data import completeness, database_dump, queue_dump
+from tests.compat.data.recordings import DOWNTIME, read, read_json
+from tests.compat.data.rows import as_text, losses, read_tables
+from tests.compat.data.scrub import scrub, traces
 from tests.databases import SERVER, postgres_server
+from tests.pooler import PGBOUNCER, pooler
 
 PLAY_SECRET = "🍎🍌🍇🍓🍒🍍"
 PLAY_MISS = "🍌🍎🍇🍓🍒🍍"
 
 _RECORDERS = Path(__file__).with_name("recorders")
 _TIMEOUT_S = 600
+# The release restarts once before and once after the time at which the tests do. The tests compare only what both
+# restarts showed, which leaves out countdowns.
+_DOWNTIMES = (DOWNTIME - timedelta(minutes=1), DOWNTIME + timedelta(minutes=3))
+
+_NewDatabase = Callable[[], AbstractContextManager[str]]
 
 
 def record(python: Path, source: Path, target: Path) -> None:
@@ -45,17 +64,33 @@ def record(python: Path, source: Path, target: Path) -> None:
         source: the release's unpacked source, which is not modified.
 
     Raises:
-        RuntimeError: PostgreSQL is unavailable, or one of the release's programs failed.
+        RuntimeError: a server is unavailable, one of the release's programs failed, or the recording is incomplete.
     """
     server = postgres_server()
     if server is None:
         raise RuntimeError(f"recording needs PostgreSQL: start it on 127.0.0.1:5432 or set {SERVER}")
-    with tempfile.TemporaryDirectory(prefix="record-") as folder, postgres_database(server) as postgres_url:
+    if PGBOUNCER is None:
+        raise RuntimeError("recording needs PgBouncer: install it")
+    with tempfile.TemporaryDirectory(prefix="record-") as folder:
         release = _Release(python.absolute(), source.absolute(), Path(folder))
-        _record_history(release, f"sqlite:///{folder}/history.sqlite3", target / "sqlite")
-        _record_history(release, postgres_url, target / "postgresql")
+        shutil.copytree(_RECORDERS, release.scratch / "recorders")
         _record_jobs(release, target / "emq")
+        _record_history(release, _sqlite_database, target / "sqlite")
+        _record_history(release, partial(postgres_database, server), target / "postgresql")
         _record_play(release, target / "play")
+        paths = (release.scratch, release.source, release.python.parent.parent)
+        _refuse(traces(target, paths), "these files name this machine or its folders")
+
+
+def _refuse(found: list[str], problem: str) -> None:
+    if found:
+        raise RuntimeError(f"cannot record the release, because {problem}: {', '.join(found)}")
+
+
+@contextlib.contextmanager
+def _sqlite_database() -> Iterator[str]:
+    with tempfile.TemporaryDirectory() as folder:
+        yield f"sqlite:///{folder}/history.sqlite3"
 
 
 @dataclass(frozen=True)
@@ -70,14 +105,7 @@ class _Release:
     def home(self) -> Path:
         return self.scratch / "home"
 
-    @property
-    def cli(self) -> tuple[str, str]:
-        """The interpreter arguments that run the `codemojex` command."""
-        project = tomllib.loads((self.source / "pyproject.toml").read_text("utf-8"))["project"]
-        module, function = project["scripts"]["codemojex"].split(":")
-        return "-c", f"from {module} import {function}; {function}()"
-
-    def start(self, *arguments: str | Path, **settings: str) -> subprocess.Popen[str]:
+    def start(self, module: str, *arguments: str | Path, **settings: str) -> subprocess.Popen[str]:
         environment = {
             "PATH": os.environ["PATH"],
             "PYTHONPATH": str(self.source),
@@ -86,7 +114,7 @@ class _Release:
             "CODEMOJEX_HOME": str(self.home),
         }
         return subprocess.Popen(
-            [self.python, *arguments],
+            [self.python, "-m", module, *arguments],
             cwd=self.scratch,
             env=environment | settings,
             stdin=subprocess.PIPE,
@@ -95,8 +123,8 @@ class _Release:
             encoding="utf-8",
         )
 
-    def run(self, *arguments: str | Path, stdin: str = "", **settings: str) -> str:
-        return _finish(self.start(*arguments, **settings), stdin)
+    def run(self, module: str, *arguments: str | Path, stdin: str = "", **settings: str) -> str:
+        return _finish(self.start(module, *arguments, **settings), stdin)
 
 
 def _finish(process: subprocess.Popen[str], stdin: str = "") -> str:
@@ -111,45 +139,101 @@ def _finish(process: subprocess.Popen[str], stdin: str = "") -> str:
     return output
 
 
-def _record_history(release: _Release, database_url: str, target: Path) -> None:
-    report, backup = release.scratch / "report.json", release.scratch / f"{target.name}.backup"
-    release.run(*release.cli, "db", "upgrade", DATABASE_URL=database_url)
-    with queue_server() as redis_url:
-        release.run(_RECORDERS / "history.py", database_url, redis_url, report)
-        _compress(report.read_bytes(), target / "report.json.gz")
-        queue_dump.dump(redis_url, target / "queue.json")
-    commands = release.run(*release.cli, "--help").split()
-    if "broadcast" in commands:  # bans came with it
-        token = json.loads(report.read_bytes())["token"]
-        for command in (["broadcast", "Hello"], ["broadcast", "--stop"], ["player", "ban", "7999"]):
-            release.run(*release.cli, *command, DATABASE_URL=database_url, TELEGRAM_TOKEN=token)
-    _compress(database_dump.dump(database_url), target / "database.gz")
-    if "backup" in commands:
-        release.run(*release.cli, "backup", backup, DATABASE_URL=database_url)
-        _compress(backup.read_bytes(), target / "backup.gz")
+def _record_history(release: _Release, new_database: _NewDatabase, target: Path) -> None:
+    target.mkdir(parents=True)
+    report_file = release.scratch / "report.json"
+    with new_database() as url:
+        release.run("codemojex", "db", "upgrade", DATABASE_URL=url)
+        with queue_server() as redis_url, queue_server() as spare_redis_url:
+            release.run("recorders.history", url, redis_url, report_file, spare_redis_url)
+            queue_dump.dump(redis_url, target / "queue.json")
+        release.run("codemojex", "maintenance", "on", DATABASE_URL=url)
+        report, tables = read_json(report_file), read_tables(url)
+        scrub(url, datetime.fromisoformat(report["stopped_at"]))
+        _refuse(completeness.unused_columns(url), "no scene in recorders/ uses these columns")
+        _compress(database_dump.dump(url), target / "database.gz")
+        _record_backup(release, url, target / "backup.gz")
+        if url.startswith("postgresql"):
+            with tempfile.TemporaryDirectory() as folder, pooler(url, Path(folder)) as pooled:
+                _record_backup(release, pooled(url), target / "backup-pooled.gz")
+
+    report["restarts"] = [_restart(release, new_database, target, downtime) for downtime in _DOWNTIMES]
+    for restart in report["restarts"]:
+        missing = completeness.kinds_never_pending(tables, restart["delivered"])
+        _refuse(missing, "recorders/in_flight.py leaves no pending notice of these kinds")
+    _compress(json.dumps(report, ensure_ascii=False, indent=1).encode(), target / "report.json.gz")
+
+
+def _record_backup(release: _Release, database_url: str, target: Path) -> None:
+    backup = release.scratch / "game.backup"
+    release.run("codemojex", "backup", "--replace", backup, DATABASE_URL=database_url)
+    _compress(backup.read_bytes(), target)
+
+
+def _restart(
+    release: _Release, new_database: _NewDatabase, files: Path, downtime: timedelta
+) -> dict[str, Any]:
+    """Restart the release on a copy of its recording. Return what its players saw and which rows it changed."""
+    result = release.scratch / "restart.json"
+    with new_database() as url, queue_server() as redis_url:
+        database_dump.load(read(files / "database.gz"), url)
+        queue_dump.load(files / "queue.json", redis_url, age=downtime)
+        before = read_tables(url)
+        release.run("codemojex", "maintenance", "off", DATABASE_URL=url)
+        seconds = str(downtime.total_seconds())
+        process = release.start(
+            "recorders.restart", url, redis_url, release.scratch / "report.json", seconds, result
+        )
+        assert process.stdout is not None
+        first_line = process.stdout.readline()
+        changed = losses(before, read_tables(url))
+        if first_line + _finish(process) != "idle\n":
+            raise RuntimeError(f"the restart must print only 'idle', but it began with {first_line!r}")
+    return read_json(result) | {
+        "changed": {table: list(map(as_text, rows)) for table, rows in changed.items()}
+    }
 
 
 def _record_jobs(release: _Release, target: Path) -> None:
-    target.mkdir(parents=True, exist_ok=True)
+    target.mkdir(parents=True)
     with queue_server() as redis_url:
-        release.run(_RECORDERS / "jobs.py", redis_url, target.absolute() / "report.json")
+        release.run("recorders.jobs", redis_url, target.absolute() / "report.json")
         queue_dump.dump(redis_url, target / "queue.json")
+    documentation = (release.source / "docs/emq/internals/keys.md").read_text("utf-8")
+    missing = completeness.unused_keys(documentation, read_json(target / "queue.json")["keys"])
+    _refuse(missing, "recorders/jobs.py leaves none of these keys and fields")
 
 
 def _record_play(release: _Release, target: Path) -> None:
-    """Win one game in the terminal, leave another open, then start and stop the web page."""
+    """Win one game in the terminal, leave another open, then greet the bot on the web page."""
     lines = ["/new", PLAY_SECRET, "/new", PLAY_MISS, "/privacy export"]
-    release.run(*release.cli, "play", "--mode", "classic", "--secret", PLAY_SECRET, stdin="\n".join(lines))
-    page = release.start(*release.cli, "play", "--web")
+    release.run("codemojex", "play", "--mode", "classic", "--secret", PLAY_SECRET, stdin="\n".join(lines))
+    page = release.start("codemojex", "play", "--web")
     assert page.stdout is not None
-    page.stdout.readline()  # the address, printed once the page is being served
-    page.send_signal(signal.SIGINT)
-    _finish(page)
+    try:
+        [address] = re.findall(r"http://\S+", page.stdout.readline())
+        _greet_the_bot(address, release.home / "play/page.json")
+    finally:
+        page.send_signal(signal.SIGINT)
+        _finish(page)
     for file in release.home.rglob("*"):
         name = file.relative_to(release.home)
         # Logs and the embedded queue server's files name this machine; the database is the source of truth.
         if file.is_file() and file.suffix != ".log" and "queue" not in name.parts:
             _compress(file.read_bytes(), target / f"{name}.gz")
+
+
+def _greet_the_bot(address: str, saved_page: Path) -> None:
+    """Send /start as the page's first person, and wait until the reply is saved with its Mini App button."""
+    person = 5_000_000_101
+    body = json.dumps({"person": person, "chat": person, "text": "/start"}).encode()
+    request = urllib.request.Request(f"{address}do/say", body, {"Content-Type": "application/json"})  # noqa: S310
+    urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30).close()
+    deadline = time.monotonic() + 60
+    while not (saved_page.exists() and b'"web_app"' in saved_page.read_bytes()):
+        if time.monotonic() > deadline:
+            raise RuntimeError("the web page saved no reply to /start")
+        time.sleep(0.1)
 
 
 def _compress(content: bytes, file: Path) -> None:

@@ -6,12 +6,16 @@ import gzip
 import json
 import sqlite3
 from contextlib import closing
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
 _FOLDER = Path(__file__).parent.parent / "releases"
 
 RELEASES = sorted(folder.name for folder in _FOLDER.glob("[0-9a-f]*") if folder.is_dir())
+
+DOWNTIME = timedelta(minutes=5)
+"""How long after a recorded game system stopped the tests start it again."""
 
 
 def data_of(release: str) -> Path:

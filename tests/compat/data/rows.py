@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from collections.abc import Collection
+from datetime import UTC, datetime
 from typing import Any
 
 from sqlalchemy import MetaData, NullPool, create_engine
@@ -38,6 +40,15 @@ def losses(old: Tables, new: Tables, *, ignore: Collection[str] = ()) -> Tables:
             if missing := _count(rows, columns) - _count(new.get(table, []), columns):
                 lost[table] = [dict(row) for row in missing.elements()]
     return lost
+
+
+def as_text(row: Row) -> str:
+    """Return a row as JSON that does not depend on the database session's time zone."""
+    return json.dumps(row, ensure_ascii=False, sort_keys=True, default=_time_as_text)
+
+
+def _time_as_text(time: datetime) -> str:
+    return (time.astimezone(UTC) if time.tzinfo else time).isoformat()
 
 
 def _count(rows: list[Row], columns: list[str]) -> Counter[tuple[tuple[str, Any], ...]]:

@@ -3,41 +3,22 @@
 from __future__ import annotations
 
 import json
+import operator
 import re
 from collections import Counter
 from datetime import timedelta
+from functools import reduce
 
 import pytest
 
 import emq
-from tests.compat.data.changes import STREAK_COLUMNS, exported, renamed_command, with_challenges
-from tests.compat.data.installation import Installation
+from tests.compat.data import changes
+from tests.compat.data.changes import STREAK_COLUMNS
+from tests.compat.data.recorders.restart import ask_the_api, chat_text
 from tests.compat.data.recordings import RELEASES, data_of, read
 from tests.compat.data.rows import Tables, losses, read_tables
 
 WITH_BACKUPS = [release for release in RELEASES if (data_of(release) / "sqlite/backup.gz").exists()]
-
-
-@pytest.fixture
-def upgraded(release, empty_database_url, emq_server, tmp_path) -> Installation:
-    installation = Installation(release, empty_database_url, emq_server, tmp_path)
-    installation.command("db", "upgrade")
-    return installation
-
-
-@pytest.fixture
-async def game(upgraded):
-    """The running system. After each test, the audit must be clean and the log free of errors."""
-    async with upgraded.running() as game:
-        yield game
-        await game.ends_well()
-
-
-def without_work_in_flight(tables: Tables) -> Tables:
-    return tables | {
-        "guesses": [guess for guess in tables["guesses"] if guess["told_at"]],
-        "notices": [notice for notice in tables["notices"] if notice["sent_at"]],
-    }
 
 
 def proof_in(reply: str) -> list[str]:
@@ -52,6 +33,29 @@ def numbers_in(reply: str) -> Counter[str]:
     return Counter(re.findall(r"(?<![/\d])\d+", without_streak))
 
 
+def facts_in(text: str, tables: Tables) -> set[str]:
+    """Return the numbers, game emojis and players' names in a text."""
+    symbols = {symbol for game in tables["games"] for symbol in game["keyboard"]}
+    names = {player["first_name"] for player in tables["players"]}
+    return {*numbers_in(text), *symbols.intersection(text), *names.intersection(re.findall(r"\w+", text))}
+
+
+def leaves_of(value: object, path: str = "") -> set[tuple[str, object]]:
+    """Flatten a response into paths and values, without the coach's sentences. Lists also give their length."""
+    if isinstance(value, dict):
+        fields = (name for name in value if name not in ("lesson", "comment"))
+        return {leaf for name in fields for leaf in leaves_of(value[name], f"{path}.{name}")}
+    if isinstance(value, list):
+        items = {leaf for index, item in enumerate(value) for leaf in leaves_of(item, f"{path}[{index}]")}
+        return {(f"len({path})", len(value)), *items}
+    return {(path, value)}
+
+
+def common(observations):
+    """Return what every restart of the release showed."""
+    return reduce(operator.and_, observations)
+
+
 def test_db_upgrade_keeps_every_row_and_value(upgraded):
     guessed_at = [guess["admitted_at"] for guess in upgraded.expected["guesses"]]
     assert max(guessed_at) - min(guessed_at) >= timedelta(days=130)
@@ -60,59 +64,114 @@ def test_db_upgrade_keeps_every_row_and_value(upgraded):
     upgraded.command("db", "check")
 
 
-async def test_default_settings_delete_nothing(upgraded, game):
-    expected = without_work_in_flight(upgraded.expected)
+# Starting the system is the expensive part, so each of the next two tests makes several checks.
+
+
+async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded, game):
+    await check_work_in_flight_is_finished_once(upgraded, game)
+    await check_default_settings_delete_nothing(upgraded, game)
+
+
+async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game, monkeypatch):
+    if not changes.counts_open_dailies(
+        upgraded.release
+    ):  # tests/flows/test_daily_stats.py covers the difference
+        monkeypatch.setattr("codemojex.play.daily.unsettled.of", lambda *_: [])
+    if upgraded.restarts:
+        await check_mini_app_responses(upgraded, game)
+    await check_replies(upgraded, game)
+    await check_exports(upgraded, game)
+    if upgraded.restarts:
+        await check_repeated_app_guess_is_a_duplicate(upgraded, game)
+
+
+async def check_work_in_flight_is_finished_once(upgraded, game):
+    guesser, recipient = await game.person("Bo"), await game.person("Eli")
+    unscored = [guess for guess in upgraded.expected["guesses"] if guess["points"] is None]
+    [own] = [guess for guess in unscored if guess["player_id"] == guesser.id]
+
+    [guess] = await guesser.chat.guessed()
+    assert (guess.id, guess.exact, guess.misplaced) == (own["id"], 0, len(guess.symbols))
+    assert sum(guess.symbols in text for text in guesser.chat.texts) == 1
+    assert sum(recipient.chat.played.commitment[:16] in text for text in recipient.chat.texts) == 1
+    async with emq.connect(game.app.settings.redis_url) as conn:
+        assert (await conn.queue(game.app.settings.guess_queue).counts()).dead == 0
+
+    tables = read_tables(upgraded.database_url)
+    scored = {guess["id"] for guess in tables["guesses"] if guess["points"] is not None}
+    assert {guess["id"] for guess in unscored} <= scored
+    if upgraded.restarts:
+        sent = {notice["id"] for notice in tables["notices"] if notice["sent_at"] and not notice["failure"]}
+        assert common(set(restart["delivered"]) for restart in upgraded.restarts) <= sent
+        for chat_id in upgraded.restarts[0]["chats"]:
+            old, new = (
+                [each["chats"][chat_id] for each in upgraded.restarts],
+                await chat_text(game, int(chat_id)),
+            )
+            expected = common(facts_in(text, upgraded.expected) for text in old)
+            assert expected <= facts_in(new, upgraded.expected), f"{old[0]}\n\nbecame\n\n{new}"
+
+
+async def check_default_settings_delete_nothing(upgraded, game):
+    expected = upgraded.settled_rows()
     # `updates` holds three days of deduplication marks, as in every release. Showing a result redraws its card.
     transient = {"updates", "cards.message_id", "cards.shown_at"}
     assert losses(expected, read_tables(upgraded.database_url), ignore=transient) == {}
 
     await game.pass_time(days=400)
 
-    history = {name: expected[name] for name in ("guesses", "hints", "finishes", "notices")}
+    kept = ("guesses", "hints", "finishes", "notices", "notes", "coachings", "challenges", "days", "bans")
+    history = {name: expected.get(name, []) for name in kept}
     history["games"] = [each for each in expected["games"] if each["closed_at"]]
     assert losses(history, read_tables(upgraded.database_url)) == {}
 
 
-async def test_work_in_flight_is_finished_once(upgraded, game):
-    [unscored] = [guess for guess in upgraded.expected["guesses"] if guess["points"] is None]
-    [unsent] = [notice for notice in upgraded.expected["notices"] if notice["sent_at"] is None]
-    guesser = await game.person(game.name_of(unscored["player_id"]))
-    recipient = await game.person(game.name_of(unsent["chat_id"]))
+async def check_mini_app_responses(upgraded, game):
+    requests = upgraded.restarts[0]["requests"]
 
-    [guess] = await guesser.chat.guessed()
-    assert (guess.id, guess.exact, guess.misplaced) == (unscored["id"], 0, len(guess.symbols))
-    assert sum(guess.symbols in text for text in guesser.chat.texts) == 1
-    assert sum(recipient.chat.played.commitment[:16] in text for text in recipient.chat.texts) == 1
-    async with emq.connect(game.app.settings.redis_url) as conn:
-        assert (await conn.queue(game.app.settings.guess_queue).counts()).dead == 0
+    responses = await ask_the_api(game, requests)
+
+    for index, (request, response) in enumerate(zip(requests, responses, strict=True)):
+        expected = common(leaves_of(restart["responses"][index]) for restart in upgraded.restarts)
+        assert expected - leaves_of(response) == set(), f"{request} returned {response}"
 
 
-async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game, monkeypatch):
-    # The releases counted a finished daily only after its day had ended; see tests/flows/test_daily_stats.py.
-    monkeypatch.setattr("codemojex.play.daily.unsettled.of", lambda *_: [])
+async def check_repeated_app_guess_is_a_duplicate(upgraded, game):
+    sent = upgraded.report["app_guess"]
+    app = await (await game.person(sent["name"])).open_app()
+    assert await app.client.guess(**sent["request"]) == sent["receipt"] | {"duplicate": True}
+    await app.guess(app.secret)
+    assert (len(app.board.guesses), app.board.ending.won) == (2, True)
+
+
+async def check_replies(upgraded, game):
+    release, tables = upgraded.release, upgraded.expected
     for player in upgraded.report["players"]:
-        person, replies = await game.person(player["name"]), dict(player["replies"])
+        person, recorded = await game.person(player["name"]), upgraded.replies(player["name"])
+        for command in recorded[0]:
+            await person.says(changes.renamed_command(release, command))
 
-        await person.says("/verify")
-        assert "✅" in person.last
-        assert proof_in(person.last) == proof_in(replies.pop("/verify"))
+            old = [changes.with_challenges(release, each[command], tables, person.id) for each in recorded]
+            if command == "/verify":
+                assert "✅" in person.last
+                assert proof_in(person.last) == proof_in(old[0])
+            else:
+                assert common(map(numbers_in, old)) <= numbers_in(person.last), (
+                    f"{old[0]}\n\nbecame\n\n{person.last}"
+                )
 
-        for command, reply in replies.items():
-            await person.says(renamed_command(upgraded.release, command))
-            expected = with_challenges(reply, upgraded.expected, person.id)
-            assert numbers_in(expected) <= numbers_in(person.last), f"{expected}\n\nbecame\n\n{person.last}"
 
-
-async def test_export_contains_everything_the_release_exported(upgraded, game):
+async def check_exports(upgraded, game):
     for player in upgraded.report["players"]:
         person = await game.person(player["name"])
 
         await person.says("/privacy export")
 
         [file] = [message for message in person.chat.messages if "document" in message.raw]
-        old, new = exported(upgraded.release, player["export"]), json.loads(game.document(file))
+        old, new = changes.exported(upgraded.release, player["export"]), json.loads(game.document(file))
         assert old["guesses"]
-        changing = {f"player.{name}" for name in ("seen_at", *STREAK_COLUMNS)}
+        # Bo's guess in flight used his rate limit after he had exported.
+        changing = {f"player.{name}" for name in ("seen_at", "pace_tokens", "pace_at", *STREAK_COLUMNS)}
         assert losses(old, new, ignore={"updates", *changing}) == {}
         for name in STREAK_COLUMNS:
             if before := old["player"][0].get(name):
@@ -124,7 +183,9 @@ async def test_open_games_can_be_won_and_new_ones_started(upgraded, game):
     solo = [each.alone for each in group.participants.values()]
     playing = [person for person in (*solo, group.bo) if any(each.open for each in person.chat.games)]
     [daily] = [each for each in game.games if each.open and each.kind == "daily"]
-    assert len([*playing, daily]) == sum(each["state"] == "open" for each in upgraded.expected["games"])
+    recorded = {each["id"] for each in upgraded.expected["games"] if each["state"] == "open"}
+    assert {each.id for each in game.games if each.open} == recorded
+    assert len(playing) >= 3
 
     for person in playing:
         await person.guesses(person.chat.secret)
@@ -143,13 +204,15 @@ async def test_open_games_can_be_won_and_new_ones_started(upgraded, game):
 @pytest.mark.parametrize("release", WITH_BACKUPS)
 def test_backup_restores_over_an_upgraded_database(upgraded, tmp_path):
     backup = tmp_path / "old.backup"
-    backup.write_bytes(read(upgraded.files / "backup.gz"))
     before = read_tables(upgraded.database_url)
-    upgraded.command("maintenance", "on")  # a change for the restore to undo
+    before.pop("heartbeats")  # a restored database starts without any
+    for recorded in sorted(upgraded.files.glob("backup*.gz")):
+        backup.write_bytes(read(recorded))
+        upgraded.command("maintenance", "off" if upgraded.restarts else "on")  # for the restore to undo
 
-    upgraded.command("restore", "--replace", str(backup))
-    upgraded.command("db", "upgrade")
+        upgraded.command("restore", "--replace", str(backup))
+        upgraded.command("db", "upgrade")
 
-    upgraded.command("db", "check")
-    after = read_tables(upgraded.database_url)
-    assert losses(before, after) == losses(after, before) == {}
+        upgraded.command("db", "check")
+        after = read_tables(upgraded.database_url)
+        assert losses(before, after) == losses(after, before) == {}, recorded.name

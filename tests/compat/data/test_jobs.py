@@ -10,9 +10,18 @@ import pytest
 import redis
 
 import emq
-from emq.errors import Cancelled
+from emq.errors import Cancelled, WrongState
 from tests.compat.data import queue_dump
-from tests.compat.data.recorders.jobs import BINARY, LIMITED, PAUSED, WEIGHTED
+from tests.compat.data.recorders.jobs import (
+    BINARY,
+    LIMITED,
+    ORDER,
+    ORDERED,
+    PAUSED,
+    WEIGHTED,
+    Order,
+    print_order,
+)
 from tests.compat.data.recordings import RELEASES, data_of, read_json
 from tests.servers import Kind, ServerProcess, binary_of
 
@@ -175,3 +184,94 @@ async def test_task_receives_its_arguments(conn):
     await emq.Worker(conn.queue("tasks"), emq.tasks(send_letter)).run(until_empty=True)
 
     assert calls == [("Вера", date(2026, 5, 14), 2)]
+
+
+@releases_with("task_options")
+async def test_tasks_keep_their_options_typed_arguments_and_results(conn, release):
+    queue, ids, calls = conn.queue("task_options"), IDS[release]["task_options"], {}
+
+    @emq.task(name="print")
+    async def handle(job: emq.HeldJob, order: Order, label: str) -> None:
+        calls[label] = (order, job.attempt, job.group)
+
+    assert await print_order.handle(queue, ids["completed"]).result() == ORDER
+
+    await emq.Worker(queue, emq.tasks(handle)).run(until_empty=True)
+
+    first_attempts = dict.fromkeys(("delayed", "throttled", "debounced"), (ORDER, 1, None))
+    assert calls == first_attempts | {"retried": (ORDER, 2, None), "in a lane": (ORDER, 1, LIMITED)}
+    assert await queue.admin.state(ids["tomorrow"]) == "scheduled"
+    assert await queue.admin.dedup_owner("throttled") == ids["throttled"]
+
+
+@releases_with("ordered")
+async def test_ordered_lane_waits_for_its_retried_job(conn, release):
+    queue = conn.queue("ordered")
+    assert await queue.lanes.claim() is None
+
+    await queue.cancel(IDS[release]["ordered"]["first"])
+
+    [second] = await queue.lanes.claim_batch(3)
+    assert (second.group, second.payload) == (ORDERED, b"second")
+    await queue.lanes.retry(second.id, second.token, delay_ms=60_000)
+    assert await queue.lanes.claim() is None
+
+
+@releases_with("crashes")
+async def test_crash_records_and_failure_histories_are_kept(conn, release, caplog):
+    queue, attempts = conn.queue("crashes"), []
+    [letter] = await queue.dead_letters.browse()
+    assert ([each.reason for each in letter.history], letter.traceback) == (["jam 1", "jam 2"], "line 7")
+    assert letter.died_ms is not None
+
+    async def handle(job: emq.HeldJob) -> None:
+        attempts.append(job.attempt)
+
+    await queue.reap()
+    await emq.Worker(queue, handle).run(until_empty=True)
+
+    assert attempts == [4]  # the third crash happened in isolation, so all three count
+    assert "emq.worker.isolating" in [getattr(record, "event_key", None) for record in caplog.records]
+
+
+@releases_with("failed_flows")
+async def test_parents_of_dead_children_follow_their_policies(conn, release):
+    queue, ids, failures = conn.queue("failed_flows"), IDS[release]["failed_flows"], {}
+
+    async def handle(job: emq.HeldJob) -> None:
+        if job.payload.endswith(b"parent"):
+            failures[job.payload] = dict((await job.children()).failures)
+
+    await queue.reap()
+    await emq.Worker(queue, handle).run(until_empty=True)
+
+    assert failures == {b"ignore: parent": {ids["ignore: dead"]: "out of paper"}, b"remove: parent": {}}
+    for name in ("fail: dead", "fail: parent"):
+        await queue.dead_letters.requeue(ids[name])
+    assert await run_jobs(queue) == [b"fail: dead", b"fail: parent"]
+    with pytest.raises(WrongState):
+        await queue.dead_letters.requeue(ids["abandoned parent"])
+
+
+@releases_with("cancellations")
+async def test_interrupted_cancellation_reaches_the_child(conn, release):
+    await conn.queue("cancellations").flows.deliver()
+
+    assert (
+        await conn.queue("cancellations.other").admin.state(IDS[release]["cancellations"]["child"])
+        == "cancelled"
+    )
+
+
+@releases_with("busy_lanes")
+async def test_spent_rate_limit_holds_and_a_debounced_job_follows_its_predecessor(conn):
+    queue, payloads = conn.queue("busy_lanes"), []
+    await queue.reap()
+
+    while claims := [*await queue.claim_batch(10), *await queue.lanes.claim_batch(10)]:
+        payloads += [claim.payload for claim in claims]
+        await queue.complete_many(claims)
+        await queue.promote()
+
+    assert sorted(payloads) == [b"follower", b"running", b"weighted 0", b"weighted 1"]
+    assert await queue.lanes.depth(LIMITED) == 1

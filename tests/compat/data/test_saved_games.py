@@ -14,7 +14,7 @@ import pytest
 
 from codemojex.local.access import recall
 from codemojex.local.saved_games import adopt
-from codemojex.local.telegram import LocalTelegram
+from codemojex.local.telegram import LocalTelegram, Message
 from codemojex.local.web import People, Storage
 from codemojex.settings import BadSettings
 from codemojex.store import revision
@@ -43,6 +43,14 @@ def execute(folder: Path, statement: str) -> list[tuple]:
         return connection.execute(statement).fetchall()
 
 
+def message_ids(messages: list[Message]) -> set[int]:
+    return {message.message_id for message in messages}
+
+
+def saved_message_ids(person_or_group: dict) -> set[int]:
+    return {message["message_id"] for message in person_or_group["chat"]["messages"]}
+
+
 def win_the_open_game(home: Path, **settings: str) -> str:
     """Send the recorded game's secret, assert that it wins as the second guess, and return stderr."""
     run = codemojex_here("play", home=home, stdin=PLAY_SECRET, **settings)
@@ -65,15 +73,17 @@ def test_play_continues_saved_games(release, short_folder, starts_processes):
 async def test_web_page_keeps_its_address_people_and_messages(release, tmp_path):
     unpack_saved_games(release, tmp_path)
     [page] = tmp_path.rglob("page.json")
-    [saved_group], address = read_json(page)["groups"], read_json(page.with_name("page.key"))
+    saved, address = read_json(page), read_json(page.with_name("page.key"))
+    [saved_group] = saved["groups"]
 
     adopt(tmp_path, tmp_path)
 
     people = People(LocalTelegram())
     Storage(people, tmp_path / "play/page.json").restore()
     assert [person.name for person in people.people.values()] == ["Ada", "Bo", "Cy"]
-    restored = {message.message_id for message in people.groups[saved_group["id"]].messages}
-    assert restored == {message["message_id"] for message in saved_group["chat"]["messages"]}
+    assert message_ids(people.groups[saved_group["id"]].messages) == saved_message_ids(saved_group)
+    for person in saved["people"]:
+        assert message_ids(people.people[person["id"]].messages) == saved_message_ids(person)
     assert recall(tmp_path / "play/page.key").key == address["key"]
 
 

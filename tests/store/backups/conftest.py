@@ -2,31 +2,13 @@
 
 from __future__ import annotations
 
-import os
-import shutil
-import socket
-import subprocess
-import time
 from collections.abc import Iterator
 
 import pytest
-from sqlalchemy import make_url
 
 from codemojex.store.backups import access
+from tests.pooler import PGBOUNCER, pooler
 from tests.system.conftest import deployment  # a fixture
-
-PGBOUNCER = """
-[databases]
-* = host={url.host} port={port} user={url.username} {password}
-[pgbouncer]
-unix_socket_dir = {folder}
-listen_port = 6432
-auth_type = any
-pool_mode = transaction
-default_pool_size = 4
-; Spread the statements of one client over the pool, as traffic would.
-server_round_robin = 1
-"""
 
 
 @pytest.fixture
@@ -49,32 +31,7 @@ def impatient(patient, monkeypatch):
 @pytest.fixture
 def pooled(starts_processes, postgres_url, short_folder) -> Iterator:
     """Start PgBouncer in transaction mode, and yield a function that routes a database URL through it."""
-    program = shutil.which("pgbouncer") or shutil.which("/usr/sbin/pgbouncer")
-    if program is None:
+    if PGBOUNCER is None:
         pytest.skip("PgBouncer is not installed")
-    url, config = make_url(postgres_url), short_folder / "pgbouncer.ini"
-    password = f"password={url.password}" if url.password else ""
-    config.write_text(
-        PGBOUNCER.format(url=url, port=url.port or 5432, password=password, folder=short_folder)
-    )
-    user = "nobody" if os.getuid() == 0 else None  # PgBouncer does not run as root
-    if user:
-        shutil.chown(short_folder, user)
-        shutil.chown(config, user)
-    with subprocess.Popen([program, config], user=user) as process:
-        try:
-            while not _listens(f"{short_folder}/.s.PGSQL.6432"):
-                assert process.poll() is None
-                time.sleep(0.01)
-            yield (
-                lambda direct: (
-                    f"postgresql+psycopg://{url.username}@/{make_url(direct).database}?host={short_folder}&port=6432"
-                )
-            )
-        finally:
-            process.kill()
-
-
-def _listens(path: str) -> bool:
-    with socket.socket(socket.AF_UNIX) as probe:
-        return probe.connect_ex(path) == 0
+    with pooler(postgres_url, short_folder) as route:
+        yield route

@@ -1,1 +1,4 @@
-"""Programs that `record` runs with a release's interpreter. They import that release and nothing from `tests`."""
+"""Programs that `record` runs with a release's interpreter. They import that release and nothing from `tests`.
+
+They drive it through commands, `codemojex.testing`, HTTP and SQL, so that they keep working when internal modules move.
+"""

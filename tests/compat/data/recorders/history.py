@@ -1,61 +1,51 @@
-"""Play several months of games, stop with work in flight, and write down what the bot reported.
+"""Play several months of games, crash with work in flight, and write down what the players exported.
 
-Usage: history.py DATABASE_URL REDIS_URL REPORT_FILE
+Usage: python -m recorders.history DATABASE_URL REDIS_URL REPORT_FILE SPARE_REDIS_URL
 
-Every release receives the same messages. A release that lacks a feature refuses the command, and play continues.
+The scenes must put a value into every column of every table; `record` fails if they do not.
 """
 
 from __future__ import annotations
 
 import asyncio
+import dataclasses
 import json
+import os
 import re
+import socket
 import sys
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-import emq
-from codemojex.settings import Settings
+import aiohttp
 
-try:
-    from codemojex.testing.setup import Servers, Setup, running_game
-except ImportError:  # 80f80da
-    from codemojex.testing.table import Servers, Setup
-    from codemojex.testing.table import dealt as running_game
+from codemojex.local.telegram import LocalTelegram
+from codemojex.testing.setup import Servers, Setup, running_game
 
-if TYPE_CHECKING:
-    from codemojex.testing.facts import StoredGame
-    from codemojex.testing.game import Game
-    from codemojex.testing.participants import Participant
+from .in_flight import InFlight
+from .mini_app import MiniAppScenes
+from .stage import QUEUE, Stage, miss
 
 END = datetime(2026, 6, 11, 10, tzinfo=UTC)
-QUEUE = "cm"
 PLAYERS = {"Ada": 7001, "Bo": 7002, "Вера": 7003, "Dee": 7004, "Eli": 7005, "Fay": 7006}
 
-# Days before END. Consecutive days make streaks. Where a release has retention, it expires only the first day,
-# so the data has both 130 complete days and the totals of expired games.
+# Days before END. Consecutive days make streaks. Retention expires only the first day, so the data has both 130
+# complete days and the totals of expired games.
 DAYS_AGO = (150, 130, 129, 128, 95, 60, 20, 3, 1, 0)
-RETENTION = {"games_kept_days": 140, "notices_kept_days": 140}
+SETTINGS = {"games_kept_days": 140, "notices_kept_days": 140, "guesses_per_second": 1}
 
 MODES = ("classic", "pegs", "blind")
 LEVELS = ("easy", "normal", "hard")
 
 
-def miss(played: StoredGame, shift: int = 1) -> str:
-    """Return a valid, wrong guess: the secret, rotated."""
-    return played.secret[shift:] + played.secret[:shift]
-
-
-class History:
-    """The scenes of the recording."""
-
-    def __init__(self, game: Game) -> None:
-        self.game = game
+class History(Stage):
+    """The scenes that are over when the recording stops, and the games that they leave open."""
 
     async def play(self) -> dict[str, Any]:
         """Play every scene and return the report."""
         await self.meet()
+        app = MiniAppScenes(self.game, self.database_url)
         for number, days_ago in enumerate(DAYS_AGO):
             if number:
                 step = END - timedelta(days=days_ago) - self.game.clock()
@@ -67,163 +57,214 @@ class History:
                 await self.play_with_friends()
                 await self.share_a_code()
                 await self.play_every_level()
-        await self.choose_preferences()
+            elif days_ago == 20:
+                await app.play_a_rivalry(self.ada, self.vera)
+                await self.ask_the_coach_in_a_topic()
+                await self.lose_chats()
+                await self.send_a_poison_update()
+            elif days_ago == 3:
+                await self.choose_preferences()
+            elif days_ago == 1:
+                await self.play_in_the_forum()
         await self.leave_games_open()
-        report = await self.report()
-        await self.game.ends_well()
-        return report
+        await app.leave_games_open(self.vera, self.group.ada)
+        return await self.report() | app.report
 
     async def meet(self) -> None:
         self.people = [
-            await self.game.person(name, id=id, language="en" if name.isascii() else "ru")
+            await self.game.person(
+                name, id=id, language="en" if name.isascii() else "ru", username=f"user{id}"
+            )
             for name, id in PLAYERS.items()
         ]
         self.ada, self.bo, self.vera, self.dee, self.eli, self.fay = self.people
+        self.dee.person.user = dataclasses.replace(self.dee.person.user, last_name="Ó Briain")
         for person in self.people:
             await person.starts()
         self.group = await self.game.group("Club", "Bo", "Вера", admins=["Ada"])
         forum = await self.game.group("Forum", "Eli", admins=["Bo"], forum=True)
         self.topic = await forum.opens_topic("Games")
 
-    @property
-    def daily(self) -> StoredGame:
-        return next(each for each in self.game.games if each.kind == "daily" and each.open)
-
-    async def try_new(self, person: Participant, options: str) -> StoredGame | None:
-        """Open a game; return None if this release does not offer it."""
-        last = max((each.id for each in self.game.games), default=0)
-        await person.says(f"/new {options}")
-        return next((each for each in self.game.games if each.id > last), None)
-
-    async def new(self, person: Participant, options: str) -> StoredGame:
-        played = await self.try_new(person, options)
-        assert played is not None, person.last
-        return played
+    async def kill_a_starting_bot(self, redis_url: str) -> None:
+        """Leave heartbeats and a readiness check, which need a real process. There must be no games yet."""
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            ops = f"127.0.0.1:{probe.getsockname()[1]}"
+        async with LocalTelegram(self.game.telegram.token) as telegram, aiohttp.ClientSession() as http:
+            telegram.hang("getUpdates", times=1_000)
+            bot = await self.start("up", TELEGRAM_API_URL=telegram.url, REDIS_URL=redis_url, OPS_LISTEN=ops)
+            try:
+                await self.until(lambda: self.count("heartbeats WHERE reason <> ''"))
+                (await http.get(f"http://{ops}/ready")).close()
+            finally:
+                bot.kill()
+                await bot.wait()
 
     async def play_daily(self) -> None:
         for misses, person in enumerate((self.ada, self.vera)):
             await person.says("/daily")
-            await person.guesses(*[miss(self.daily)] * misses, self.daily.secret)
+            daily = await self.daily()
+            await self.guess(person, *[miss(daily)] * misses, daily.secret)
             await person.says("/leave")
 
     async def play_ordinary_games(self, number: int) -> None:
         solo = await self.new(self.ada, f"{LEVELS[number % 3]} {MODES[number % 2]}")
-        await self.ada.guesses(miss(solo))
+        await self.guess(self.ada, miss(solo))
         if number % 3 == 1:
             await self.ada.says("/hint")
-        await self.ada.guesses(solo.secret)
+        await self.guess(self.ada, solo.secret)
 
         shared = await self.new(self.group.ada, f"normal {MODES[number % 3]} animals 5")
-        await self.group["Вера"].guesses(miss(shared))
-        await self.group["Bo" if number % 2 else "Ada"].guesses(shared.secret)
+        await self.guess(self.group["Вера"], miss(shared))
+        await self.guess(self.group["Bo" if number % 2 else "Ada"], shared.secret)
         await self.game.pass_time(minutes=6)  # a blind game ends on its clock
 
     async def end_games_without_a_winner(self) -> None:
         abandoned = await self.new(self.dee, "hard classic")
-        await self.dee.guesses(miss(abandoned))
-        await self.dee.says("/giveup")
-        if self.dee.chat.played.open:
-            await self.dee.says("/giveup yes")
+        await self.guess(self.dee, miss(abandoned))
+        await self.dee.says("/giveup", "/giveup yes")
 
         lost = await self.new(self.eli, "normal pegs")
         for symbols in (lost.secret, lost.secret[::-1], lost.secret[::2] + lost.secret[1::2]):
             for shift in range(1, 5):
-                await self.eli.guesses(symbols[shift:] + symbols[:shift])
+                await self.guess(self.eli, symbols[shift:] + symbols[:shift])
 
         expired = await self.new(self.topic.bo, "easy classic 5")
-        await self.topic.eli.guesses(miss(expired))
+        await self.guess(self.topic.eli, miss(expired))
         await self.game.pass_time(minutes=6)
 
     async def play_with_friends(self) -> None:
         await self.bo.says("/invite")
-        code = re.findall(r"start=r_(\w+)", json.dumps(self.bo.chat.messages[-1].raw))[0]
+        code = re.findall(r"=r_(\w+)", json.dumps(self.bo.chat.messages[-1].raw))[0]
         await self.fay.says(f"/join {code}")
         played = await self.new(self.bo, "normal classic")
-        await self.fay.guesses(miss(played))
-        await self.bo.guesses(played.secret)
+        await self.guess(self.fay, miss(played))
+        await self.guess(self.bo, played.secret)
         await self.bo.says("/leave")
         await self.fay.says("/privacy forget yes")
         self.people.remove(self.fay)
 
     async def share_a_code(self) -> None:
         played = await self.new(self.bo, "normal pegs")
-        await self.bo.guesses(played.secret)
+        await self.guess(self.bo, played.secret)
         await self.bo.says("/coach", "/share")
-        if challenge := re.search(r"start=(c_\w+)", json.dumps([each.raw for each in self.bo.chat.messages])):
-            await self.vera.starts(challenge[1])
-            await self.vera.guesses(self.vera.chat.secret)
+        await self.vera.starts(re.findall(r"=(c_\w+)", json.dumps(self.bo.chat.messages[-1].raw))[0])
+        await self.guess(self.vera, self.vera.chat.secret)
 
     async def play_every_level(self) -> None:
         for options in ("first pegs", "expert classic food", "normal blind"):
-            if played := await self.try_new(self.bo, f"{options} 5"):
-                await self.bo.guesses(miss(played), played.secret)
-                await self.game.pass_time(minutes=6)
+            played = await self.new(self.bo, f"{options} 5")
+            await self.guess(self.bo, miss(played), played.secret)
+            await self.game.pass_time(minutes=6)
+
+    async def ask_the_coach_in_a_topic(self) -> None:
+        played = await self.new(self.eli, "first pegs")
+        await self.guess(self.eli, miss(played), played.secret)
+        self.game.telegram.allow_topics()
+        await self.eli.person.say(None, "/coach", topic=self.eli.person.topic("Lessons"))
+        await self.game.rest()
+
+    async def lose_chats(self) -> None:
+        """A group becomes a supergroup and removes the bot. Players block it, and the operator bans one."""
+        old = await self.game.group("Old club", admins=["Dee"])
+        await self.guess(old.dee, (await self.new(old.dee)).secret)
+        (await old.upgrades()).group.remove_bot()
+
+        uma, val = [await self.game.person(name, id=id) for name, id in (("Uma", 7901), ("Val", 7902))]
+        await val.starts()
+        played = await self.new(uma)
+        async with self.game.paused():
+            await self.guess(uma, miss(played))
+            await self.game.taken()
+            self.game.telegram.fail_next(None, uma.id, 403, times=1_000)
+        self.game.telegram.fail_next(None, val.id, 403, times=1_000)
+        await self.command("broadcast", "Hello", "--ru", "Привет", "--yes")
+        await self.game.sweep()
+        await self.command("player", "ban", str(val.id))
+
+    async def send_a_poison_update(self) -> None:
+        sender = {"id": self.dee.id, "first_name": self.dee.name, "is_bot": False}
+        chat = {"id": self.dee.id, "type": "private"}
+        message = {"message_id": 1, "date": "today", "chat": chat, "from": sender, "text": "/stats"}
+        self.game.telegram.inject({"message": message})
+        await self.game.rest()
 
     async def choose_preferences(self) -> None:
-        await self.ada.says("/settings mode classic", "/settings name shown", "/daily remind 20:00")
+        await self.ada.says("/settings mode classic", "/settings name shown")
+        await self.ada.says("/daily zone Europe/Berlin", "/daily remind 20:00")
+        await self.bo.says("/daily zone UTC+5:30", "/daily remind usual")
+        await self.eli.says("/daily remind 21:00")  # and ignores the reminders
         await self.vera.says("/settings language en", "/settings reader on")
         await self.dee.says("/settings mode blind", "/settings news off")
         await self.group.ada.says("/settings mode pegs", "/settings level hard", "/settings daily 18:00")
+        await self.topic.bo.says("/settings language ru", "/settings theme food")
+
+    async def play_in_the_forum(self) -> None:
+        """Bo enters the daily from the group's post. In a topic, Eli's guess comes just after the winning one."""
+        await self.game.pass_time(hours=9)
+        await self.group.bo.presses(self.group.buttons[0])
+        await self.bo.starts(self.group.bo.link.partition("=")[2])
+        await self.guess(self.bo, (await self.daily()).secret)
+        await self.bo.says("/leave")
+
+        played = await self.new(self.topic.bo, "easy pegs")
+        async with self.game.paused():
+            await self.guess(self.topic.bo, played.secret)
+            await self.guess(self.topic.eli, miss(played))
 
     async def leave_games_open(self) -> None:
         solo = await self.new(self.ada, "normal classic")
-        await self.ada.guesses(miss(solo))
+        await self.ada.composes(miss(solo))
         await self.ada.says("/hint", f"/pin 1 {solo.secret[0]}")
         await self.ada.presses(solo.secret[1])  # a draft
 
         await self.eli.says("/daily")
-        await self.eli.guesses(miss(self.daily))
+        await self.guess(self.eli, miss(await self.daily()))
 
         await self.new(self.bo, "easy pegs")
-        if blind := await self.try_new(self.dee, "hard blind 60"):
-            await self.dee.guesses(miss(blind))
+        await self.guess(self.dee, miss(await self.new(self.dee, "hard blind 60")))
+        await self.dee.edits("An edited message is refused")
 
         shared = await self.new(self.group.ada, "normal classic 60")
         for shift, name in enumerate(("Ada", "Bo", "Вера"), start=1):
-            await self.group[name].guesses(miss(shared, shift))
+            await self.guess(self.group[name], miss(shared, shift))
         await self.group.bo.says("/giveup")  # one vote of three
+        await self.group.ada.says("/new easy animals")
+        await self.group.ada.presses(self.group.buttons[-1])  # plays it after the open game
+
+        wyn = await self.game.person("Wyn", id=7903)  # leaves a pseudonym in the open daily
+        await wyn.says("/daily")
+        await self.guess(wyn, miss(await self.daily()))
+        await wyn.says("/privacy forget yes")
 
     async def report(self) -> dict[str, Any]:
         players = []
         for person in self.people:
-            replies = {}
-            for command in ("/verify", "/stats", "/top today", "/top week", "/top all"):
-                await person.says(command)
-                replies[command] = person.last
             await person.says("/privacy export")
             [file] = [each for each in person.chat.messages if "document" in each.raw]
             export = json.loads(self.game.document(file))
-            players.append({"name": person.name, "id": person.id, "replies": replies, "export": export})
+            players.append({"name": person.name, "id": person.id, "export": export})
         return {
             "token": self.game.telegram.token,  # of the local Telegram; the database is bound to it
             "players": players,
             "group": {"id": self.group.id, "title": self.group.title},
         }
 
-    async def leave_work_in_flight(self) -> None:
-        """Leave Bo's guess unscored and Eli's /verify reply unsent. The guess queue must be paused."""
-        self.game.telegram.fail_next("sendMessage", self.eli.id, retry_after=1, times=1_000)
-        await self.eli.person.say(None, "/verify")
-        await self.bo.person.say(None, miss(self.bo.chat.played))
-        await self.game.taken()
 
-
-async def main(database_url: str, redis_url: str, report_file: str) -> None:
-    settings = {name: days for name, days in RETENTION.items() if name in Settings.model_fields}
-    setup = Setup(secret=None, dice=1, at=END - timedelta(days=DAYS_AGO[0]), settings=settings)
-    async with await emq.connect(redis_url) as conn:
-        guesses = emq.Admin(conn, QUEUE)
-        async with running_game(setup, Servers(redis_url, QUEUE, database_url, Path.cwd())) as game:
-            history = History(game)
-            try:
-                report = await history.play()
-            finally:
-                print(game.transcript)
-            await guesses.pause()
-            await history.leave_work_in_flight()
-        await guesses.resume()
-    report["stopped_at"] = game.clock().isoformat()
-    Path(report_file).write_text(json.dumps(report, ensure_ascii=False, indent=1), "utf-8")
+async def main(database_url: str, redis_url: str, report_file: str, spare_redis_url: str) -> None:
+    setup = Setup(secret=None, dice=1, at=END - timedelta(days=DAYS_AGO[0]), settings=SETTINGS, miniapp=True)
+    async with running_game(setup, Servers(redis_url, QUEUE, database_url, Path.cwd())) as game:
+        history = History(game, database_url)
+        try:
+            await history.kill_a_starting_bot(spare_redis_url)
+            await history.command("audit")
+            report = await history.play()
+            in_flight = InFlight(game, database_url)
+            await in_flight.play(history.bo, history.eli, redis_url)
+        finally:
+            print(game.transcript, flush=True)
+        report |= {"stopped_at": game.clock().isoformat(), "messages_to_edit": [in_flight.consent.raw]}
+        Path(report_file).write_text(json.dumps(report, ensure_ascii=False), "utf-8")
+        os._exit(0)  # a graceful stop would settle the work in flight
 
 
 if __name__ == "__main__":

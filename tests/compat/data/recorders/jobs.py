@@ -1,6 +1,6 @@
 """Leave jobs in every state that a release offers, and write down their ids.
 
-Usage: jobs.py REDIS_URL REPORT_FILE
+Usage: python -m recorders.jobs REDIS_URL REPORT_FILE
 
 Each feature has a queue of its own. The report maps queue -> job name -> job id; a job's payload is its name.
 """
@@ -8,11 +8,18 @@ Each feature has a queue of its own. The report maps queue -> job name -> job id
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import sys
 from collections import defaultdict
-from datetime import date
+from dataclasses import dataclass
+from datetime import UTC, date, datetime, timedelta
+from decimal import Decimal
+from enum import Enum
 from pathlib import Path
+from uuid import UUID
+
+import redis.asyncio
 
 import emq
 
@@ -20,6 +27,47 @@ MINUTE_MS = 60_000
 DAY_MS = 86_400_000
 BINARY = bytes(range(256))
 LIMITED, PAUSED, WEIGHTED = (emq.group("CUS", number) for number in (1, -2, 3))
+ORDERED = emq.group("ACC", 7)
+
+
+class Paper(Enum):
+    PLAIN = "plain"
+    GLOSSY = "glossy"
+
+
+@dataclass(frozen=True)
+class Order:
+    """A task argument and result with each type that JSON lacks."""
+
+    id: UUID
+    paper: Paper
+    price: Decimal
+    due: datetime
+    within: timedelta
+    file: Path
+    stamp: bytes
+    size: tuple[int, int]
+    tags: set[str]
+
+
+ORDER = Order(
+    UUID(int=7),
+    Paper.GLOSSY,
+    Decimal("1.10"),
+    datetime(2026, 5, 14, 9, 30, tzinfo=UTC),
+    timedelta(days=1, microseconds=5),
+    Path("letters/ada.pdf"),
+    BINARY,
+    (210, 297),
+    {"urgent"},
+)
+
+
+@emq.task(name="print", attempts=3, timeout=30, backoff=60)
+async def print_order(order: Order, label: str) -> Order:
+    if label == "retried":
+        raise emq.Again(error="out of ink")
+    return order
 
 
 class Ids(dict[str, str]):
@@ -113,10 +161,115 @@ async def tasks(conn: emq.Connector, ids: Ids) -> None:
     await conn.queue("tasks").enqueue(id, payload)
 
 
+async def task_options(conn: emq.Connector, ids: Ids) -> None:
+    queue = conn.queue("task_options", remember_ms=DAY_MS)
+    options = {
+        "completed": {},
+        "retried": {},
+        "delayed": {"delay": 60},
+        "tomorrow": {"at": datetime.now(UTC) + timedelta(days=1)},
+        "throttled": {"key": "throttled", "ttl": timedelta(days=1)},
+        "debounced": {"key": "debounced", "debounce": 60},
+        "in a lane": {"lane": LIMITED},
+    }
+    for label, chosen in options.items():
+        ids[label] = str((await print_order.using(**chosen).enqueue(queue, ORDER, label)).id)
+        if label == "retried":
+            worker = emq.Worker(queue, emq.tasks(print_order))
+            running = asyncio.create_task(worker.run())
+            while await queue.admin.states(list(ids.values())) != ["completed", "scheduled"]:
+                await asyncio.sleep(0.01)
+            worker.stop()
+            await running
+
+
+async def ordered(conn: emq.Connector, ids: Ids) -> None:
+    lanes = conn.queue("ordered").lanes
+    await lanes.limit(ORDERED, 1, ordered=True)
+    await lanes.enqueue_many([(ORDERED, *ids.job(name)) for name in ("first", "second", "third")])
+    [first] = await lanes.claim_batch(3)
+    await lanes.retry(first.id, first.token, delay_ms=DAY_MS, error="account locked")
+
+
+async def crashes(conn: emq.Connector, ids: Ids) -> None:
+    """One job has crashed two workers and is now running alone. Another has died with a history and a traceback."""
+    queue = conn.queue("crashes")
+    await queue.enqueue(*ids.job("dead"))
+    for attempt in (1, 2):
+        [dead] = await queue.claim_batch(1)
+        await queue.admin.update_progress(dead.id, f"{attempt} of 3")
+        await queue.retry(
+            dead.id, dead.token, delay_ms=0, max_attempts=2, error=f"jam {attempt}", traceback="line 7"
+        )
+        await queue.promote()
+
+    await queue.enqueue(*ids.job("suspect"))
+    for _ in range(3):
+        process = await asyncio.create_subprocess_exec(sys.executable, "-c", _CRASHING_WORKER, sys.argv[1])
+        assert await process.wait() == 9
+
+
+_CRASHING_WORKER = """
+import asyncio, os, sys, emq
+
+async def crash(job):
+    os._exit(9)
+
+async def main():
+    async with emq.connect(sys.argv[1]) as conn:
+        await emq.Worker(conn.queue("crashes"), crash, options=emq.WorkerOptions(lease_ms=1000)).run()
+
+asyncio.run(main())
+"""
+
+
+async def failed_flows(conn: emq.Connector, ids: Ids) -> None:
+    """Each parent has a dead child with another `on_death` policy, and a child that has not run."""
+    queue = conn.queue("failed_flows")
+    for policy in ("fail", "ignore", "remove"):
+        children = [emq.Child(ids.job(f"{policy}: dead"), on_death=policy), ids.job(f"{policy}: sibling")]
+        await queue.flows.enqueue(emq.Flow(ids.job(f"{policy}: parent"), children))
+    for child in await queue.claim_batch(6, lease_ms=MINUTE_MS):
+        if child.payload.endswith(b"dead"):
+            await queue.retry(child.id, child.token, max_attempts=1, error="out of paper")
+
+    await queue.flows.enqueue(emq.Flow(ids.job("abandoned parent"), [ids.job("cancelled child")]))
+    await queue.cancel(ids["cancelled child"])
+
+
+async def cancellations(conn: emq.Connector, ids: Ids) -> None:
+    """A parent is cancelled while the queue of its child is unavailable."""
+    queue = conn.queue("cancellations")
+    child = emq.Child(ids.job("child"), queue="cancellations.other")
+    await queue.flows.enqueue(emq.Flow(ids.job("parent"), [child]))
+    async with redis.asyncio.from_url(sys.argv[1]) as server:
+        await server.execute_command("ACL", "SETUSER", "default", "resetkeys", "~emq:{cancellations}:*")
+        with contextlib.suppress(emq.ServerRefused):
+            await queue.cancel(ids["parent"])
+        await server.execute_command("ACL", "SETUSER", "default", "allkeys")
+
+
+async def busy_lanes(conn: emq.Connector, ids: Ids) -> None:
+    """One lane is at its rate limit, another is halfway through its turn, and a debounced job follows an active one."""
+    queue = conn.queue("busy_lanes")
+    await queue.enqueue(*ids.job("running"), key="report", debounce_ms=0)
+    await queue.promote()
+    await queue.claim(lease_ms=MINUTE_MS)
+    await queue.enqueue(*ids.job("follower"), key="report", debounce_ms=0)
+    await queue.promote()
+
+    await queue.admin.rate(100, per_ms=DAY_MS)
+    await queue.lanes.rate(LIMITED, 1, per_ms=DAY_MS)
+    await queue.lanes.enqueue_many([(LIMITED, *ids.job(f"limited {n}")) for n in range(2)])
+    await queue.lanes.claim_batch(2, lease_ms=DAY_MS)
+    await queue.lanes.weight(WEIGHTED, 3)
+    await queue.lanes.enqueue_many([(WEIGHTED, *ids.job(f"weighted {n}")) for n in range(2)])
+    await queue.lanes.claim_any(1, lease_ms=MINUTE_MS)
+
+
 async def main(redis_url: str, report_file: str) -> None:
-    features = [states, paused, lanes]
-    if hasattr(emq, "Queue"):  # since 2272a5b
-        features += [results, keys, rates, flows, repeats, tasks]
+    features = [states, paused, lanes, results, keys, rates, flows, repeats, tasks]
+    features += [task_options, ordered, crashes, failed_flows, cancellations, busy_lanes]
     report: dict[str, Ids] = defaultdict(Ids)
     async with await emq.connect(redis_url) as conn:
         for feature in features:

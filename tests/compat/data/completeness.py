@@ -1,0 +1,58 @@
+"""Find what a recording leaves out. Frozen files never change, so `record` refuses an incomplete one."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from sqlalchemy import NullPool, create_engine, inspect
+
+from tests.compat.data.rows import Tables, read_tables
+
+# Keys and fields that the release's emq does not keep in a healthy queue.
+_NOT_RECORDED = {
+    *("job:<id>:lock", "lock", "stalled", "told"),  # written by EchoMQ, or kept only for jobs that it ended
+    *("metrics:dropped", "flow:poison"),  # only after the data was damaged
+    "events",  # a channel
+    "lease_epoch",  # names one run of a server with the native module
+}
+
+
+def unused_columns(database_url: str) -> list[str]:
+    """Return each ``table.column`` that is null, zero, empty or at its default in every row."""
+    inspector = inspect(create_engine(database_url, poolclass=NullPool))
+    return [
+        f"{table}.{column['name']}"
+        for table, rows in read_tables(database_url).items()
+        for column in inspector.get_columns(table)
+        if not any(_is_set(row[column["name"]], column["default"]) for row in rows)
+    ]
+
+
+def _is_set(value: Any, default: str | None) -> bool:
+    literal = re.sub(r"::.*|'", "", default or "")  # PostgreSQL reports 'text'::type
+    return bool(value) and value != "{}" and str(value).lower() != literal.lower()
+
+
+def kinds_never_pending(tables: Tables, delivered: list[str]) -> list[str]:
+    """Return the kinds of notices that were written, but of which none was left for the restart to deliver."""
+    kinds = {notice["kind"] for notice in tables["notices"]}
+    return sorted(kinds - {notice["kind"] for notice in tables["notices"] if notice["id"] in delivered})
+
+
+def unused_keys(documentation: str, keys: Mapping[str, Any]) -> list[str]:
+    """Return the queue keys and row fields that emq's key reference lists, but that a queue dump lacks."""
+    documented = {
+        name
+        for cell in re.findall(r"^\| (`.*?) \|", documentation, re.MULTILINE)
+        for name in re.findall(r"`(.*?)`", cell)
+        if not name.startswith("{emq}:")
+    }
+    found = {key.partition("}:")[2] for key in keys}
+    found |= {field for key in keys if re.search(r"}:job:\w+$", key) for field in keys[key]["value"]}
+    return sorted(
+        name
+        for name in documented - _NOT_RECORDED
+        if not any(re.fullmatch(re.sub(r"<\w+>", "[^:]+", name), each) for each in found)
+    )

@@ -1,0 +1,43 @@
+"""The checks that stop an incomplete or machine-specific recording from being frozen."""
+
+from __future__ import annotations
+
+import gzip
+import sqlite3
+from contextlib import closing
+
+from tests.compat.data.completeness import kinds_never_pending, unused_columns, unused_keys
+from tests.compat.data.scrub import traces
+
+
+def test_unused_columns_reports_empty_tables_and_default_values(tmp_path):
+    with closing(sqlite3.connect(tmp_path / "db")) as connection:
+        connection.executescript("""
+            CREATE TABLE notes (text TEXT);
+            CREATE TABLE games (id INT, winner INT, late BOOLEAN, data TEXT, mode TEXT DEFAULT 'pegs', level TEXT);
+            INSERT INTO games VALUES (1, NULL, false, '{}', 'pegs', NULL), (2, 0, false, '', 'pegs', 'hard');
+        """)
+
+    found = unused_columns(f"sqlite:///{tmp_path}/db")
+
+    assert sorted(found) == ["games.data", "games.late", "games.mode", "games.winner", "notes.text"]
+
+
+def test_kinds_never_pending_reports_a_kind_that_the_restart_did_not_deliver():
+    notices = [{"id": "1", "kind": "hint"}, {"id": "2", "kind": "duel"}, {"id": "3", "kind": "duel"}]
+
+    assert kinds_never_pending({"notices": notices}, ["3"]) == ["hint"]
+
+
+def test_unused_keys_reports_documented_keys_and_fields():
+    documentation = "| `job:<id>`, `job:<id>:logs` | Uses `ring` |\n| `state`, `strikes` | Fields |\n"
+    keys = {"emq:{mail}:job:JOB1": {"value": {"state": "pending"}}}
+
+    assert unused_keys(documentation, keys) == ["job:<id>:logs", "strikes"]
+
+
+def test_traces_finds_a_path_in_a_compressed_file(tmp_path):
+    (tmp_path / "clean.json").write_text("{}")
+    (tmp_path / "database.gz").write_bytes(gzip.compress(f"saved in {tmp_path}/home".encode()))
+
+    assert traces(tmp_path, [tmp_path]) == ["database.gz"]
