@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release previous-release
+.PHONY: help install play test test-all test-lowest test-python faults soak soak-workers lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -127,6 +127,9 @@ audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabili
 
 freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
+
+test-release: $(VENV)/tests ## Run the public-API tests of release REF=<commit>, or of every frozen release, against this emq.
+	@$(BIN)/python -m tests.compat.release_tests $(if $(REF),--ref $(REF)) $(ARGS)
 
 previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the rolling upgrade tests.
 	@$(BIN)/python -m tests.compat.rolling.releases

@@ -1,0 +1,91 @@
+"""The rule by which ``make test-release`` chooses and adapts the tests of an earlier release."""
+
+import pytest
+
+from tests.compat.release_tests.conflicts import reason_for
+from tests.compat.release_tests.selection import Api, adapt
+
+MOVED = {"pack": "emq.connection.resp", "Worker": "emq.worker.worker"}
+API = Api(frozenset({"emq", "emq.errors"}), frozenset({"Worker"}), lambda _, name: MOVED.get(name))
+
+IMPORTS = """
+import emq
+from codemojex.cli.main import run
+from emq.cli.main import app
+from emq.connection.wire import pack
+from emq.errors import Gone
+from emq.worker.old import Worker
+PACKED = pack()
+def helper(): return PACKED
+class Own:
+    def __init__(self): self._mine = 1
+"""
+
+
+@pytest.mark.parametrize(
+    ("test", "is_kept"),
+    [
+        ("(): Worker(Gone, emq.Worker, emq.errors.Gone, app)", True),
+        ("(value: pack): value._replace(Own()._mine)", True),
+        ("(monkeypatch): monkeypatch.setattr(os, 'getpid', None)", True),
+        ("(caplog): assert 'the server is back' in caplog.text", True),
+        ("(): pack()", False),
+        ("(): run()", False),
+        ("(): helper()", False),
+        ("(helper): pass", False),
+        ("(worker): worker._held", False),
+        ("(): emq.scripts.script()", False),
+        ("(monkeypatch): monkeypatch.setattr('emq.nodes.FEW', 1)", False),
+        ("(caplog): until(lambda: 'the server is back' in caplog.text)", False),
+    ],
+)
+def test_only_tests_of_the_public_api_are_kept(test, is_kept):
+    _, kept, removed = adapt(f"{IMPORTS}def test_it{test}", API)
+
+    assert (kept, removed) == ((["test_it"], []) if is_kept else ([], ["test_it"]))
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("from emq.errors import Missing", "from emq.errors import Missing"),
+        ("from emq.worker.old import Worker", "from emq.worker.worker import Worker"),
+        ("from emq.connection.wire import pack", "from emq.connection.resp import pack"),
+        ("from emq.connection.wire import missing", "from released_emq.connection.wire import missing"),
+    ],
+)
+def test_a_missing_name_is_supplied_only_if_it_is_internal(before, after):
+    assert adapt(before, API)[0] == after
+
+
+@pytest.mark.parametrize(
+    ("body", "passes"),
+    [
+        ("assert 'some words' in 'other'", True),
+        ("assert sentence in 'other'", True),
+        ("assert 'other'.startswith('some words')", True),
+        ("with pytest.raises(ValueError, match='some words'): int('x')", True),
+        ("assert 'dead' == 'pending'", False),
+        ("assert state == 'pending'", False),
+        ("assert len('some words') == 0", False),
+        ("with pytest.raises(KeyError, match='some words'): int('x')", False),
+    ],
+)
+def test_wording_is_not_compared_but_everything_else_is(body, passes):
+    marked = "@pytest.mark.parametrize(('state', 'sentence'), [('dead', 'some words')])"
+    names = {"pytest": pytest}
+    exec(adapt(f"{marked}\ndef test_it(state, sentence):\n    {body}", API)[0], names)  # noqa: S102
+
+    if passes:
+        names["test_it"]("dead", "some words")
+    else:
+        with pytest.raises((AssertionError, ValueError)):
+            names["test_it"]("dead", "some words")
+
+
+def test_a_known_conflict_covers_only_its_release_and_parameters():
+    test = "tests/emq/runtime/test_worker_crashes.py::test_only_the_crashing_job_dies"
+
+    assert reason_for("71dd5f3", f"{test}[1-2]")
+    assert not reason_for("71dd5f3", f"{test}[4-4]")
+    assert not reason_for("2272a5b", f"{test}[1-2]")
