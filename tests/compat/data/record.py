@@ -109,7 +109,7 @@ class _Release:
         environment = {
             "PATH": os.environ["PATH"],
             "PYTHONPATH": str(self.source),
-            "PYTHONDONTWRITEBYTECODE": "1",
+            "PYTHONPYCACHEPREFIX": str(self.scratch / "bytecode"),
             "PYTHONUTF8": "1",
             "CODEMOJEX_HOME": str(self.home),
         }
@@ -229,7 +229,7 @@ def _greet_the_bot(address: str, saved_page: Path) -> None:
     body = json.dumps({"person": person, "chat": person, "text": "/start"}).encode()
     request = urllib.request.Request(f"{address}do/say", body, {"Content-Type": "application/json"})  # noqa: S310
     urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30).close()
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + _TIMEOUT_S
     while not (saved_page.exists() and b'"web_app"' in saved_page.read_bytes()):
         if time.monotonic() > deadline:
             raise RuntimeError("the web page saved no reply to /start")

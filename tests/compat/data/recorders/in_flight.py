@@ -14,6 +14,7 @@ from unittest import mock
 import redis.asyncio
 
 import emq
+from codemojex.local.telegram import Fault
 from codemojex.testing.participants import Participant
 from codemojex.upkeep import privacy_requests
 
@@ -48,7 +49,7 @@ class InFlight(Stage):
         async with emq.connect(redis_url) as conn, redis.asyncio.from_url(redis_url) as server:
             self._hurry = self.game.hurry()
             await self._hurry.__aenter__()  # never left, because the system never becomes idle again
-            await self.stop_delivery(rex, recipient)
+            sending = await self.stop_delivery(rex, recipient)
             await self.finish_a_duel(hal)
             await self.race_in_a_room(kim, lev, mia, noa)
             await self.finish_the_tenth_game(pia)
@@ -67,6 +68,9 @@ class InFlight(Stage):
             await server.config_set("maxmemory", 1)  # the queue now refuses jobs
             await noa.guesses(miss(self.room_game))
             await self.until(lambda: self.count("notices WHERE kind = 'safe'"))
+            assert sending.hits == 1, (
+                "the hanging request timed out; record again when the machine is less busy"
+            )
 
     async def prepare(self, *people: Participant) -> None:
         """Play the parts whose messages are still delivered."""
@@ -102,7 +106,8 @@ class InFlight(Stage):
         await self.until(lambda: not self.count("coachings WHERE answered_at IS NULL"))
         await self.game.sweep()
 
-    async def stop_delivery(self, reminded: Participant, recipient: Participant) -> None:
+    async def stop_delivery(self, reminded: Participant, recipient: Participant) -> Fault:
+        """Refuse every message from now on, except one whose request hangs."""
         telegram = self.game.telegram
         telegram.fail_next("sendMessage", reminded.id, retry_after=60, times=1_000)
         await self.game.pass_time(minutes=4)
@@ -112,6 +117,7 @@ class InFlight(Stage):
         await self.until(lambda: hanging.hits)
         for method in ("sendMessage", "editMessageText", "sendDocument", "sendPhoto"):
             telegram.fail_next(method, retry_after=60, times=1_000_000)
+        return hanging
 
     async def finish_a_duel(self, person: Participant) -> None:
         challenge = person.chat.played

@@ -36,7 +36,7 @@ class Stage:
         self.game, self.database_url = game, database_url
 
     async def until(self, condition: Callable[[], object]) -> None:
-        async with asyncio.timeout(30):
+        async with asyncio.timeout(300):
             while not condition():
                 await asyncio.sleep(0.01)
 
