@@ -41,6 +41,7 @@ def test_flag_defaults_are_the_same():
     assert missing(defaults.describe_flags(), "flag_defaults") == []
 
 
+@pytest.mark.timeout(900)  # about 150 commands, one after another
 @pytest.mark.usefixtures("starts_processes")
 async def test_commands_variables_and_metrics_behave_the_same(game):
     probes = await operations.describe(game)

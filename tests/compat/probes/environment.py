@@ -104,7 +104,8 @@ async def _node(terminal):
     output, _ = await python.communicate()
     yield f"variable EMQ_NODE set to 777 gives ids of node {output.decode().strip()}"
     queue = f"{terminal.variables['GUESS_QUEUE']}.node"
-    code = await terminal.run(f"emq work json:loads {queue} --until-empty --processes 2", None, EMQ_NODE="7")
+    line = f"emq work asyncio:sleep {queue} --until-empty --processes 2"
+    code = await terminal.run(line, None, EMQ_NODE="7")
     yield f"variable EMQ_NODE makes `emq work --processes 2` exit with {code}"
 
 
