@@ -102,8 +102,12 @@ async def check_work_in_flight_is_finished_once(upgraded, game):
     assert {guess["id"] for guess in unscored} <= scored
     if upgraded.restarts:
         sent = {notice["id"] for notice in tables["notices"] if notice["sent_at"] and not notice["failure"]}
-        assert common(set(restart["delivered"]) for restart in upgraded.restarts) <= sent
-        for chat_id in upgraded.restarts[0]["chats"]:
+        # Deleting a player's data also deletes their pending messages, so those may or may not be sent first.
+        forgotten = {each["player_id"] for each in upgraded.expected["requests"] if each["kind"] == "forget"}
+        optional = {each["id"] for each in upgraded.expected["notices"] if each["chat_id"] in forgotten}
+        assert not forgotten & {player["id"] for player in tables["players"]}
+        assert common(set(restart["delivered"]) for restart in upgraded.restarts) - optional <= sent
+        for chat_id in upgraded.restarts[0]["chats"].keys() - set(map(str, forgotten)):
             old, new = (
                 [each["chats"][chat_id] for each in upgraded.restarts],
                 await chat_text(game, int(chat_id)),
