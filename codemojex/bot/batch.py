@@ -51,6 +51,7 @@ from codemojex.play.admission.guesses import Receipt, Submission
 from codemojex.play.context import Context, Effects, Session
 from codemojex.play.context.rate_limits import Act, Refusal
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer, Removal
+from codemojex.play.people import players
 from codemojex.store.engine import TryAgain, is_outage
 
 log = structlog.get_logger(__name__)
@@ -318,6 +319,8 @@ class Batch:
                 actor = actor_of(case.raw, match.update, self.admins, post_id)
                 at = sent_at(match.update, self.session.now)
                 with self._savepoint(), Context(self.session, actor, at, effects) as ctx:
+                    if languages.is_reachable_again(case.raw):
+                        players.reachable(self.tx, actor.chat.id)  # not every handler loads the player
                     texts, quiet = languages.texts(case.raw), languages.quiet(case.raw)
                     turn = Turn(match.update, ctx, texts, self.router.menu, _press(case.raw), quiet)
                     outcome = self._call(match, case, turn)

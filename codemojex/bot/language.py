@@ -34,6 +34,12 @@ class ChatLanguage:
         chat = self.chats.get(id) if is_id(id) else None
         return chat is not None and preferences.is_chosen(chat, "quiet", "on")
 
+    def is_reachable_again(self, raw: RawUpdate) -> bool:
+        """Return whether an update is a private message or tap from a player who is stored as unreachable."""
+        id = chat_of(raw).get("id")
+        chat = self.chats.get(id) if is_id(id) and id > 0 else None
+        return chat is not None and not chat.reachable and kind_of(raw) in ("message", "callback_query")
+
     def texts(self, raw: RawUpdate) -> Texts:
         """Return the texts for an update's chat. A new player gets the language of their Telegram client."""
         chat = _addressed(raw)

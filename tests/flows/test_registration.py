@@ -102,3 +102,14 @@ async def test_an_explicit_command_registers(game, ada, name):
     await ada.says(f"/{name}")
 
     assert await is_registered(game, ada)
+
+
+@pytest.mark.game(miniapp=True)
+@pytest.mark.parametrize("command", ["/privacy forget", "/ping", "/nonsense"])
+async def test_a_player_known_only_from_the_app_gets_a_reply_to_any_first_command(game, command):
+    ada = await game.person("Ada")
+    await (await ada.open_app()).new_game()
+
+    await ada.says(command)
+
+    assert ada.last
