@@ -14,7 +14,13 @@ import pytest
 
 from tests.servers import Kind, ServerProcess, binary_of
 
-pytest_plugins = ["tests.tiers", "tests.sampling", "codemojex.testing.plugin", "emq.testing"]
+pytest_plugins = [
+    "tests.tiers",
+    "tests.sampling",
+    "tests.databases",
+    "codemojex.testing.plugin",
+    "emq.testing",
+]
 
 _RAM_DISK = Path("/dev/shm")
 

@@ -6,7 +6,6 @@ import pytest
 
 from codemojex.store.engine import open_store
 from tests.bot.desk import Desk
-from tests.databases import database_url, postgres_url, sqlite_url, store  # fixtures by import
 
 
 @pytest.fixture

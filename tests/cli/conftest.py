@@ -5,7 +5,6 @@ import asyncio
 import pytest
 
 from tests.commands import codemojex_here
-from tests.databases import database_url, postgres_url, sqlite_url, store  # fixtures by import
 
 
 @pytest.fixture

@@ -8,7 +8,6 @@ import pytest
 
 from codemojex.testing.setup import Setup
 from tests import compiled
-from tests.databases import own_database_url, own_postgres_url, sqlite_url  # fixtures by import
 
 compiled.share()
 

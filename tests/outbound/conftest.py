@@ -9,7 +9,6 @@ import pytest
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from codemojex.store.urls import database_url as parsed
-from tests.databases import database_url, postgres_url, sqlite_url  # fixtures
 from tests.outbound.desk import Desk, MoodyStore, make_bot
 
 

@@ -8,14 +8,6 @@ from contextlib import AbstractContextManager, contextmanager
 import pytest
 
 from codemojex.store.engine import Store, open_store
-from tests.databases import (  # fixtures by import
-    database_url,
-    own_database_url,
-    own_postgres_url,
-    postgres_url,
-    sqlite_url,
-    store,
-)
 from tests.play.makers import Table, seat
 from tests.statements import sent_by
 

@@ -7,13 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.databases import (  # fixtures by import
-    database_url,
-    own_postgres_url,
-    postgres_url,
-    sqlite_url,
-    store,
-)
 from tests.system.deployment import Deployment
 
 
