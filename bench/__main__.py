@@ -12,8 +12,8 @@ from bench import game, page, records
 from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
-from codemojex.background import runtime
-from codemojex.settings import BadSettings
+from codemojex.concurrency import runtime
+from codemojex.config.settings import BadSettings
 
 DEFAULT = ("load", "scenarios", "miniapp", "profile", "release", "queues")
 LONG = ("soak", "groups")

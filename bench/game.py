@@ -14,7 +14,7 @@ from pathlib import Path
 from bench import first_load, profile
 from bench.databases import SQLITE, empty, kinds
 from bench.records import ROOT, Raw, git
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 from codemojex.swarm.options import SwarmOptions
 
 LATENCY_MS = 150

@@ -20,7 +20,7 @@ from types import CodeType, FrameType
 from typing import NamedTuple
 from unittest.mock import patch
 
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 from codemojex.swarm import member, system
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.report import Report, Snapshot
@@ -32,7 +32,7 @@ _ROLES = ("bot", "worker", "notifier")
 _LEAST = 0.02  # of a process: what takes less is added up
 _TRANSACTIONS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
 # They run whatever there is to do.
-_FRAMES = (*_TRANSACTIONS, "codemojex/background", "codemojex/process/", "codemojex/swarm/")
+_FRAMES = (*_TRANSACTIONS, "codemojex/concurrency", "codemojex/process/", "codemojex/swarm/")
 _DRIVER = ("do_execute", "do_executemany", "do_commit", "fetchone", "fetchall", "fetchmany")
 
 Stack = tuple[str, ...]

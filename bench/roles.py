@@ -15,7 +15,7 @@ import statistics
 from functools import partial
 
 from bench.databases import databases
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import Players
 from codemojex.swarm.setup import OwnSetup

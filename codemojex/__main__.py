@@ -5,8 +5,8 @@ from __future__ import annotations
 import platform
 import sys
 
-from codemojex.installation import installation_problem
-from codemojex.support import system_problem
+from codemojex.config.installation import installation_problem
+from codemojex.config.support import system_problem
 
 
 def main() -> None:

@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from codemojex.background.runtime import reduced_gc
+from codemojex.concurrency.runtime import reduced_gc
 
 MARKS = {
     "matrix": "runs on another queue server than Valkey, or on another database than SQLite",

@@ -13,7 +13,7 @@ from bench.databases import databases
 from bench.growth import game, queue
 from bench.growth.tables import by_batch, by_depth
 from bench.rig import server, server_name
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 
 PAGE = Path(__file__).parents[1] / "results/growth.md"
 

@@ -10,7 +10,7 @@ from bench.peers.comparing import Choice, compare
 from bench.peers.measuring import JOBS, WARM_UP
 from bench.peers.roster import PEERS
 from bench.records import ROOT
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 from tests.servers import Kind
 
 REPORT = ROOT / "bench/results/peers.md"

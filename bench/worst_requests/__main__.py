@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from bench.worst_requests.cases import Request, variants
 from bench.worst_requests.listeners import ordinary_requests, status_of
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 from codemojex.testing.servers import Databases, queue_server
 from codemojex.testing.setup import Servers, Setup, running_game
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from urllib.parse import urlencode
 
-from codemojex.http_server import URL_BYTES
 from codemojex.miniapp import auth
+from codemojex.net.http_server import URL_BYTES
 from emq.http.budget import HEAD_BYTES, HEADER_BYTES
 
 FILLS = (

@@ -16,12 +16,12 @@ from telegram import Bot
 from bench.worst_requests.cases import Request
 from codemojex.bot import raw_updates
 from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress
-from codemojex.http_listener import Budget, HttpListener
 from codemojex.local import web
 from codemojex.local.telegram.init_data import sign
 from codemojex.local.web.listener import free_address
 from codemojex.miniapp import bodies
 from codemojex.miniapp.routes import ROUTES
+from codemojex.net.http_listener import Budget, HttpListener
 from codemojex.ops.console import GamePages
 from codemojex.ops.listener import Listener
 from codemojex.testing.game import Game

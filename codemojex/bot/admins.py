@@ -14,7 +14,7 @@ from codemojex.bot.actors import AdminIds
 from codemojex.bot.commands import AdminLookup
 from codemojex.bot.handlers import command_table
 from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, command_name, is_id
-from codemojex.telegram_http import trouble
+from codemojex.net.bot_api import trouble
 
 log = structlog.get_logger(__name__)
 

@@ -43,7 +43,6 @@ from codemojex.bot.raw_updates import (
 )
 from codemojex.bot.turn import Press, Turn
 from codemojex.game.refusals import GameRefused, GuessRefused
-from codemojex.logs import named
 from codemojex.play.actions import guesses
 from codemojex.play.admission import updates
 from codemojex.play.admission.batches import Left, PlainMessage, Reading, Snapshot, submit_plain
@@ -53,6 +52,7 @@ from codemojex.play.context.rate_limits import Act, Refusal
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer, Removal
 from codemojex.play.people import players
 from codemojex.store.engine import TryAgain, is_outage
+from codemojex.telemetry.logs import named
 
 log = structlog.get_logger(__name__)
 

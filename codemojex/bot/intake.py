@@ -23,14 +23,12 @@ from sqlalchemy.exc import DBAPIError
 from structlog.contextvars import bound_contextvars
 from telegram import Bot
 
-from codemojex.background.retry import rest
 from codemojex.bot.actors import AdminIds
 from codemojex.bot.admins import Admins
 from codemojex.bot.batch import Batch, Outcome, Router, quarantine, unanswered
 from codemojex.bot.maintenance import announce_maintenance
 from codemojex.bot.raw_updates import RawUpdate, as_json, concerned, date_of, is_id, key_of
-from codemojex.logs import named, traced
-from codemojex.metrics import Histogram
+from codemojex.concurrency.retry import rest
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
 from codemojex.play.admission import updates
 from codemojex.play.context import Session
@@ -43,6 +41,8 @@ from codemojex.store.engine import is_cut_off, is_locked
 from codemojex.store.errors import StoreError, StoreLocked, UncertainCommit
 from codemojex.store.locks import locked_players
 from codemojex.store.statements import chunks
+from codemojex.telemetry.histogram import Histogram
+from codemojex.telemetry.logs import named, traced
 
 log = structlog.get_logger(__name__)
 

@@ -20,14 +20,14 @@ from urllib.parse import urlencode
 import structlog
 from telegram.error import Conflict, InvalidToken, TelegramError
 
-from codemojex.background.retry import Retry, rest, should_log
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
-from codemojex.proxy import Proxy
+from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.config.proxy import Proxy
+from codemojex.net.bot_api import Calls, pause_s, trouble
 from codemojex.store.engine import StoreDown
-from codemojex.telegram_http import Calls, pause_s, trouble
 
 log = structlog.get_logger(__name__)
 

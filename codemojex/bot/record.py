@@ -10,14 +10,14 @@ import structlog
 from telegram import Bot, BotCommand, BotCommandScope, BotCommandScopeAllGroupChats
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.background.retry import rest
 from codemojex.bot.descriptions import publish_description, publish_short_description
 from codemojex.bot.handlers import command_table
 from codemojex.bot.menu_button import publish_menu_button
 from codemojex.bot.webhook import Webhook
+from codemojex.concurrency.retry import rest
+from codemojex.net.bot_api import trouble
 from codemojex.play.people.languages import DEFAULT, LANGUAGES
 from codemojex.store.engine import Store, StoreDown
-from codemojex.telegram_http import trouble
 from codemojex.texts import texts_in
 
 log = structlog.get_logger(__name__)

@@ -23,17 +23,17 @@ from aiohttp import web
 from telegram import Bot, WebhookInfo
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.background.batcher import Batcher
-from codemojex.background.retry import Retry, rest, should_log
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate, Unreadable, is_json, read_update
-from codemojex.http_listener import Budget, HttpListener, read_body
-from codemojex.http_server import media_type
-from codemojex.open_files import file_shares
-from codemojex.settings import WEBHOOK_SECRET, Settings
+from codemojex.concurrency.batcher import Batcher
+from codemojex.concurrency.retry import Retry, rest, should_log
+from codemojex.config.settings import WEBHOOK_SECRET, Settings
+from codemojex.net.bot_api import pause_s, trouble
+from codemojex.net.http_listener import Budget, HttpListener, read_body
+from codemojex.net.http_server import media_type
+from codemojex.net.open_files import file_shares
 from codemojex.store.engine import StoreDown, concerns_all
-from codemojex.telegram_http import pause_s, trouble
 
 log = structlog.get_logger(__name__)
 

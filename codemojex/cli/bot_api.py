@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
-from codemojex.background import runtime
-from codemojex.settings import BadSettings, Settings
+from codemojex.concurrency import runtime
+from codemojex.config.settings import BadSettings, Settings
 
 if TYPE_CHECKING:
     from telegram import Bot
@@ -22,8 +22,8 @@ def ask_telegram(settings: Settings, question: Callable[[Bot], Awaitable[T]]) ->
     """
     from telegram.error import BadRequest, InvalidToken, RetryAfter, TelegramError
 
+    from codemojex.net.bot_api import trouble
     from codemojex.process.connections import make_bot
-    from codemojex.telegram_http import trouble
 
     settings.token()
 

@@ -13,7 +13,7 @@ from codemojex.cli.arguments import Yes, valid_text
 from codemojex.cli.common import Json
 from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.settings import BadSettings
+from codemojex.config.settings import BadSettings
 
 MAX_LENGTH = 4_000
 

@@ -7,10 +7,10 @@ from typing import Annotated, Any
 
 import typer
 
-from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.audit_fixes import FIXES
 from codemojex.cli.common import Json, load_admin_settings, load_settings
+from codemojex.concurrency import runtime
 
 
 def doctor(

@@ -10,8 +10,8 @@ import structlog
 import typer
 
 from codemojex.cli import echo
-from codemojex.setting_sources import current_file, find_sources, settings_file
-from codemojex.settings import NAMES, Settings, misspelt_names, read_settings, unread_names
+from codemojex.config.settings import NAMES, Settings, misspelt_names, read_settings, unread_names
+from codemojex.config.sources import current_file, find_sources, settings_file
 
 log = structlog.get_logger(__name__)
 
@@ -20,7 +20,7 @@ Json = Annotated[bool, typer.Option("--json", help="Print the result as JSON.")]
 
 def load_settings(**overrides: object) -> Settings:
     """Read the settings, start logging, and warn about settings that are ignored."""
-    from codemojex.logs import start_logs
+    from codemojex.telemetry.logs import start_logs
 
     settings = read_settings(**overrides)
     start_logs(settings)

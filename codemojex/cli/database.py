@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.common import Json, load_admin_settings
-from codemojex.settings import Settings, settings_file
+from codemojex.concurrency import runtime
+from codemojex.config.settings import Settings, settings_file
 
 if TYPE_CHECKING:
     from codemojex.store.backups.transfer import Progress

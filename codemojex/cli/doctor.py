@@ -19,17 +19,24 @@ from codemojex.cli.findings import Finding, Level
 from codemojex.cli.miniapp_checks import check_miniapp, main_app_findings
 from codemojex.cli.storage_checks import check_previous_database, storage_findings
 from codemojex.cli.support_checks import check_queue_version, check_support
+from codemojex.config.settings import (
+    BadSettings,
+    Settings,
+    UnknownName,
+    misspelt_names,
+    settings_file,
+    unread_names,
+)
 from codemojex.game.calendar import local_day
+from codemojex.net.bot_api import trouble
 from codemojex.process import connections
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import BadSettings, Settings, UnknownName, misspelt_names, settings_file, unread_names
 from codemojex.store import deployment, indexes, revision
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import CONNECTIONS
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
-from codemojex.telegram_http import trouble
 from emq.display import printable
 from emq.embedded.programs import look_up
 

@@ -10,7 +10,7 @@ from codemojex.cli.arguments import JsonLines, Limit, valid_id
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.settings import BadSettings, read_settings
+from codemojex.config.settings import BadSettings, read_settings
 
 app = typer.Typer(help="List or close open games.", no_args_is_help=True)
 

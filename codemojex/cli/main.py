@@ -16,7 +16,6 @@ from typer.core import TyperCommand, TyperGroup
 from typer.exceptions import TyperException
 from typer.main import get_command
 
-from codemojex.background import runtime
 from codemojex.cli import (
     broadcast,
     checks,
@@ -34,9 +33,10 @@ from codemojex.cli import (
 )
 from codemojex.cli.common import Json, load_admin_settings, load_settings
 from codemojex.cli.settings import settings as show_settings
-from codemojex.env_file import EnvFileError
-from codemojex.setting_sources import current_file, find_sources, using_file
-from codemojex.settings import NAMES, BadSettings, read_settings
+from codemojex.concurrency import runtime
+from codemojex.config.env_file import EnvFileError
+from codemojex.config.settings import NAMES, BadSettings, read_settings
+from codemojex.config.sources import current_file, find_sources, using_file
 from codemojex.swarm import command
 
 

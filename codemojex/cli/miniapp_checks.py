@@ -12,9 +12,9 @@ from urllib.parse import urlsplit
 import aiohttp
 
 from codemojex.cli.findings import Finding, Level
+from codemojex.config.settings import Settings
 from codemojex.ops.roles import read_roles
 from codemojex.process.connections import open_database
-from codemojex.settings import Settings
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import Role
 

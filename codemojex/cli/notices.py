@@ -12,7 +12,7 @@ from codemojex.cli.arguments import JsonLines, Limit, valid_id
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json, show_list, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.settings import BadSettings
+from codemojex.config.settings import BadSettings
 
 app = typer.Typer(help="List, drop or retry pending messages.", no_args_is_help=True)
 

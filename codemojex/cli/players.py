@@ -16,7 +16,7 @@ from codemojex.cli.arguments import JsonLines, Limit, PlayerId, Yes, valid_text
 from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
 from codemojex.cli.transaction import read, transact
-from codemojex.settings import BadSettings
+from codemojex.config.settings import BadSettings
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection

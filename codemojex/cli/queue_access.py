@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from codemojex.config.settings import Settings, is_queue_name
 from codemojex.process.connections import check_queues, claimant_of
-from codemojex.settings import Settings, is_queue_name
 
 # Any other subcommand of `emq`, including a future one, counts as changing the queues that it names.
 _HARMLESS = {

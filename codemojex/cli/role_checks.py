@@ -8,10 +8,10 @@ from typing import Any
 
 import emq
 from codemojex.cli.findings import Finding, Level
+from codemojex.config.settings import Settings
 from codemojex.ops.roles import RoleState, RoleStatus, read_roles
 from codemojex.play.outbox import unreadable
 from codemojex.process.connections import open_database
-from codemojex.settings import Settings
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import release_number
 from emq.display import number_of

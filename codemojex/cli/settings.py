@@ -12,9 +12,9 @@ from codemojex.cli import echo
 from codemojex.cli.common import load_settings
 from codemojex.cli.output import show_json, show_table
 from codemojex.cli.redaction import HIDDEN, redact_url
-from codemojex.proxy import Proxy
-from codemojex.setting_sources import current_file, find_sources
-from codemojex.settings import NAMES, Settings, read_settings, settings_file
+from codemojex.config.proxy import Proxy
+from codemojex.config.settings import NAMES, Settings, read_settings, settings_file
+from codemojex.config.sources import current_file, find_sources
 
 
 def settings(

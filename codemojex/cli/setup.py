@@ -15,15 +15,15 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 from pydantic import SecretStr
 
-from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.bot_api import ask_telegram
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json
 from codemojex.cli.redaction import redact_url
-from codemojex.env_file import EnvFile
-from codemojex.setting_sources import current_file, find_sources
-from codemojex.settings import NAMES, BadSettings, Settings, read_settings, settings_file
+from codemojex.concurrency import runtime
+from codemojex.config.env_file import EnvFile
+from codemojex.config.settings import NAMES, BadSettings, Settings, read_settings, settings_file
+from codemojex.config.sources import current_file, find_sources
 
 if TYPE_CHECKING:
     from telegram import Bot
@@ -173,8 +173,8 @@ async def _separate_home(settings: Settings) -> Path | None:
 
 def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
     """Create or upgrade the schema. Return the redacted URL of a database whose data is being left behind."""
-    from codemojex.logs import start_logs
     from codemojex.store import revision
+    from codemojex.telemetry.logs import start_logs
 
     settings = read_settings()
     start_logs(settings)

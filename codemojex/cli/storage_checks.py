@@ -8,8 +8,8 @@ from datetime import datetime, timedelta
 from sqlalchemy import Connection, func, select
 
 from codemojex.cli.findings import Finding, Level
+from codemojex.config.settings import Settings
 from codemojex.process.connections import usage_of
-from codemojex.settings import Settings
 from codemojex.store import deployment
 from codemojex.store.errors import StoreError
 from codemojex.store.schema import guesses

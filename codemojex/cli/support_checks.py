@@ -6,11 +6,11 @@ import platform
 
 import emq
 from codemojex.cli.findings import Finding, Level
-from codemojex.installation import REINSTALL, installed_version
+from codemojex.config.installation import REINSTALL, installed_version
+from codemojex.config.settings import Settings
+from codemojex.config.support import SYSTEMS, version_problem
 from codemojex.process.connections import open_database
-from codemojex.settings import Settings
 from codemojex.store.errors import StoreError
-from codemojex.support import SYSTEMS, version_problem
 
 
 async def check_support(settings: Settings) -> list[Finding]:

@@ -10,7 +10,7 @@ import typer
 from codemojex.cli.arguments import JsonLines, valid_text
 from codemojex.cli.output import format_time, show_result
 from codemojex.cli.transaction import read
-from codemojex.settings import BadSettings
+from codemojex.config.settings import BadSettings
 
 
 def trace(

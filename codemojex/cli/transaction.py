@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import TYPE_CHECKING, TypeVar
 
-from codemojex.background import runtime
 from codemojex.cli.common import read_admin_settings
+from codemojex.concurrency import runtime
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection

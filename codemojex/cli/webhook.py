@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from codemojex.background import runtime
 from codemojex.cli import echo
 from codemojex.cli.bot_api import ask_telegram
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json, show_result
-from codemojex.settings import BadSettings, read_settings
+from codemojex.concurrency import runtime
+from codemojex.config.settings import BadSettings, read_settings
 
 if TYPE_CHECKING:
     from telegram import Bot

@@ -18,6 +18,7 @@ from pydantic import SecretStr
 from sqlalchemy import Connection
 
 from codemojex.bot.handlers import command_table
+from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard, keyboard
 from codemojex.game.pins import Slots, no_pins
 from codemojex.game.refusals import DayOver
@@ -28,7 +29,6 @@ from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, chat, lettered
 from codemojex.local.web import Listener, People, Site, Storage, Symbols
 from codemojex.local.web.listener import free_address
-from codemojex.logs import start_logs
 from codemojex.outbound.app_links import group_app_link
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.admission import drafts, routing
@@ -43,7 +43,7 @@ from codemojex.play.views import boards
 from codemojex.process import run, wiring
 from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import App
-from codemojex.settings import BadSettings, Settings, read_settings
+from codemojex.telemetry.logs import start_logs
 from codemojex.texts import texts_in
 from codemojex.texts.console import ConsoleTexts, console
 from codemojex.texts.markup import plain

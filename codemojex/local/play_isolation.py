@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from codemojex.config.settings import BadSettings, Settings
 from codemojex.local.saved_games import TERMINAL_PLAYER_ID
 from codemojex.local.web.storage import PERSON_IDS
 from codemojex.process.claimant import Claimant
 from codemojex.process.connections import check_queues, usage_of
 from codemojex.process.queue_owners import ForeignQueue
-from codemojex.settings import BadSettings, Settings
 from codemojex.store.urls import database_url, shown
 from codemojex.store.usage import Usage
 

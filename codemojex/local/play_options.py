@@ -7,13 +7,13 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from codemojex.config.settings import BadSettings
 from codemojex.game.keyboards import DEFAULT_THEME, LENGTHS, THEMES, Keyboard, Level, keyboard, level_of
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import clusters, parse_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.local.terminal import Letters, lettered
 from codemojex.play.rooms.game_options import Wishes
-from codemojex.settings import BadSettings
 from codemojex.texts import Texts
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary

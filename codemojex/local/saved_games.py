@@ -16,8 +16,8 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+from codemojex.config.settings import BadSettings
 from codemojex.local.web.storage import PERSON_IDS
-from codemojex.settings import BadSettings
 from codemojex.store import sqlite
 
 FOLDER = "play"

@@ -7,9 +7,9 @@ from typing import TypeVar
 from aiohttp import web
 from pydantic import BaseModel, ConfigDict, ValidationError
 
-from codemojex.http_listener import Budget, read_body
-from codemojex.http_server import media_type
 from codemojex.miniapp.errors import ApiError
+from codemojex.net.http_listener import Budget, read_body
+from codemojex.net.http_server import media_type
 
 MAX_BYTES = 4 * 1024
 TIMEOUT_S = 5.0

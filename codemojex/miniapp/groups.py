@@ -10,13 +10,13 @@ import structlog
 from telegram import Bot, ChatMember, ChatMemberRestricted
 from telegram.error import BadRequest, Forbidden, TelegramError
 
-from codemojex.background.retry import should_log
+from codemojex.concurrency.retry import should_log
 from codemojex.miniapp.auth import Launch
 from codemojex.miniapp.errors import ApiError
+from codemojex.net.bot_api import trouble
 from codemojex.play.actions.app import views
 from codemojex.play.actions.runner import Runner
 from codemojex.play.actions.types import Actor, ChatRef
-from codemojex.telegram_http import trouble
 from codemojex.texts.deep_links import group_token_in
 
 log = structlog.get_logger(__name__)

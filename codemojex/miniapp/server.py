@@ -9,10 +9,9 @@ from collections.abc import Awaitable, Callable
 import structlog
 from aiohttp import web
 
-from codemojex.background.retry import should_log
+from codemojex.concurrency.retry import should_log
+from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.game.refusals import GameRefused, GuessRefused
-from codemojex.http_listener import Budget, HttpListener, Refusal
-from codemojex.locales import DEFAULT, LANGUAGES
 from codemojex.miniapp import bodies
 from codemojex.miniapp.auth import Authenticator, Launch
 from codemojex.miniapp.bodies import Body, parse_body, read_json
@@ -22,6 +21,7 @@ from codemojex.miniapp.router import Router, method_not_allowed
 from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.site import Site
 from codemojex.miniapp.stats import NO_ROUTE, STATIC_ROUTE
+from codemojex.net.http_listener import Budget, HttpListener, Refusal
 from codemojex.play.actions.types import language_for
 from codemojex.store.errors import StoreDown
 from codemojex.texts.language import Language, language

@@ -13,7 +13,7 @@ from urllib.parse import unquote, urlsplit
 
 from aiohttp import web
 
-from codemojex.locales import LANGUAGES
+from codemojex.config.locales import LANGUAGES
 from codemojex.miniapp.responses import HEADERS, dumps
 from codemojex.texts.miniapp import strings
 

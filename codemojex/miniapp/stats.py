@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 
-from codemojex.metrics import Histogram
+from codemojex.telemetry.histogram import Histogram
 
 STATIC_ROUTE = "static"
 NO_ROUTE = "none"

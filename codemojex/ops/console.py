@@ -16,6 +16,7 @@ import aiohttp
 from sqlalchemy import Connection
 
 import emq
+from codemojex.config.settings import Settings
 from codemojex.ops.health import Health
 from codemojex.ops.health_panel import banners, processes
 from codemojex.play.admission.updates import replay
@@ -24,7 +25,6 @@ from codemojex.play.outbox.outbox import drop_chat
 from codemojex.play.upkeep import reports
 from codemojex.play.upkeep.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
 from codemojex.scoring.guess_lanes import GuessLanes, shard_names
-from codemojex.settings import Settings
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError

@@ -15,14 +15,14 @@ import structlog
 from sqlalchemy import Connection
 
 import emq
-from codemojex.background.retry import rest, should_log
+from codemojex.concurrency.retry import rest, should_log
 from codemojex.ops.readiness import PartState
-from codemojex.redaction import redacted
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import Heartbeat, ProcessState, Role
+from codemojex.telemetry.redaction import redacted
 
 log = structlog.get_logger(__name__)
 

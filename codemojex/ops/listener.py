@@ -14,13 +14,13 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 from prometheus_client.exposition import choose_encoder
 
-from codemojex.http_listener import Budget, HttpListener
-from codemojex.open_files import file_shares
+from codemojex.config.settings import Settings
+from codemojex.net.http_listener import Budget, HttpListener
+from codemojex.net.open_files import file_shares
 from codemojex.ops import readiness
 from codemojex.ops.parts import Parts
 from codemojex.ops.prober import Prober
-from codemojex.redaction import redacted, secrets_of
-from codemojex.settings import Settings
+from codemojex.telemetry.redaction import redacted, secrets_of
 from emq.prometheus import registry, usable_accept
 
 log = structlog.get_logger(__name__)

@@ -15,13 +15,13 @@ from prometheus_client.core import HistogramMetricFamily
 from prometheus_client.registry import Collector
 
 import emq
-from codemojex.metrics import BOUNDS_S, Histogram
 from codemojex.ops.health import Health
 from codemojex.ops.metric_definitions import DEFINITIONS
 from codemojex.ops.parts import BotParts, Parts
 from codemojex.ops.readiness import PartState
 from codemojex.ops.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
+from codemojex.telemetry.histogram import BOUNDS_S, Histogram
 from emq.queue import metrics
 from emq.queue.metrics import Metric, MetricKind
 

@@ -17,9 +17,9 @@ from telegram import Bot
 from telegram.error import TelegramError
 from telegram.request import RequestData
 
+from codemojex.net.bot_api import trouble
 from codemojex.outbound.send import FormData
 from codemojex.play.outbox.buttons import Answer, Offers, Removal
-from codemojex.telegram_http import trouble
 
 log = structlog.get_logger(__name__)
 

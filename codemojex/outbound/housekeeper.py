@@ -17,11 +17,11 @@ from telegram import Bot
 from telegram.constants import ParseMode
 from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
 
+from codemojex.net.bot_api import trouble, wait_s
 from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
 from codemojex.outbound.outage import retry
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
-from codemojex.telegram_http import trouble, wait_s
 from emq import mint
 
 log = structlog.get_logger(__name__)

@@ -14,10 +14,10 @@ from typing import Any, NamedTuple
 
 import structlog
 
-from codemojex.logs import named
 from codemojex.outbound.pictures import ResultCard, can_draw
 from codemojex.play.outbox.outbox import Notice
 from codemojex.store.engine import is_outage
+from codemojex.telemetry.logs import named
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html, fits
 

@@ -17,7 +17,6 @@ import structlog
 from structlog.contextvars import bind_contextvars
 from telegram import Bot
 
-from codemojex.logs import traced
 from codemojex.outbound.housekeeper import Housekeeper
 from codemojex.outbound.messages import (
     Blocked,
@@ -43,6 +42,7 @@ from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown, StoreLocked
+from codemojex.telemetry.logs import traced
 
 log = structlog.get_logger(__name__)
 

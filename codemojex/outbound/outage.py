@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import structlog
 
-from codemojex.background.retry import Retry
+from codemojex.concurrency.retry import Retry
 
 log = structlog.get_logger(__name__)
 

@@ -18,7 +18,7 @@ from datetime import datetime, timedelta
 
 from sqlalchemy import Connection
 
-from codemojex.background.batcher import Batcher
+from codemojex.concurrency.batcher import Batcher
 from codemojex.outbound.messages import (
     NOT_STARTED,
     Blocked,

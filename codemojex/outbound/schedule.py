@@ -13,7 +13,7 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-from codemojex.background.retry import Retry
+from codemojex.concurrency.retry import Retry
 from codemojex.outbound.bot_budget import BotBudget
 from codemojex.outbound.outage import retry
 from codemojex.outbound.rate_limits import Budgets, Pace

@@ -34,7 +34,7 @@ from telegram.error import (
 )
 from telegram.request import RequestData
 
-from codemojex.metrics import Histogram
+from codemojex.net.bot_api import NO_CONNECTION, GatewayError, NotTelegram, trouble, wait_s
 from codemojex.outbound.messages import (
     NOT_STARTED,
     Blocked,
@@ -57,7 +57,7 @@ from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
-from codemojex.telegram_http import NO_CONNECTION, GatewayError, NotTelegram, trouble, wait_s
+from codemojex.telemetry.histogram import Histogram
 from codemojex.texts.markup import Html, plain
 from emq import parse
 

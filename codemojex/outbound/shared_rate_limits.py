@@ -17,7 +17,7 @@ from typing import Any
 import structlog
 
 import emq
-from codemojex.background.retry import Retry
+from codemojex.concurrency.retry import Retry
 from codemojex.outbound.rate_limits import Budgets, Rate
 from codemojex.play.outbox.priority import Priority
 from emq.keys import Script

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 import structlog
 
-from codemojex.background.batcher import Batcher
+from codemojex.concurrency.batcher import Batcher
 from codemojex.outbound.adaptive_rate import RECOVERY_S, Backoff, Meter
 from codemojex.outbound.bot_budget import BotBudget
 from codemojex.outbound.messages import Delayed

@@ -15,7 +15,7 @@ from functools import partial
 import structlog
 
 import emq
-from codemojex.background.retry import Retry
+from codemojex.concurrency.retry import Retry
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.scoring.guess_lanes import lane_or_none

@@ -14,12 +14,14 @@ import structlog
 from telegram import Bot
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.background.retry import Retry, should_log
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
+from codemojex.concurrency.retry import Retry, should_log
+from codemojex.config.settings import BadSettings, Settings
+from codemojex.net.bot_api import pause_s, trouble
 from codemojex.ops.parts import BotParts, OutboundParts
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.callback_answers import CallbackAnswers
@@ -35,11 +37,9 @@ from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
 from codemojex.scoring.coach_requests import CoachRequests
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import BadSettings, Settings
 from codemojex.store import deployment
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store
-from codemojex.telegram_http import pause_s, trouble
 from codemojex.texts import texts_in
 from codemojex.upkeep.outage_notices import OutageNotifier
 from codemojex.upkeep.privacy_requests import PrivacyWorker

@@ -17,7 +17,7 @@ from itertools import islice
 import structlog
 
 import emq
-from codemojex.background.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, rest, should_log
 from codemojex.store.changes import Listener, Topic
 from emq.connection.urls import parse_url
 

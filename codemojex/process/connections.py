@@ -12,14 +12,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import emq
-from codemojex.open_files import file_shares
+from codemojex.config.settings import BadSettings, Settings
+from codemojex.net.open_files import file_shares
 from codemojex.play.upkeep.audit import NOTICE_PATIENCE, AuditReport
 from codemojex.play.upkeep.audit import audit as audit_of
 from codemojex.process import data_folder
 from codemojex.process.claimant import Claimant, read_claimant
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import BadSettings, Settings
 from codemojex.store import deployment, revision
 from codemojex.store.engine import Store, StoreDown, open_store
 from codemojex.store.errors import StoreError
@@ -225,7 +225,7 @@ def make_bot(settings: Settings) -> Bot:
     """A bot for this token and Bot API root; nothing is sent before it is initialised."""
     from telegram import Bot  # takes its time to load, and a worker does without
 
-    from codemojex.telegram_http import Calls
+    from codemojex.net.bot_api import Calls
 
     proxy = settings.proxy()
     return Bot(

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import asyncio
 
+from codemojex.config.settings import Settings
 from codemojex.ops.console import GamePages
 from codemojex.process.connections import open_database, queue_server
 from codemojex.process.server_guard import ServerGuard
 from codemojex.process.watchdog import watchdog_fed
 from codemojex.scoring.guess_lanes import shard_names
-from codemojex.settings import Settings
 from emq.cli.console import serve
 from emq.console.site import Site
 

@@ -15,7 +15,7 @@ from codemojex.miniapp.push.limits import stream_capacity
 from codemojex.miniapp.server import MiniAppServer
 from codemojex.miniapp.site import Site
 from codemojex.miniapp.stats import MiniAppStats
-from codemojex.open_files import file_shares
+from codemojex.net.open_files import file_shares
 from codemojex.play.actions.runner import Runner
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 import structlog
 
 import emq
-from codemojex.background.retry import rest, should_log
+from codemojex.concurrency.retry import rest, should_log
+from codemojex.config.settings import Settings
 from codemojex.process import data_folder
 from codemojex.process.claimant import Claimant, read_claimant
 from codemojex.process.connections import (
@@ -20,7 +21,6 @@ from codemojex.process.connections import (
     with_own_folder,
 )
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
-from codemojex.settings import Settings
 from codemojex.store import deployment
 from codemojex.store.errors import StoreError
 

@@ -11,9 +11,9 @@ import secrets
 from collections.abc import Iterable
 
 import emq
+from codemojex.config.settings import BadSettings, Settings
 from codemojex.process.claimant import Claimant
 from codemojex.scoring.guess_lanes import shard_names
-from codemojex.settings import BadSettings, Settings
 from emq.connection.resp import checked
 from emq.keys import Keyspace, Script
 

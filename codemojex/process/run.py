@@ -13,13 +13,13 @@ from dataclasses import asdict, dataclass
 
 import structlog
 
-from codemojex.background.runtime import reduced_gc
+from codemojex.concurrency.runtime import reduced_gc
+from codemojex.config.settings import BadSettings, Settings
 from codemojex.process.connections import Connections, open_connections
 from codemojex.process.queue_guard import open_guarded
 from codemojex.process.supervisor import Part, Supervisor
 from codemojex.process.watchdog import watchdog_fed
 from codemojex.process.wiring import App, Overrides
-from codemojex.settings import BadSettings, Settings
 from codemojex.store import revision
 from codemojex.store.clock import SharedClock
 

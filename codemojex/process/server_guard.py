@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from codemojex.background.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, rest, should_log
 from emq.errors import NoServer
 
 if TYPE_CHECKING:

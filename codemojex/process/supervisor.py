@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import structlog
 
-from codemojex.background.retry import Retry, rest, should_log
+from codemojex.concurrency.retry import Retry, rest, should_log
 
 log = structlog.get_logger(__name__)
 

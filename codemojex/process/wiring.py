@@ -15,6 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 import emq
+from codemojex.config.settings import Settings
 from codemojex.ops.heartbeat import HeartbeatWriter
 from codemojex.ops.parts import Parts
 from codemojex.ops.readiness import of_roles
@@ -28,13 +29,12 @@ from codemojex.process.change_relay import ChangeRelay
 from codemojex.process.connections import Connections
 from codemojex.process.server_guard import ServerGuard
 from codemojex.process.supervisor import Part
-from codemojex.redaction import secrets_of
 from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.coach import CoachWorker
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
-from codemojex.settings import Settings
 from codemojex.store.clock import SharedClock
+from codemojex.telemetry.redaction import secrets_of
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import RetentionTimes
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals

@@ -23,14 +23,14 @@ from typing import Protocol
 import structlog
 
 import emq
-from codemojex.background.retry import Retry, rest
-from codemojex.logs import named, traced
+from codemojex.concurrency.retry import Retry, rest
 from codemojex.play.admission import enqueued as enqueued_
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.upkeep import sweep
 from codemojex.scoring.guess_lanes import in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
+from codemojex.telemetry.logs import named, traced
 
 log = structlog.get_logger(__name__)
 

@@ -15,7 +15,6 @@ import structlog
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.logs import named
 from codemojex.play import coaching
 from codemojex.play.coaching import OpenQuestion
 from codemojex.play.outbox.outbox import Draft, NoticeRef
@@ -23,6 +22,7 @@ from codemojex.scoring.coach_replies import answered
 from codemojex.scoring.worker import RestartableWorker
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
+from codemojex.telemetry.logs import named
 from emq import mint
 
 log = structlog.get_logger(__name__)

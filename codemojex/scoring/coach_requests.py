@@ -12,7 +12,7 @@ from functools import partial
 import structlog
 
 import emq
-from codemojex.background.retry import rest, should_log
+from codemojex.concurrency.retry import rest, should_log
 from codemojex.play import coaching
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store, StoreDown

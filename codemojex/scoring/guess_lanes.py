@@ -15,9 +15,9 @@ from collections.abc import Sequence
 import structlog
 
 import emq
-from codemojex.background.retry import rest, should_log
+from codemojex.concurrency.retry import rest, should_log
+from codemojex.config.settings import Settings
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.settings import Settings
 from emq.errors import MalformedArgument
 from emq.ids import group_number
 from emq.keys import Keyspace, slot

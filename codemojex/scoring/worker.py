@@ -19,15 +19,15 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.background.retry import Retry, rest, should_log
-from codemojex.logs import named, traced
-from codemojex.metrics import Histogram
+from codemojex.concurrency.retry import Retry, rest, should_log
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown, StoreLocked
 from codemojex.store.statements import chunks
+from codemojex.telemetry.histogram import Histogram
+from codemojex.telemetry.logs import named, traced
 from emq import mint
 from emq.worker.options import WorkerStats
 

@@ -12,7 +12,7 @@ from typing import Self
 import structlog
 from sqlalchemy import Connection, func, select
 
-from codemojex.background.retry import rest
+from codemojex.concurrency.retry import rest
 from codemojex.store.deployment import prove_writable
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError

@@ -23,8 +23,8 @@ from sqlalchemy.exc import TimeoutError as PoolTimeout
 from sqlalchemy.pool import AsyncAdaptedQueuePool
 from sqlalchemy.util import greenlet_spawn
 
-from codemojex.background.retry import Retry
 from codemojex.compat.transactions import run_async
+from codemojex.concurrency.retry import Retry
 from codemojex.store import changes, postgres
 from codemojex.store.driver_errors import Fault, explained, fault_of, is_out_of_files, reason_of
 from codemojex.store.errors import (

@@ -7,8 +7,8 @@ import sqlite3
 from sqlalchemy import URL, make_url
 from sqlalchemy.exc import ArgumentError
 
+from codemojex.config.support import version_problem
 from codemojex.store.errors import MalformedDatabaseUrl, StoreError
-from codemojex.support import version_problem
 
 _FORMS = "sqlite:///path/to/file or postgresql+psycopg://user:password@host/database"
 _POSTGRES_NAMES = {"postgres", "postgresql"}

@@ -10,7 +10,7 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 
 if TYPE_CHECKING:
     from codemojex.swarm.report import Snapshot  # imports the database layer, which slows other commands
@@ -187,7 +187,7 @@ def swarm(
     """
     from rich.console import Console
 
-    from codemojex.settings import BadSettings
+    from codemojex.config.settings import BadSettings
     from codemojex.swarm.options import Shares, SwarmOptions
     from codemojex.swarm.running import swarm as play_swarm
     from emq.cli.shell import say_json

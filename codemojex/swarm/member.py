@@ -13,12 +13,12 @@ import sys
 import threading
 from dataclasses import replace
 
-from codemojex.background import runtime
-from codemojex.logs import start_logs
+from codemojex.concurrency import runtime
+from codemojex.config.settings import read_settings
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.process import run
 from codemojex.process.wiring import App, Overrides
-from codemojex.settings import read_settings
+from codemojex.telemetry.logs import start_logs
 
 STARTED = "it runs"
 """The line that a process prints once all its parts have started."""

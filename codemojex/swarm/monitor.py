@@ -13,11 +13,11 @@ from pathlib import Path
 from sqlalchemy import Connection, func, select, text
 
 import emq
+from codemojex.config.settings import Settings
 from codemojex.play.upkeep.audit import AuditReport
 from codemojex.play.upkeep.backlog import unfinished
 from codemojex.process.connections import examine
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import Settings
 from codemojex.store.engine import Store
 from codemojex.store.schema import AnyRow, AnySelect, guesses, updates
 from codemojex.swarm.crowd import Guess, GuessKey

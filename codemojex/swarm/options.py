@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from sqlalchemy import make_url
 from sqlalchemy.exc import ArgumentError
 
+from codemojex.config.settings import BadSettings
 from codemojex.local.access import is_loopback
-from codemojex.settings import BadSettings
 from emq.connection.urls import Endpoint, parse_url
 from emq.errors import MalformedUrl
 

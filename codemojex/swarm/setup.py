@@ -9,8 +9,8 @@ from typing import Any, Protocol
 
 import aiohttp
 
+from codemojex.config.settings import BadSettings
 from codemojex.local.telegram import EventKind, Group, LocalTelegram, Message, Person
-from codemojex.settings import BadSettings
 
 _KEY = re.compile(r"g:(\d+):\d+:([^:]+)")
 _SEEN = (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED)

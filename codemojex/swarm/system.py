@@ -18,13 +18,13 @@ from typing import Any
 
 from pydantic import SecretStr
 
-from codemojex.background.runtime import reduced_gc
+from codemojex.concurrency.runtime import reduced_gc
+from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.process import connections
 from codemojex.process.claimant import Claimant
 from codemojex.process.connections import usage_of
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
-from codemojex.settings import BadSettings, Settings, read_settings
 from codemojex.store import revision
 from codemojex.swarm.member import MINIAPP_PORT, STARTED
 from codemojex.swarm.monitor import Monitor, resident_mib, used_s

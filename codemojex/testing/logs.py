@@ -9,8 +9,8 @@ from collections.abc import Iterator
 
 import structlog
 
-from codemojex.logs import start_logs
-from codemojex.settings import Settings
+from codemojex.config.settings import Settings
+from codemojex.telemetry.logs import start_logs
 
 
 class Log:

@@ -9,8 +9,8 @@ from typing import Any
 import redis.asyncio as redis
 
 import emq
+from codemojex.config.settings import Settings
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import Settings
 
 
 @contextlib.asynccontextmanager

@@ -14,6 +14,7 @@ from typing import Any
 from pydantic import SecretStr
 
 from codemojex.bot.handlers.games import read_wishes
+from codemojex.config.settings import Settings, read_settings
 from codemojex.game.keyboards import DEFAULT_THEME, level_of
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.outbound.rate_limits import Budgets
@@ -22,7 +23,6 @@ from codemojex.process.bot import FATAL
 from codemojex.process.run import EVERYTHING, open_parts
 from codemojex.process.supervisor import Supervisor
 from codemojex.process.wiring import Overrides
-from codemojex.settings import Settings, read_settings
 from codemojex.testing.clock import MovableClock
 from codemojex.testing.game import Game
 from codemojex.testing.logs import kept_log

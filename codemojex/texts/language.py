@@ -10,7 +10,7 @@ from babel.core import get_global
 from babel.dates import format_skeleton
 from babel.numbers import format_decimal
 
-from codemojex.locales import DEFAULT, LANGUAGES, LOCALES
+from codemojex.config.locales import DEFAULT, LANGUAGES, LOCALES
 from codemojex.texts.catalog import Catalog
 from codemojex.texts.markup import Html, looks_blank, typed
 

@@ -10,9 +10,9 @@ from typing import TypedDict
 
 from fluent.syntax import ast
 
+from codemojex.config.locales import DEFAULT
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.locales import DEFAULT
 from codemojex.texts import options, symbols
 from codemojex.texts.catalog import CatalogError
 from codemojex.texts.language import language as load_language

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 
 import structlog
 
-from codemojex.background.retry import rest
+from codemojex.concurrency.retry import rest
 from codemojex.play.outbox import outage_notices
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown

@@ -18,7 +18,7 @@ from typing import Any
 import structlog
 from sqlalchemy import Connection
 
-from codemojex.background.retry import rest
+from codemojex.concurrency.retry import rest
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, NoticeRef
 from codemojex.play.people import players

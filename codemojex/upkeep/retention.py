@@ -11,9 +11,9 @@ from typing import Generic
 import structlog
 from sqlalchemy import Connection
 
+from codemojex.config.settings import Settings
 from codemojex.play.upkeep import retention
 from codemojex.play.upkeep.retention import Key, Step
-from codemojex.settings import Settings
 from codemojex.store.engine import Store
 
 log = structlog.get_logger(__name__)

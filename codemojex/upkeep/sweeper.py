@@ -18,7 +18,7 @@ from typing import TypeVar
 import structlog
 
 import emq
-from codemojex.background.retry import rest, should_log
+from codemojex.concurrency.retry import rest, should_log
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders

@@ -30,7 +30,7 @@ def test_a_profile_tells_time_by_part_of_the_path_and_by_whose_code_runs() -> No
     # given
     intake = ("codemojex/store/engine.py::Store._commit", "codemojex/bot/intake.py::Intake._handle_all")
     asked = (*intake, "sqlalchemy/engine/default.py::DefaultDialect.do_execute")
-    idle = ("/usr/lib/python3.11/runpy.py::_run_code", "codemojex/background/runtime.py::run")
+    idle = ("/usr/lib/python3.11/runpy.py::_run_code", "codemojex/concurrency/runtime.py::run")
 
     # when
     costs = Costs.of([(0.003, intake), (0.002, asked), (0.001, idle)], guesses=10)
@@ -38,7 +38,7 @@ def test_a_profile_tells_time_by_part_of_the_path_and_by_whose_code_runs() -> No
     # then
     assert costs.parts == pytest.approx({intake[-1]: 500, "the event loop": 100})
     assert costs.codes == pytest.approx(
-        {"codemojex/bot": 300, "the database, or its driver": 200, "codemojex/background": 100}
+        {"codemojex/bot": 300, "the database, or its driver": 200, "codemojex/concurrency": 100}
     )
 
 

@@ -14,13 +14,13 @@ from structlog.testing import capture_logs
 from telegram import Bot
 from telegram.error import InvalidToken
 
-from codemojex.background.batcher import Batcher
 from codemojex.bot import webhook as webhooks
 from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate
 from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress, kept_secret
+from codemojex.concurrency.batcher import Batcher
+from codemojex.config.settings import WEBHOOK_SECRET, BadSettings
 from codemojex.local.telegram import LocalTelegram
-from codemojex.settings import WEBHOOK_SECRET, BadSettings
 from codemojex.store.errors import StoreDown
 from tests.emq.core.constellations import free_ports
 from tests.log_events import events

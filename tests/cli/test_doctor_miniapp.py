@@ -16,7 +16,7 @@ from multidict import CIMultiDict
 from codemojex.cli import miniapp_checks
 from codemojex.cli.findings import Finding, Level
 from codemojex.cli.miniapp_checks import check_miniapp, main_app_findings
-from codemojex.settings import Settings, read_settings
+from codemojex.config.settings import Settings, read_settings
 from codemojex.store import heartbeats
 from codemojex.testing.game import Game
 from tests.emq.core.constellations import make_certificate

@@ -6,8 +6,8 @@ from unittest import mock
 import pytest
 from dotenv import dotenv_values
 
-from codemojex.env_file import EnvFile
-from codemojex.settings import BadSettings, read_settings, unread_names
+from codemojex.config.env_file import EnvFile
+from codemojex.config.settings import BadSettings, read_settings, unread_names
 from codemojex.store.urls import database_url
 
 URL = "postgresql://me:hush@127.0.0.1/game"

@@ -53,7 +53,7 @@ def test_name_instead_of_an_id_points_to_player_find(tmp_path, command):
 
 
 def test_effective_settings_are_shown_without_sentry_sdk(tmp_path, monkeypatch):
-    monkeypatch.setitem(sys.modules, "codemojex.sentry", None)
+    monkeypatch.setitem(sys.modules, "codemojex.telemetry.sentry", None)
     done = codemojex_here("settings", "--effective", home=tmp_path, SENTRY_DSN="http://hush@127.0.0.1/1")
     assert "SENTRY_DSN" in done.stdout
     assert "sentry-sdk" in done.stderr

@@ -6,10 +6,10 @@ from contextlib import closing
 
 import pytest
 
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
+from codemojex.config.settings import read_settings
 from codemojex.local.play_isolation import isolating_overrides
 from codemojex.process.connections import usage_of
-from codemojex.settings import read_settings
 from codemojex.store import deployment
 from codemojex.store.usage import Usage
 from tests.commands import codemojex_here

@@ -7,9 +7,9 @@ from functools import partial
 import pytest
 
 import emq
+from codemojex.config.settings import read_settings
 from codemojex.local.play_isolation import isolating_overrides
 from codemojex.process.queue_owners import QueueOwners
-from codemojex.settings import read_settings
 from codemojex.store import deployment
 from tests.commands import codemojex_here
 from tests.system.deployment import on_sqlite

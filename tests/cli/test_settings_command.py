@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from codemojex.cli.redaction import redact_url
-from codemojex.settings import settings_file
+from codemojex.config.settings import settings_file
 from tests.commands import codemojex_here
 
 

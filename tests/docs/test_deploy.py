@@ -9,8 +9,8 @@ import pytest
 from typer.main import get_command
 
 from codemojex.cli.main import app
+from codemojex.config.settings import Settings, read_settings
 from codemojex.ops.listener import Listener
-from codemojex.settings import Settings, read_settings
 from emq.console.server import _FILES, is_loopback
 
 yaml = pytest.importorskip("yaml")

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from codemojex.cli import main
-from codemojex.settings import read_settings
+from codemojex.config.settings import read_settings
 
 ROOT = Path(__file__).parents[2]
 UNITS = sorted((ROOT / "deploy/systemd").iterdir())

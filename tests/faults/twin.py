@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 import emq
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 from emq.errors import WrongState
 from tests.faults import places
 from tests.servers import Kind

@@ -61,7 +61,7 @@ async def broadcast(case: Case) -> None:
     assert f"{case.limit:,}" in await refusal("broadcast", "x" * 100_000)
 
 
-@exceeds("codemojex.env_file.MAX_BYTES")
+@exceeds("codemojex.config.env_file.MAX_BYTES")
 async def settings_file(case: Case) -> None:
     with huge_file() as path:
         assert "1 MiB" in await refusal("--env-file", path, "stats")

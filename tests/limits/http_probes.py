@@ -22,7 +22,7 @@ from codemojex.miniapp.auth import Authenticator
 from codemojex.miniapp.server import MiniAppServer
 from codemojex.miniapp.site import Site as MiniAppSite
 from codemojex.miniapp.stats import MiniAppStats
-from codemojex.telegram_http import Calls, NotTelegram
+from codemojex.net.bot_api import Calls, NotTelegram
 from emq import console
 from tests.bot.test_webhook import SECRET, Book, listening, post
 from tests.limits.registry import Case, exceeds
@@ -96,7 +96,7 @@ async def header_count(case: Case) -> None:
     await assert_each_listener_refuses(400, headers="X: 1\r\n" * case.limit)
 
 
-@exceeds("codemojex.http_server.URL_BYTES")
+@exceeds("codemojex.net.http_server.URL_BYTES")
 async def long_url(case: Case) -> None:
     async with mini_app() as url:
         assert await flood(url + "x" * case.limit) == 431
@@ -123,7 +123,7 @@ async def console_body(case: Case) -> None:
         assert await flood(url) == 413
 
 
-@exceeds("codemojex.http_server.LOCAL_HEADER_BYTES")
+@exceeds("codemojex.net.http_server.LOCAL_HEADER_BYTES")
 async def page_header(case: Case) -> None:
     async with local_page() as url:
         assert await flood(url, case.limit) == 400
@@ -175,7 +175,7 @@ async def local_telegram_body(case: Case) -> None:
         assert await flood(f"{telegram.url}/bot{telegram.token}/sendMessage") == 413
 
 
-@exceeds("codemojex.telegram_http.RESPONSE_BYTES")
+@exceeds("codemojex.net.bot_api.RESPONSE_BYTES")
 async def bot_api_response(case: Case) -> None:
     async def endless(request: web.BaseRequest) -> web.StreamResponse:
         response = web.StreamResponse()

@@ -10,7 +10,7 @@ from pkgutil import resolve_name
 
 import pytest
 
-from codemojex.open_files import FileShares
+from codemojex.net.open_files import FileShares
 from emq import prometheus
 from emq.console import server as console
 from tests.servers import Kind, ServerProcess

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from codemojex.locales import LANGUAGES
+from codemojex.config.locales import LANGUAGES
 from codemojex.miniapp.errors import error_object
 from codemojex.texts.language import language
 from tests.texts.refused import REFUSED

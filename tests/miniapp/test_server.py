@@ -11,12 +11,12 @@ import sys
 import aiohttp
 import pytest
 
+from codemojex.config.settings import BadSettings
 from codemojex.miniapp import bodies, server
 from codemojex.miniapp.push.stream import Stream
 from codemojex.miniapp.routes import ROUTES
 from codemojex.miniapp.site import File
 from codemojex.process.run import EVERYTHING, open_parts
-from codemojex.settings import BadSettings
 from codemojex.store.errors import StoreDown
 from tests.miniapp.raw import Api
 

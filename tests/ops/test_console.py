@@ -11,10 +11,10 @@ from datetime import timedelta
 import pytest
 
 import emq
+from codemojex.config.settings import Settings
 from codemojex.ops.console import GamePages, charts, game
 from codemojex.play.admission import enqueued, updates
 from codemojex.play.upkeep import reports
-from codemojex.settings import Settings
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from emq import console

@@ -7,9 +7,9 @@ import time
 
 from prometheus_client import CollectorRegistry
 
-from codemojex.metrics import BOUNDS_S, Histogram
 from codemojex.ops.metrics import Durations
 from codemojex.store import wal
+from codemojex.telemetry.histogram import BOUNDS_S, Histogram
 from codemojex.testing.game import Game
 from tests.play.makers import NEAR
 from tests.system.deployment import until

@@ -7,9 +7,9 @@ import asyncio
 import pytest
 from aiohttp.test_utils import TestClient, TestServer
 
+from codemojex.config.settings import read_settings
 from codemojex.ops.listener import Listener, listening
 from codemojex.ops.readiness import PartState
-from codemojex.settings import read_settings
 
 
 class Slow:

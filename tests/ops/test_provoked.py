@@ -15,11 +15,11 @@ from sqlalchemy import Connection, insert, text
 
 import emq
 from codemojex.cli import doctor
+from codemojex.config.settings import BadSettings, read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.ops import readiness
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import BadSettings, read_settings
 from codemojex.store import deployment
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import rooms

@@ -15,6 +15,7 @@ from telegram import Bot
 import emq
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.telegram.people import Person
+from codemojex.net.bot_api import Calls
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outbox import Outbox
@@ -26,7 +27,6 @@ from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown
-from codemojex.telegram_http import Calls
 from codemojex.texts import texts_in
 
 T = TypeVar("T")

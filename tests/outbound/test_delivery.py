@@ -18,6 +18,7 @@ from telegram.error import (
     TimedOut,
 )
 
+from codemojex.net.bot_api import NotTelegram
 from codemojex.outbound.messages import (
     Blocked,
     Moved,
@@ -30,7 +31,6 @@ from codemojex.outbound.messages import (
     Vanished,
 )
 from codemojex.outbound.send import deliver
-from codemojex.telegram_http import NotTelegram
 from codemojex.texts.markup import Html
 from tests.outbound.desk import NOON
 

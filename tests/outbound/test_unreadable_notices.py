@@ -8,11 +8,11 @@ from sqlalchemy import update
 
 import emq
 from codemojex.cli.role_checks import check_roles
+from codemojex.config.settings import Settings
 from codemojex.outbound import next_message
 from codemojex.play.outbox import cards, outbox, unreadable, version_0_2
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, Draft
 from codemojex.play.outbox.priority import Priority
-from codemojex.settings import Settings
 from codemojex.store import heartbeats, schema
 from codemojex.store.heartbeats import release_number
 from codemojex.texts import Texts

@@ -8,13 +8,13 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import emq
+from codemojex.config.settings import read_settings
 from codemojex.process import data_folder
 from codemojex.process.claimant import Claimant
 from codemojex.process.connections import open_queue_server, with_own_folder
 from codemojex.process.queue_guard import open_guarded
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import read_settings
 from codemojex.store import deployment
 from tests.system.deployment import on_sqlite
 

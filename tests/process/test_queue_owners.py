@@ -10,12 +10,12 @@ import pytest
 from structlog.testing import capture_logs
 
 import emq
+from codemojex.config.settings import Settings, read_settings
 from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.process.claimant import Claimant, read_claimant
 from codemojex.process.connections import Connections
 from codemojex.process.queue_guard import QueueGuard
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
-from codemojex.settings import Settings, read_settings
 from codemojex.store import deployment, heartbeats
 from codemojex.store.heartbeats import Heartbeat, ProcessState, Role
 from tests.system.deployment import on_sqlite, until

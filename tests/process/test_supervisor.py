@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from structlog.testing import capture_logs
 
-from codemojex.background.retry import rest
+from codemojex.concurrency.retry import rest
 from codemojex.process import server_guard, supervisor
 from codemojex.process.supervisor import Part, Supervisor
 from emq.errors import NoServer

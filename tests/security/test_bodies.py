@@ -14,9 +14,9 @@ import pytest
 from aiohttp import web
 
 from codemojex.game.keyboards import keyboard
-from codemojex.http_listener import Budget, HttpListener
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People, Site, Symbols
+from codemojex.net.http_listener import Budget, HttpListener
 from codemojex.ops.listener import Listener
 from tests.bot.test_webhook import Book, listening
 

@@ -12,7 +12,7 @@ import pytest
 import uvloop
 from aiohttp import web
 
-from codemojex.http_listener import Budget, HttpListener, read_body
+from codemojex.net.http_listener import Budget, HttpListener, read_body
 from emq.http import connection
 from emq.http.budget import HEAD_BYTES, LARGE_HEAD_BYTES, MAX_LARGE_HEADS
 

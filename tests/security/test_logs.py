@@ -11,9 +11,9 @@ from urllib.parse import quote, quote_plus
 import pytest
 import structlog
 
-from codemojex.logs import start_logs
-from codemojex.redaction import secrets_of
-from codemojex.settings import read_settings
+from codemojex.config.settings import read_settings
+from codemojex.telemetry.logs import start_logs
+from codemojex.telemetry.redaction import secrets_of
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 HOOK = "plantedWebhookSecret-0001"

@@ -13,10 +13,10 @@ import structlog
 from sentry_sdk.envelope import Envelope
 from sentry_sdk.transport import Transport
 
-from codemojex.logs import named, start_logs
-from codemojex.redaction import secrets_of
-from codemojex.sentry import SentryHandler
-from codemojex.settings import BadSettings, Settings, read_settings
+from codemojex.config.settings import BadSettings, Settings, read_settings
+from codemojex.telemetry.logs import named, start_logs
+from codemojex.telemetry.redaction import secrets_of
+from codemojex.telemetry.sentry import SentryHandler
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 DSN = "https://plantedKey0001@127.0.0.1:9/5"
@@ -105,6 +105,6 @@ def test_it_is_told_where_an_address_is_set_and_nowhere_else(monkeypatch: pytest
         assert [type(each) for each in logging.getLogger().handlers[1:]] == handlers
     with pytest.raises(BadSettings, match="SENTRY_DSN is not a valid"):
         start_logs(_settings(sentry_dsn="nonsense"))
-    monkeypatch.setitem(sys.modules, "codemojex.sentry", None)
+    monkeypatch.setitem(sys.modules, "codemojex.telemetry.sentry", None)
     with pytest.raises(BadSettings, match="pip install 'sentry-sdk"):
         start_logs(_settings(sentry_dsn=DSN))

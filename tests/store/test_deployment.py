@@ -8,8 +8,8 @@ from types import SimpleNamespace
 import pytest
 from sqlalchemy import text
 
+from codemojex.config.settings import BadSettings
 from codemojex.process.bot import check_owner
-from codemojex.settings import BadSettings
 from codemojex.store import deployment, indexes, revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError, StoreDown

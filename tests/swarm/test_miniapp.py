@@ -13,9 +13,9 @@ from statistics import mean
 
 import pytest
 
+from codemojex.config.settings import BadSettings
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.scoring import score
-from codemojex.settings import BadSettings
 from codemojex.swarm.miniapp.arrivals import arrivals
 from codemojex.swarm.miniapp.open_files import allow_connections
 from codemojex.swarm.miniapp.players import AppPlayers

@@ -17,8 +17,8 @@ from codemojex.cli.doctor import (
     privacy_finding,
     webhook_finding,
 )
+from codemojex.config.settings import Settings, read_settings
 from codemojex.local.telegram import LocalTelegram
-from codemojex.settings import Settings, read_settings
 from codemojex.store import deployment, revision
 from codemojex.store.engine import open_store
 from tests.databases import own_postgres_url, sqlite_url  # noqa: F401  fixtures by import

@@ -12,12 +12,12 @@ import pytest
 
 import emq
 from codemojex.cli.doctor import examine as examine_all
+from codemojex.config.settings import Settings
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.process.connections import examine
 from codemojex.scoring.guess_lanes import GuessLanes, lane_of
 from codemojex.scoring.worker import ScoreWorker
-from codemojex.settings import Settings
 from codemojex.store.engine import Store
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals

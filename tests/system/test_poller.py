@@ -12,14 +12,14 @@ from structlog.testing import capture_logs
 from telegram.error import InvalidToken, RetryAfter, TelegramError
 
 import emq
-from codemojex.background.retry import Retry
 from codemojex.bot import polling
 from codemojex.bot.failover import Handover
 from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.raw_updates import RawUpdate
+from codemojex.concurrency.retry import Retry
 from codemojex.local.telegram import LocalTelegram
+from codemojex.net.bot_api import Calls, pause_s, trouble
 from codemojex.store.errors import StoreDown
-from codemojex.telegram_http import Calls, pause_s, trouble
 from tests.system.deployment import until
 
 

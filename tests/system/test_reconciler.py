@@ -11,6 +11,7 @@ import pytest
 from sqlalchemy import delete, select, update
 
 import emq
+from codemojex.config.settings import Settings
 from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import guess_job
@@ -18,7 +19,6 @@ from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import ANSWER_LOST, NoticeRef
 from codemojex.process.connections import examine
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.settings import Settings
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.testing import queues

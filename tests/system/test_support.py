@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 
 import emq
-from codemojex import support
 from codemojex.cli import support_checks
 from codemojex.cli.doctor import examine
 from codemojex.cli.findings import Level
-from codemojex.settings import read_settings
+from codemojex.config import support
+from codemojex.config.settings import read_settings
 from tests.commands import codemojex_here
 
 

@@ -13,11 +13,11 @@ import pytest
 from telegram.error import NetworkError
 
 from codemojex.bot.polling import UpdateSource
+from codemojex.config.settings import BadSettings, Settings, read_settings, unread_names
 from codemojex.local.telegram import LocalTelegram
+from codemojex.net.bot_api import NO_CONNECTION, trouble
 from codemojex.process.connections import make_bot
-from codemojex.redaction import redacted, secrets_of
-from codemojex.settings import BadSettings, Settings, read_settings, unread_names
-from codemojex.telegram_http import NO_CONNECTION, trouble
+from codemojex.telemetry.redaction import redacted, secrets_of
 
 HOST = "telegram.invalid"  # only the proxy can resolve it
 USER, PASSWORD, ENCODED = b"ada", b"p@ss/word", "p%40ss%2Fword"

@@ -6,9 +6,9 @@ import re
 
 import pytest
 
+from codemojex.config.locales import LANGUAGES
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
-from codemojex.locales import LANGUAGES
 from codemojex.miniapp.site import STATIC
 from codemojex.texts.catalog import Catalog, CatalogError
 from codemojex.texts.language import language

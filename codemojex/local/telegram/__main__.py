@@ -14,7 +14,7 @@ import signal
 import sys
 from pathlib import Path
 
-from codemojex.background import runtime
+from codemojex.concurrency import runtime
 from codemojex.local.access import is_loopback
 from codemojex.local.telegram.server import LocalTelegram
 from codemojex.local.telegram.world import Options

@@ -20,7 +20,6 @@ import orjson
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
-from codemojex.http_server import media_type
 from codemojex.local.telegram import (
     account_methods,
     chat_methods,
@@ -35,6 +34,7 @@ from codemojex.local.telegram.parameters import Reader, Values, array, integer
 from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S, Budgets
 from codemojex.local.telegram.refusals import CannotDo, Refusal, bad_request
 from codemojex.local.telegram.world import World
+from codemojex.net.http_server import media_type
 
 
 @dataclass(frozen=True, slots=True)

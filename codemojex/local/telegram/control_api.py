@@ -58,7 +58,6 @@ from typing import Any
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
-from codemojex.http_server import media_type
 from codemojex.local.access import Access
 from codemojex.local.telegram.bot_api import Request
 from codemojex.local.telegram.faults import Fault, FaultKind
@@ -70,6 +69,7 @@ from codemojex.local.telegram.refusals import CannotDo, Refusal
 from codemojex.local.telegram.simulator import Simulator
 from codemojex.local.telegram.topics import Topic
 from codemojex.local.telegram.updates import Delivery
+from codemojex.net.http_server import media_type
 
 
 @dataclass(frozen=True, slots=True)

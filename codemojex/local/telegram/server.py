@@ -9,13 +9,13 @@ from pathlib import Path
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
-from codemojex.http_server import handler_runner
 from codemojex.local.access import Access, is_loopback
 from codemojex.local.telegram.control_api import Control
 from codemojex.local.telegram.faults import Fault
 from codemojex.local.telegram.files import MAX_BYTES
 from codemojex.local.telegram.simulator import Simulator
 from codemojex.local.telegram.world import Options
+from codemojex.net.http_server import handler_runner
 
 
 class LocalTelegram(Simulator):

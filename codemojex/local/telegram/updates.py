@@ -19,7 +19,7 @@ from itertools import count, islice
 
 import aiohttp
 
-from codemojex.background.retry import Retry
+from codemojex.concurrency.retry import Retry
 from codemojex.local.telegram.model import Raw
 from codemojex.local.telegram.refusals import CONFLICT, WEBHOOK_ACTIVE, Refusal
 

@@ -11,7 +11,6 @@ from aiohttp import WSCloseCode, web
 from aiohttp.typedefs import Handler
 from pydantic import ValidationError
 
-from codemojex.http_server import app_runner, media_type
 from codemojex.local.access import Access
 from codemojex.local.telegram import CannotDo
 from codemojex.local.web import rendering
@@ -20,6 +19,7 @@ from codemojex.local.web.feed import Feed
 from codemojex.local.web.listener import Listener
 from codemojex.local.web.rendering import Symbols
 from codemojex.local.web.storage import People
+from codemojex.net.http_server import app_runner, media_type
 
 _STATIC = Path(__file__).parent / "static"
 # The Mini App loads this stand-in for Telegram's script from another origin, and must not learn the page's key.

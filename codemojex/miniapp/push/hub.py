@@ -9,8 +9,8 @@ from collections.abc import Collection, Iterator, Sequence
 from datetime import datetime
 from functools import partial
 
-from codemojex.background.batcher import Batcher
-from codemojex.background.retry import rest
+from codemojex.concurrency.batcher import Batcher
+from codemojex.concurrency.retry import rest
 from codemojex.game.refusals import GameRefused
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.push import reads

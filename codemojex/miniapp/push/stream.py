@@ -7,7 +7,7 @@ import time
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from codemojex.background.retry import rest
+from codemojex.concurrency.retry import rest
 from codemojex.miniapp.push.reads import Outline, Watch
 from codemojex.store.changes import Topic
 

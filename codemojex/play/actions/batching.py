@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Generic, TypeVar
 
-from codemojex.background.batcher import Batcher
+from codemojex.concurrency.batcher import Batcher
 from codemojex.store.engine import StoreDown, StoreLocked, is_outage
 
 T = TypeVar("T")

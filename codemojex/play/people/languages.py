@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sqlalchemy import Connection, update
 
-from codemojex.locales import DEFAULT, LANGUAGES
+from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.store.schema import chats
 
 __all__ = ["DEFAULT", "IN_WORDS", "LANGUAGES", "adopt_language", "language_for"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import resource
 
-from codemojex.settings import BadSettings
+from codemojex.config.settings import BadSettings
 
 _PER_PLAYER = 2  # an event stream, and a request in flight
 _OTHER_FILES = 256

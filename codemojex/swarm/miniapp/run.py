@@ -11,9 +11,9 @@ from collections.abc import Callable
 
 import aiohttp
 
+from codemojex.config.settings import BadSettings
 from codemojex.local.miniapp_client import MiniAppClient
 from codemojex.local.telegram.init_data import sign
-from codemojex.settings import BadSettings
 from codemojex.swarm.miniapp.arrivals import arrivals
 from codemojex.swarm.miniapp.players import AppPlayers
 from codemojex.swarm.monitor import GuessTimes, Monitor, peak_mib

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from codemojex.config.settings import BadSettings
 from codemojex.local.play_options import PlayOptions, read_options
-from codemojex.settings import BadSettings
 from tests.commands import codemojex_here
 
 SECRET = "🍎🍌🍇🍓🍒🍍"

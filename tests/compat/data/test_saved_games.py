@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
+from codemojex.config.settings import BadSettings
 from codemojex.local.access import recall
 from codemojex.local.saved_games import adopt
 from codemojex.local.telegram import LocalTelegram, Message
 from codemojex.local.web import People, Storage
-from codemojex.settings import BadSettings
 from codemojex.store import revision
 from tests.commands import codemojex_here
 from tests.compat.data.changes import migrated

@@ -11,6 +11,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import delete, insert, text, update
 
+from codemojex.config.settings import Settings
 from codemojex.game.secret import commitment
 from codemojex.play.admission import updates
 from codemojex.play.admission.updates import UpdateKey
@@ -21,7 +22,6 @@ from codemojex.play.upkeep import audit as auditing
 from codemojex.play.upkeep.audit import audit, checks
 from codemojex.play.upkeep.audit.rules import RULES
 from codemojex.process.connections import examine
-from codemojex.settings import Settings
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.play.makers import ADA, BO, CY, FAR, NEAR, NONCE, SECRET, T0, WRONG, group, mint, rows

@@ -11,6 +11,7 @@ import pytest
 from sqlalchemy import select, update
 from structlog.testing import capture_logs
 
+from codemojex.config.settings import read_settings
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
@@ -26,7 +27,6 @@ from codemojex.play.upkeep import retention
 from codemojex.play.upkeep.audit import audit
 from codemojex.play.views import leaderboards, stats
 from codemojex.play.views.points import points_board
-from codemojex.settings import read_settings
 from codemojex.store import schema
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from tests.play.histories import PEOPLE, TZ, play_history

@@ -11,10 +11,10 @@ import structlog
 from telegram import Bot
 from telegram.error import BadRequest, InvalidToken, NetworkError, TimedOut
 
-from codemojex import telegram_http
 from codemojex.local.telegram import Fault, FaultKind, LocalTelegram
+from codemojex.net import bot_api as telegram_http
+from codemojex.net.bot_api import NO_CONNECTION, Calls, NotTelegram
 from codemojex.process import bot
-from codemojex.telegram_http import NO_CONNECTION, Calls, NotTelegram
 from tests.log_events import events
 
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"

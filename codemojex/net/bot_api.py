@@ -20,8 +20,8 @@ from telegram._utils.types import ODVInput
 from telegram.error import InvalidToken, NetworkError, RetryAfter, TelegramError, TimedOut
 from telegram.request import BaseRequest, RequestData
 
-from codemojex.background.retry import Retry
-from codemojex.proxy import Proxy
+from codemojex.concurrency.retry import Retry
+from codemojex.config.proxy import Proxy
 
 # These errors prove that the request was not sent.
 NO_CONNECTION = (
@@ -231,7 +231,7 @@ def _cause(error: Exception) -> str:
 def _connector(proxy: Proxy | None, **options: Any) -> aiohttp.TCPConnector:
     if proxy is None or not proxy.is_socks:
         return aiohttp.TCPConnector(**options)
-    from codemojex.socks_connector import SocksConnector
+    from codemojex.net.socks import SocksConnector
 
     return SocksConnector(proxy, **options)
 

@@ -7,7 +7,7 @@ from dataclasses import astuple
 
 import pytest
 
-from codemojex.open_files import FileShares, file_shares
+from codemojex.net.open_files import FileShares, file_shares
 
 NEEDED = 11_216
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
-from codemojex.background.batcher import Batcher
+from codemojex.concurrency.batcher import Batcher
 
 
 async def test_a_lone_call_is_served_at_once_and_those_during_it_together() -> None:
@@ -122,7 +122,7 @@ async def test_an_interval_delays_neither_the_first_batch_nor_a_full_one(monkeyp
     await asyncio.wait([early], timeout=0.01)
 
     assert (batches, batcher.waiting) == ([[1], [2, 3]], 1)
-    monkeypatch.setattr("codemojex.background.batcher._LAST_BATCH_S", 0)
+    monkeypatch.setattr("codemojex.concurrency.batcher._LAST_BATCH_S", 0)
     await batcher.close()
     await asyncio.wait([early])
     assert early.cancelled()

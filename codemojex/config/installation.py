@@ -9,7 +9,7 @@ from __future__ import annotations
 from importlib import metadata
 from importlib.util import find_spec
 
-from codemojex.support import is_older
+from codemojex.config.support import is_older
 
 REINSTALL = (
     "reinstall the game with `make install`, or `pip install --force-reinstall --no-deps SOURCE`, "

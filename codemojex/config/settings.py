@@ -30,10 +30,10 @@ from pydantic import (
 from pydantic_core import ErrorDetails, PydanticUseDefault
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
-from codemojex.env_file import EnvFile, EnvFileError
-from codemojex.proxy import STANDARD_NAMES, Proxy, is_loopback, standard_variables, variable_for
-from codemojex.setting_sources import current_file, find_sources
-from codemojex.setting_sources import settings_file as settings_file
+from codemojex.config.env_file import EnvFile, EnvFileError
+from codemojex.config.proxy import STANDARD_NAMES, Proxy, is_loopback, standard_variables, variable_for
+from codemojex.config.sources import current_file, find_sources
+from codemojex.config.sources import settings_file as settings_file
 
 log = logging.getLogger(__name__)
 

@@ -11,7 +11,7 @@ from functools import cache
 from pathlib import Path
 from typing import Literal
 
-from codemojex.env_file import EnvFile
+from codemojex.config.env_file import EnvFile
 
 _selected: Path | None = None
 _read_once = cache(EnvFile.read)

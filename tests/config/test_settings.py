@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from codemojex.redaction import secrets_of
-from codemojex.settings import BadSettings, Settings, misspelt_names, read_settings
+from codemojex.config.settings import BadSettings, Settings, misspelt_names, read_settings
+from codemojex.telemetry.redaction import secrets_of
 
 ROOT = Path(__file__).parents[2]
 LINE = re.compile(r"^([A-Z_]+)=(.*)$", re.MULTILINE)

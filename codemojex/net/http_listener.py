@@ -14,8 +14,8 @@ from typing import cast
 from aiohttp import web
 from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
 
-from codemojex.http_server import PARSER_OPTIONS, URL_BYTES, Handler, app_runner, handler_runner
-from codemojex.settings import BadSettings
+from codemojex.config.settings import BadSettings
+from codemojex.net.http_server import PARSER_OPTIONS, URL_BYTES, Handler, app_runner, handler_runner
 from emq.http.budget import Budget, Refusal, last_response
 from emq.http.connection import Connection
 from emq.http.listener import Listener, bind

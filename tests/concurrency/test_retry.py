@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 
-from codemojex.background.retry import Retry
+from codemojex.concurrency.retry import Retry
 
 
 def test_pauses_double_up_to_the_longest_and_begin_again_after_a_success():

@@ -22,8 +22,8 @@ from sentry_sdk.utils import BadDsn
 from structlog.contextvars import get_contextvars
 
 import emq
-from codemojex.redaction import redacted
-from codemojex.settings import BadSettings
+from codemojex.config.settings import BadSettings
+from codemojex.telemetry.redaction import redacted
 
 _ABOUT = ("event_key", "update", "guess", "job", "notice", "part", "kind", "error")
 _OURS = ("codemojex", "emq")

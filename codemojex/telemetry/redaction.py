@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from functools import cache, partial
 from urllib.parse import quote, quote_plus, unquote
 
-from codemojex.settings import Settings
+from codemojex.config.settings import Settings
 
 # Between a user's name and the last @, also where what stands there should have been quoted; or an option.
 _PASSWORDS = (

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from codemojex.background.runtime import reduced_gc
+from codemojex.concurrency.runtime import reduced_gc
 
 
 class _Ring:

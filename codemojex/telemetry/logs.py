@@ -13,8 +13,8 @@ from typing import Any, TextIO
 
 import structlog
 
-from codemojex.redaction import Redactor, secrets_of
-from codemojex.settings import BadSettings, LogFormat, Settings
+from codemojex.config.settings import BadSettings, LogFormat, Settings
+from codemojex.telemetry.redaction import Redactor, secrets_of
 from emq.display import printable
 
 # These print request URLs, and a Bot API URL carries the token; alembic announces itself at INFO.
@@ -48,7 +48,7 @@ def _sentry(settings: Settings, secrets: Iterable[str]) -> list[logging.Handler]
     if settings.sentry_dsn is None:
         return []
     try:
-        from codemojex.sentry import SentryHandler
+        from codemojex.telemetry.sentry import SentryHandler
     except ModuleNotFoundError:
         raise BadSettings(
             f"SENTRY_DSN is set, but sentry-sdk is not installed. Run `{sys.executable} -m pip install "

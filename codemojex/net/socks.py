@@ -8,7 +8,7 @@ import aiohttp
 import aiohttp_socks
 from aiohttp.connector import Connection
 
-from codemojex.proxy import Proxy
+from codemojex.config.proxy import Proxy
 
 
 class SocksConnector(aiohttp_socks.ProxyConnector):

@@ -1,0 +1,1 @@
+"""Settings and their sources. This file stays empty, because `__main__` imports the package before any dependency."""

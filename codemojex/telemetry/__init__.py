@@ -1,0 +1,1 @@
+"""Logs, redaction of secrets, error reports and histograms."""
