@@ -21,9 +21,9 @@ from codemojex.local.telegram.init_data import sign
 from codemojex.local.web.listener import free_address
 from codemojex.miniapp import bodies
 from codemojex.miniapp.routes import ROUTES
+from codemojex.monitoring.console import GamePages
+from codemojex.monitoring.listener import Listener
 from codemojex.net.http_listener import Budget, HttpListener
-from codemojex.ops.console import GamePages
-from codemojex.ops.listener import Listener
 from codemojex.testing.game import Game
 from emq import console, metrics, prometheus
 from emq.console import server as console_server

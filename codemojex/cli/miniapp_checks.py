@@ -13,7 +13,7 @@ import aiohttp
 
 from codemojex.cli.findings import Finding, Level
 from codemojex.config.settings import Settings
-from codemojex.ops.roles import read_roles
+from codemojex.monitoring.roles import read_roles
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import Role

@@ -9,7 +9,7 @@ from typing import Any
 import emq
 from codemojex.cli.findings import Finding, Level
 from codemojex.config.settings import Settings
-from codemojex.ops.roles import RoleState, RoleStatus, read_roles
+from codemojex.monitoring.roles import RoleState, RoleStatus, read_roles
 from codemojex.play.outbox import unreadable
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError

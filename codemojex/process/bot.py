@@ -21,8 +21,8 @@ from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.concurrency.retry import Retry, should_log
 from codemojex.config.settings import BadSettings, Settings
+from codemojex.monitoring.parts import BotParts, OutboundParts
 from codemojex.net.bot_api import pause_s, trouble
-from codemojex.ops.parts import BotParts, OutboundParts
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.outbound.notifier import Notifier

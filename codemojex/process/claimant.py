@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from sqlalchemy import Connection, inspect
 
-from codemojex.ops.roles import read_roles
+from codemojex.monitoring.roles import read_roles
 from codemojex.store import schema
 from codemojex.store.heartbeats import Role
 from codemojex.store.usage import Usage, read_usage

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from codemojex.config.settings import Settings
-from codemojex.ops.console import GamePages
+from codemojex.monitoring.console import GamePages
 from codemojex.process.connections import open_database, queue_server
 from codemojex.process.server_guard import ServerGuard
 from codemojex.process.watchdog import watchdog_fed

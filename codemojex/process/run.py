@@ -80,7 +80,7 @@ async def run(
     async with contextlib.AsyncExitStack() as stack:
         listener = None
         if settings.ops_on is not None:
-            from codemojex.ops.listener import listening  # brings a server and a library of metrics
+            from codemojex.monitoring.listener import listening  # brings a server and a library of metrics
 
             listener = await stack.enter_async_context(listening(settings, settings.ops_on, stopping))
         if upgrade:

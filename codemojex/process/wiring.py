@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING
 
 import emq
 from codemojex.config.settings import Settings
-from codemojex.ops.heartbeat import HeartbeatWriter
-from codemojex.ops.parts import Parts
-from codemojex.ops.readiness import of_roles
+from codemojex.monitoring.heartbeat import HeartbeatWriter
+from codemojex.monitoring.parts import Parts
+from codemojex.monitoring.readiness import of_roles
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.outbound.wakeups import Waker
 from codemojex.play.lifecycle.schedules import Opening

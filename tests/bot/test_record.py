@@ -16,7 +16,7 @@ from codemojex.bot.handlers import guessing
 from codemojex.bot.record import BotRecord
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.local.telegram import LocalTelegram
-from codemojex.ops.readiness import of_updates
+from codemojex.monitoring.readiness import of_updates
 from tests.bot.test_webhook import SECRET, Book, free_port
 from tests.system.deployment import until
 

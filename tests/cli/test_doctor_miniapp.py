@@ -20,7 +20,7 @@ from codemojex.config.settings import Settings, read_settings
 from codemojex.store import heartbeats
 from codemojex.testing.game import Game
 from tests.emq.core.constellations import make_certificate
-from tests.ops.makers import heartbeat
+from tests.monitoring.makers import heartbeat
 
 URL = "https://play.example.org/"
 

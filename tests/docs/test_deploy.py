@@ -10,7 +10,7 @@ from typer.main import get_command
 
 from codemojex.cli.main import app
 from codemojex.config.settings import Settings, read_settings
-from codemojex.ops.listener import Listener
+from codemojex.monitoring.listener import Listener
 from emq.console.server import _FILES, is_loopback
 
 yaml = pytest.importorskip("yaml")

@@ -17,7 +17,7 @@ from codemojex.store import heartbeats, schema
 from codemojex.store.heartbeats import release_number
 from codemojex.texts import Texts
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
-from tests.ops.makers import heartbeat
+from tests.monitoring.makers import heartbeat
 from tests.outbound.matches import shown_match, solo_match
 from tests.outbound.test_pictures import CARD
 from tests.system.test_pausing import Away, Idle

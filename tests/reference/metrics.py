@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import fields
 
-from codemojex.ops import metric_definitions as definitions
+from codemojex.monitoring import metric_definitions as definitions
 from emq.queue.metrics import Metric, _of_queue, of_worker
 from emq.queue.views import Ages
 from emq.results import Counts
@@ -33,7 +33,7 @@ def render() -> str:
     counts, ages = (kind(**{each.name: 0 for each in fields(kind)}) for kind in (Counts, Ages))
     return page(
         "Metrics",
-        "codemojex/ops/metric_definitions.py and emq/queue/metrics.py",
+        "codemojex/monitoring/metric_definitions.py and emq/queue/metrics.py",
         INTRO,
         "## Deployment",
         "Every process reports the same values, so aggregate them with `max`.",

@@ -16,8 +16,8 @@ from aiohttp import web
 from codemojex.game.keyboards import keyboard
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People, Site, Symbols
+from codemojex.monitoring.listener import Listener
 from codemojex.net.http_listener import Budget, HttpListener
-from codemojex.ops.listener import Listener
 from tests.bot.test_webhook import Book, listening
 
 LENGTH = 64_000_000

@@ -24,7 +24,7 @@ from codemojex.game.keyboards import keyboard
 from codemojex.game.parsing import parse_guess
 from codemojex.game.refusals import TooLong
 from codemojex.local.telegram import LocalTelegram
-from codemojex.ops.readiness import of_updates
+from codemojex.monitoring.readiness import of_updates
 from codemojex.store import schema
 from codemojex.texts import texts_in
 from tests.bot.desk import ADA, BO, NEAR, SECRET, Desk

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from codemojex.ops.console import ask_process
+from codemojex.monitoring.console import ask_process
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.bot.test_webhook import free_port

@@ -15,11 +15,11 @@ from aiohttp.typedefs import Handler
 from prometheus_client.exposition import choose_encoder
 
 from codemojex.config.settings import Settings
+from codemojex.monitoring import readiness
+from codemojex.monitoring.parts import Parts
+from codemojex.monitoring.prober import Prober
 from codemojex.net.http_listener import Budget, HttpListener
 from codemojex.net.open_files import file_shares
-from codemojex.ops import readiness
-from codemojex.ops.parts import Parts
-from codemojex.ops.prober import Prober
 from codemojex.telemetry.redaction import redacted, secrets_of
 from emq.prometheus import registry, usable_accept
 

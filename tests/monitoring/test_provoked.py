@@ -17,13 +17,13 @@ import emq
 from codemojex.cli import doctor
 from codemojex.config.settings import BadSettings, read_settings
 from codemojex.local.telegram import LocalTelegram
-from codemojex.ops import readiness
+from codemojex.monitoring import readiness
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import rooms
-from tests.ops import test_readiness
+from tests.monitoring import test_readiness
 from tests.play.makers import ADA, T0
 from tests.system import test_doctor
 
@@ -82,7 +82,7 @@ def test_every_state_of_a_part_is_provoked(unprovoked):
     left = unprovoked(readiness, readiness.PartState)
     assert left
     assert _run_all(test_readiness) == []
-    assert left == set(), "lines of codemojex/ops/readiness.py"
+    assert left == set(), "lines of codemojex/monitoring/readiness.py"
 
 
 async def _look(**settings: Any) -> dict[str, list[doctor.Finding]]:

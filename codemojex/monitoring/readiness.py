@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
-from codemojex.ops.parts import Parts
+from codemojex.monitoring.parts import Parts
 from codemojex.store.heartbeats import Role
 from codemojex.store.indexes import INDEX_ADVICE
 from emq.worker.options import WorkerStats

@@ -8,11 +8,11 @@ from collections.abc import Awaitable, Callable
 from typing import Generic, TypeVar
 
 import emq
-from codemojex.ops import metrics, readiness
-from codemojex.ops.health import Health
-from codemojex.ops.metrics import Durations
-from codemojex.ops.parts import Parts
-from codemojex.ops.readiness import PartState
+from codemojex.monitoring import metrics, readiness
+from codemojex.monitoring.health import Health
+from codemojex.monitoring.metrics import Durations
+from codemojex.monitoring.parts import Parts
+from codemojex.monitoring.readiness import PartState
 from codemojex.store import deployment
 from codemojex.store.errors import StoreError
 from emq.queue.metrics import Metric, of_queue

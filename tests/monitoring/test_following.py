@@ -7,7 +7,7 @@ import time
 
 from prometheus_client import CollectorRegistry
 
-from codemojex.ops.metrics import Durations
+from codemojex.monitoring.metrics import Durations
 from codemojex.store import wal
 from codemojex.telemetry.histogram import BOUNDS_S, Histogram
 from codemojex.testing.game import Game

@@ -7,10 +7,10 @@ from datetime import timedelta
 
 import pytest
 
-from codemojex.ops import console
+from codemojex.monitoring import console
 from codemojex.play.upkeep import reports
-from tests.ops.promql import evaluate
-from tests.ops.test_alarms import RULES, Scene
+from tests.monitoring.promql import evaluate
+from tests.monitoring.test_alarms import RULES, Scene
 from tests.play.makers import NEAR, T0
 
 ALERTS = {rule["alert"]: rule["expr"] for rule in RULES}

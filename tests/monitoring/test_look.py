@@ -8,8 +8,8 @@ import time
 
 import pytest
 
-from codemojex.ops import prober as looking
-from codemojex.ops.prober import Probe
+from codemojex.monitoring import prober as looking
+from codemojex.monitoring.prober import Probe
 
 
 class Server:

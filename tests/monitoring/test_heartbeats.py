@@ -10,17 +10,17 @@ from datetime import UTC, datetime
 import pytest
 
 import emq
-from codemojex.ops.health import Health
-from codemojex.ops.health_panel import banners, processes
-from codemojex.ops.heartbeat import HeartbeatWriter
-from codemojex.ops.readiness import PartState
-from codemojex.ops.roles import read_roles
+from codemojex.monitoring.health import Health
+from codemojex.monitoring.health_panel import banners, processes
+from codemojex.monitoring.heartbeat import HeartbeatWriter
+from codemojex.monitoring.readiness import PartState
+from codemojex.monitoring.roles import read_roles
 from codemojex.play.upkeep.reports import PoisonedUpdate
 from codemojex.store import heartbeats
 from codemojex.store.engine import Store, StoreDown
 from codemojex.store.heartbeats import Heartbeat, Role
 from emq.console.history import History
-from tests.ops.makers import heartbeat
+from tests.monitoring.makers import heartbeat
 from tests.play.makers import seat
 from tests.system.deployment import on_sqlite, until
 
@@ -94,8 +94,8 @@ async def test_writer_survives_an_outage_and_records_changes_without_secrets(sto
 
     transact = store.transact
     monkeypatch.setattr(store, "transact", fail_once)
-    monkeypatch.setattr("codemojex.ops.heartbeat._CHECK_S", 0.01)
-    monkeypatch.setattr("codemojex.ops.heartbeat._SHUTDOWN_S", 60)
+    monkeypatch.setattr("codemojex.monitoring.heartbeat._CHECK_S", 0.01)
+    monkeypatch.setattr("codemojex.monitoring.heartbeat._SHUTDOWN_S", 60)
     readiness = {Role.BOT: PartState("updates", True, "polling")}
     writer = HeartbeatWriter(store, lambda: readiness, ["the-bot-token"])
     task = asyncio.create_task(writer.run())

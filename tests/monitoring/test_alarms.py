@@ -19,8 +19,8 @@ from sqlalchemy import text
 
 import emq
 from codemojex.bot.batch import Outcome
-from codemojex.ops import health, metrics
-from codemojex.ops.prober import Prober
+from codemojex.monitoring import health, metrics
+from codemojex.monitoring.prober import Prober
 from codemojex.play.upkeep.backlog import Backlog
 from codemojex.store import heartbeats
 from codemojex.store.deployment import set_maintenance
@@ -32,8 +32,8 @@ from emq.queue.admin import Admin
 from emq.queue.views import Ages
 from emq.results import Counts
 from emq.worker.options import LeaseStats, WorkerStats
-from tests.ops.makers import heartbeat
-from tests.ops.promql import Samples, evaluate, selectors
+from tests.monitoring.makers import heartbeat
+from tests.monitoring.promql import Samples, evaluate, selectors
 from tests.play.makers import NEAR
 
 ROOT = Path(__file__).parents[2]

@@ -16,7 +16,7 @@ from sqlalchemy import Connection
 
 import emq
 from codemojex.concurrency.retry import rest, should_log
-from codemojex.ops.readiness import PartState
+from codemojex.monitoring.readiness import PartState
 from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
 from codemojex.store.engine import Store

@@ -17,8 +17,8 @@ from sqlalchemy import Connection
 
 import emq
 from codemojex.config.settings import Settings
-from codemojex.ops.health import Health
-from codemojex.ops.health_panel import banners, processes
+from codemojex.monitoring.health import Health
+from codemojex.monitoring.health_panel import banners, processes
 from codemojex.play.admission.updates import replay
 from codemojex.play.lifecycle.votes import end
 from codemojex.play.outbox.outbox import drop_chat

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from sqlalchemy import make_url, text
 
-from codemojex.ops.prober import Prober
+from codemojex.monitoring.prober import Prober
 from codemojex.store.engine import open_store
 from tests.databases import own_postgres_url, postgres_url  # noqa: F401  fixtures by import
 from tests.play.makers import T0

@@ -7,7 +7,7 @@ import pytest
 from codemojex.bot import commit_watch, polling
 from codemojex.bot.commit_watch import BLOCKED_S, EXPIRES_S, CommitWatch
 from codemojex.bot.webhook import Webhook, WebhookAddress
-from codemojex.ops.readiness import SILENT_S, of_updates
+from codemojex.monitoring.readiness import SILENT_S, of_updates
 from codemojex.store.errors import StoreDown
 from tests.bot.test_webhook import UPDATE, Book
 

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from sqlalchemy import Connection
 
-from codemojex.ops.roles import RoleStatus, read_roles
+from codemojex.monitoring.roles import RoleStatus, read_roles
 from codemojex.play.upkeep.backlog import Backlog, backlog
 from codemojex.store.clock import database_time
 from codemojex.store.deployment import maintenance_at

@@ -9,8 +9,8 @@ import pytest
 from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.polling import Poller
 from codemojex.bot.webhook import Webhook, WebhookAddress
-from codemojex.ops import readiness
-from codemojex.ops.readiness import (
+from codemojex.monitoring import readiness
+from codemojex.monitoring.readiness import (
     PartState,
     of_indexes,
     of_messages,

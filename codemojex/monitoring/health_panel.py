@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
-from codemojex.ops.health import Health
-from codemojex.ops.roles import RoleState, RoleStatus
+from codemojex.monitoring.health import Health
+from codemojex.monitoring.roles import RoleState, RoleStatus
 from codemojex.play.upkeep.reports import PoisonedUpdate
 from emq.console.history import History
 from emq.console.markup import Html, Inner, table, tag

@@ -15,11 +15,11 @@ from prometheus_client.core import HistogramMetricFamily
 from prometheus_client.registry import Collector
 
 import emq
-from codemojex.ops.health import Health
-from codemojex.ops.metric_definitions import DEFINITIONS
-from codemojex.ops.parts import BotParts, Parts
-from codemojex.ops.readiness import PartState
-from codemojex.ops.roles import RoleStatus
+from codemojex.monitoring.health import Health
+from codemojex.monitoring.metric_definitions import DEFINITIONS
+from codemojex.monitoring.parts import BotParts, Parts
+from codemojex.monitoring.readiness import PartState
+from codemojex.monitoring.roles import RoleStatus
 from codemojex.outbound.notifier import NoticeCounts, Notifier
 from codemojex.telemetry.histogram import BOUNDS_S, Histogram
 from emq.queue import metrics

@@ -12,7 +12,7 @@ import pytest
 
 import emq
 from codemojex.config.settings import Settings
-from codemojex.ops.console import GamePages, charts, game
+from codemojex.monitoring.console import GamePages, charts, game
 from codemojex.play.admission import enqueued, updates
 from codemojex.play.upkeep import reports
 from codemojex.store.deployment import set_maintenance

@@ -8,8 +8,8 @@ import pytest
 from aiohttp.test_utils import TestClient, TestServer
 
 from codemojex.config.settings import read_settings
-from codemojex.ops.listener import Listener, listening
-from codemojex.ops.readiness import PartState
+from codemojex.monitoring.listener import Listener, listening
+from codemojex.monitoring.readiness import PartState
 
 
 class Slow:
