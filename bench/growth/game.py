@@ -17,6 +17,7 @@ import emq
 from bench.growth.filling import fill, somebody
 from bench.growth.players import Players
 from bench.growth.tables import Figures, Work, alternate
+from codemojex import audit
 from codemojex.outbound.messages import Sent
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outbox import Outbox
@@ -26,13 +27,13 @@ from codemojex.play.outbox import outbox
 from codemojex.play.people.players import Player
 from codemojex.play.privacy import export, forget
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep import audit, retention, sweep
 from codemojex.play.views import boards, leaderboards, stats
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, open_store
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import finishes, games, guesses
 from codemojex.texts import texts_in
+from codemojex.upkeep.queries import retention, sweep
 
 STORED = (10_000, 100_000, 1_000_000)
 BATCHES = (1, 10, 100, 400)  # at most a guess of each player: a game with more is another game
@@ -65,7 +66,7 @@ class Town:
     async def guess(self, count: int) -> Figures:
         """Guesses are admitted in one batch, scored in another, and their results told."""
         took = {"admission": count / await self._players.guess(count, count)}
-        ids = [job.id for job in await self.store.read(lambda tx: sweep.unqueued(tx, count))]
+        ids = [job.id for job in await self.store.read(lambda tx: enqueued.unqueued(tx, count))]
         took["marking as queued"] = await self._write(
             lambda tx: enqueued.mark_enqueued(tx, ids, datetime.now(UTC))
         )
@@ -208,7 +209,7 @@ def _looks(now: datetime) -> dict[str, Look]:
             tx, leaderboards.Period.ALL, now, "UTC", somebody(50)
         ),
         "/stats": lambda tx: stats.stats(tx, somebody(0), day),
-        "the sweep: not in the queue": lambda tx: sweep.unqueued(tx, 1_000),
+        "the sweep: not in the queue": lambda tx: enqueued.unqueued(tx, 1_000),
         "the sweep: not scored": lambda tx: sweep.stuck(tx, old, 1_000),
         "the sweep: not sent": sweep.left_untold,
         "the sweep: not settled": lambda tx: sweep.unsettled(tx, now),

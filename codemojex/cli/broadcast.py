@@ -57,7 +57,7 @@ def broadcast(
 
 
 def _stop(as_json: bool) -> None:
-    from codemojex.play.upkeep import broadcasts
+    from codemojex.upkeep.queries import broadcasts
     from emq.display import number_of
 
     stopped = transact(broadcasts.stop)
@@ -70,7 +70,7 @@ def _stop(as_json: bool) -> None:
 
 
 def _show_progress(as_json: bool) -> None:
-    from codemojex.play.upkeep import broadcasts
+    from codemojex.upkeep.queries import broadcasts
 
     last = read(lambda tx, _: broadcasts.latest(tx))
     if last is None:
@@ -117,8 +117,8 @@ def _render(text: str, ru: str) -> dict[str, str]:
 
 
 def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool) -> None:
-    from codemojex.play.upkeep import broadcasts
     from codemojex.texts.markup import plain
+    from codemojex.upkeep.queries import broadcasts
     from emq.display import number_of
 
     counts = read(lambda tx, _: broadcasts.reach(tx))

@@ -111,7 +111,7 @@ def db_copy(
     if context.args:
         context.fail("Give only the target URL; DATABASE_URL names the source")
     settings = load_admin_settings()
-    from codemojex.play.upkeep.audit import audit
+    from codemojex.audit import audit
     from codemojex.store import backups, revision
 
     now = datetime.now(UTC)

@@ -18,7 +18,7 @@ app = typer.Typer(help="List or close open games.", no_args_is_help=True)
 @app.command("list")
 def list_games(limit: Limit = 50, as_json: JsonLines = False) -> None:
     """List open games, newest first."""
-    from codemojex.play.upkeep.reports import open_games
+    from codemojex.monitoring.queries.reports import open_games
 
     show_list(lambda rows: read(lambda tx, _: open_games(tx, rows)), limit, as_json, "No open games.")
 

@@ -26,7 +26,7 @@ def list_notices(
     as_json: JsonLines = False,
 ) -> None:
     """List chats with pending messages, longest wait first."""
-    from codemojex.play.upkeep.reports import dropped_notices, waiting_chats
+    from codemojex.monitoring.queries.reports import dropped_notices, waiting_chats
 
     if dropped:
         show_list(
@@ -65,7 +65,7 @@ def retry(
     as_json: Json = False,
 ) -> None:
     """Queue dropped messages again. Delivered messages are not repeated."""
-    from codemojex.play.upkeep import sweep
+    from codemojex.upkeep.queries import sweep
     from emq.display import number_of
     from emq.ids import is_valid
 

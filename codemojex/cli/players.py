@@ -35,7 +35,7 @@ Name = Annotated[
 @app.command()
 def find(name: Name, limit: Limit = 50, as_json: JsonLines = False) -> None:
     """Find players by name, ignoring case and accents."""
-    from codemojex.play.upkeep.player_lookup import find_players
+    from codemojex.monitoring.queries.player_lookup import find_players
 
     show_list(
         lambda rows: read(lambda tx, _: find_players(tx, name, rows)), limit, as_json, "No players match."
@@ -48,7 +48,7 @@ def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
 
     Emojis and scores are left out, because they could reveal the code of an open game.
     """
-    from codemojex.play.upkeep.reports import player_guesses
+    from codemojex.monitoring.queries.reports import player_guesses
 
     player = read(lambda tx, _: _identify(tx, name))
     show_list(
@@ -60,8 +60,8 @@ def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
 
 
 def _identify(tx: Connection, name: str) -> int:
+    from codemojex.monitoring.queries.player_lookup import find_players
     from codemojex.play.people.players import is_known
-    from codemojex.play.upkeep.player_lookup import find_players
 
     if re.fullmatch(r"[0-9]{1,18}", name) and is_known(tx, int(name)):
         return int(name)
@@ -203,7 +203,7 @@ def bans(limit: Limit = 50, as_json: JsonLines = False) -> None:
 
     A player whose data was deleted, or who never messaged the bot, is listed without an ID.
     """
-    from codemojex.play.upkeep.player_lookup import list_bans
+    from codemojex.monitoring.queries.player_lookup import list_bans
 
     settings = read_admin_settings()
     key = settings.token().encode() if settings.telegram_token else None

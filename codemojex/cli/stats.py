@@ -12,7 +12,7 @@ def stats(as_json: Json = False) -> None:
 
     "Today" is the last 24 hours and "this month" the last 30 days. The command reads every row.
     """
-    from codemojex.play.upkeep.reports import totals
+    from codemojex.monitoring.queries.reports import totals
 
     counts = read(totals)
     lines = (f"{name.replace('_', ' '):<20} {count:>15,}" for name, count in counts.items())

@@ -20,7 +20,7 @@ def trace(
     as_json: JsonLines = False,
 ) -> None:
     """Show when a guess was received, queued, scored and answered."""
-    from codemojex.play.upkeep.reports import steps_of
+    from codemojex.monitoring.queries.reports import steps_of
 
     steps = read(lambda tx, _: steps_of(tx, guess))
     if not steps:

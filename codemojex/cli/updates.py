@@ -17,7 +17,7 @@ app = typer.Typer(help="List or replay failed Telegram updates.", no_args_is_hel
 @app.command("list")
 def list_updates(limit: Limit = 50, as_json: JsonLines = False) -> None:
     """List failed updates and their errors, newest first."""
-    from codemojex.play.upkeep.reports import poisoned_updates
+    from codemojex.monitoring.queries.reports import poisoned_updates
 
     show_list(
         lambda rows: read(lambda tx, _: poisoned_updates(tx, rows)), limit, as_json, "No failed updates."

@@ -29,6 +29,7 @@ from codemojex.local.telegram import Event, LocalTelegram, Options, Person
 from codemojex.local.terminal import ChatContext, Key, chat, lettered
 from codemojex.local.web import Listener, People, Site, Storage, Symbols
 from codemojex.local.web.listener import free_address
+from codemojex.monitoring.queries.backlog import unfinished
 from codemojex.outbound.app_links import group_app_link
 from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.admission import drafts, routing
@@ -38,7 +39,6 @@ from codemojex.play.rooms import game_options, games, rooms
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep.backlog import unfinished
 from codemojex.play.views import boards
 from codemojex.process import run, wiring
 from codemojex.process.supervisor import Supervisor

@@ -19,11 +19,11 @@ import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.health_panel import banners, processes
+from codemojex.monitoring.queries import reports
+from codemojex.monitoring.queries.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
 from codemojex.play.admission.updates import replay
 from codemojex.play.lifecycle.votes import end
 from codemojex.play.outbox.outbox import drop_chat
-from codemojex.play.upkeep import reports
-from codemojex.play.upkeep.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
 from codemojex.scoring.guess_lanes import GuessLanes, shard_names
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store

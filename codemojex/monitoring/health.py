@@ -8,8 +8,8 @@ from datetime import datetime
 
 from sqlalchemy import Connection
 
+from codemojex.monitoring.queries.backlog import Backlog, backlog
 from codemojex.monitoring.roles import RoleStatus, read_roles
-from codemojex.play.upkeep.backlog import Backlog, backlog
 from codemojex.store.clock import database_time
 from codemojex.store.deployment import maintenance_at
 from codemojex.store.indexes import missing_indexes

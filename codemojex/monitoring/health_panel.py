@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
 from codemojex.monitoring.health import Health
+from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.roles import RoleState, RoleStatus
-from codemojex.play.upkeep.reports import PoisonedUpdate
 from emq.console.history import History
 from emq.console.markup import Html, Inner, table, tag
 from emq.display import age

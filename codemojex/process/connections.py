@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import emq
+from codemojex.audit import NOTICE_PATIENCE, AuditReport
+from codemojex.audit import audit as audit_of
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.net.open_files import file_shares
-from codemojex.play.upkeep.audit import NOTICE_PATIENCE, AuditReport
-from codemojex.play.upkeep.audit import audit as audit_of
 from codemojex.process import data_folder
 from codemojex.process.claimant import Claimant, read_claimant
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
@@ -24,7 +24,7 @@ from codemojex.store import deployment, revision
 from codemojex.store.engine import Store, StoreDown, open_store
 from codemojex.store.errors import StoreError
 from codemojex.store.usage import Usage, read_usage
-from codemojex.upkeep import audit
+from codemojex.upkeep import queue_audit as audit
 
 if TYPE_CHECKING:
     from telegram import Bot

@@ -26,7 +26,6 @@ import emq
 from codemojex.concurrency.retry import Retry, rest
 from codemojex.play.admission import enqueued as enqueued_
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.upkeep import sweep
 from codemojex.scoring.guess_lanes import in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
@@ -197,7 +196,7 @@ class Bursts:
             buffer.overflowed = False
             asked = room + len(buffer.ids)
             try:
-                rows = await self._store.read(partial(sweep.unqueued, limit=asked))
+                rows = await self._store.read(partial(enqueued_.unqueued, limit=asked))
             except StoreDown as error:
                 buffer.overflowed = True
                 log.warning(

@@ -451,7 +451,7 @@ seasons = Table(
     Index(None, "player_id"),
 )
 
-# What the finishes of folded games came to, see play/upkeep/retention.py; with `finishes` they make the seasons.
+# What the finishes of folded games came to, see upkeep/queries/retention.py; with `finishes` they make the seasons.
 sums = Table(
     "sums",
     metadata,
@@ -526,7 +526,7 @@ requests = Table(
     Column("asked_at", UtcDateTime, nullable=False),
 )
 
-# What an operator has everybody told, see play/upkeep/broadcasts.py.
+# What an operator has everybody told, see upkeep/queries/broadcasts.py.
 broadcasts = Table(
     "broadcasts",
     metadata,
@@ -576,7 +576,7 @@ deployment = Table(
     Column("written_at", UtcDateTime),  # the game's time at a process's last check; see `SharedClock`
     Column("maintenance_at", UtcDateTime),  # since when updates wait; null: they do not
     Column("notices_since", UtcDateTime),  # what was told before may be gone; null: everything is there
-    # What is older held when the audit last looked, see play/upkeep/audit/; null: it looks at everything.
+    # What is older held when the audit last looked, see audit/; null: it looks at everything.
     Column("verified_at", UtcDateTime),
     Column("days_since", String(10)),  # games of earlier days may be folded
     Column("games_folded", BigInteger, nullable=False, default=0, server_default=text("0")),

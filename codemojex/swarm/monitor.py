@@ -13,9 +13,9 @@ from pathlib import Path
 from sqlalchemy import Connection, func, select, text
 
 import emq
+from codemojex.audit import AuditReport
 from codemojex.config.settings import Settings
-from codemojex.play.upkeep.audit import AuditReport
-from codemojex.play.upkeep.backlog import unfinished
+from codemojex.monitoring.queries.backlog import unfinished
 from codemojex.process.connections import examine
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store

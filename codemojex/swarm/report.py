@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, TypeVar
 
-from codemojex.play.upkeep.audit import AuditReport
+from codemojex.audit import AuditReport
 
 T = TypeVar("T")
 

@@ -10,9 +10,9 @@ from typing import TypeVar
 
 from sqlalchemy import Connection
 
+from codemojex.audit import AuditReport, audit
 from codemojex.local.telegram import Event, LocalTelegram, Message
-from codemojex.play.upkeep import backlog, sweep
-from codemojex.play.upkeep.audit import AuditReport, audit
+from codemojex.monitoring.queries import backlog
 from codemojex.process.wiring import App
 from codemojex.testing import facts, queues
 from codemojex.testing.chats import Chat
@@ -23,6 +23,7 @@ from codemojex.testing.miniapps import MiniApps
 from codemojex.testing.participants import Participant
 from codemojex.testing.transcript import Transcript
 from codemojex.testing.waiting import until_none
+from codemojex.upkeep.queries import sweep
 from emq.compat.calls import argument_aliases
 
 _AnyChat = TypeVar("_AnyChat", bound=Chat)

@@ -14,13 +14,13 @@ from datetime import datetime
 import structlog
 
 import emq
+from codemojex.audit import PATIENCE
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.upkeep import sweep
-from codemojex.play.upkeep.audit import PATIENCE
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
-from codemojex.upkeep.audit import set_aside
+from codemojex.upkeep.queries import sweep
+from codemojex.upkeep.queue_audit import set_aside
 from emq.errors import Locked
 from emq.queue.views import State
 

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from datetime import datetime
 
 import emq
+from codemojex.audit import NOT_QUEUED, broken
 from codemojex.config.settings import Settings
 from codemojex.outbound.wakeups import announce
 from codemojex.play.outbox.outbox import NoticeRef
-from codemojex.play.upkeep.audit import NOT_QUEUED, broken
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
-from codemojex.upkeep import audit
+from codemojex.upkeep import queue_audit as audit
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 

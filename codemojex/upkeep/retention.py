@@ -12,9 +12,9 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.config.settings import Settings
-from codemojex.play.upkeep import retention
-from codemojex.play.upkeep.retention import Key, Step
 from codemojex.store.engine import Store
+from codemojex.upkeep.queries import retention
+from codemojex.upkeep.queries.retention import Key, Step
 
 log = structlog.get_logger(__name__)
 

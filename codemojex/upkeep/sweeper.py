@@ -26,11 +26,11 @@ from codemojex.play.lifecycle import migration, schedules, settlement
 from codemojex.play.lifecycle.schedules import Opening, Scheduled
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
-from codemojex.play.upkeep import broadcasts, future_times, sweep
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
 from codemojex.upkeep import unreadable_notices
+from codemojex.upkeep.queries import broadcasts, future_times, sweep
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from emq import mint

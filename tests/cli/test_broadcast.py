@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from codemojex.play.upkeep import broadcasts
+from codemojex.upkeep.queries import broadcasts
 from tests.play.makers import seat
 
 

@@ -2,9 +2,9 @@
 
 import json
 
+from codemojex.monitoring.queries import player_lookup
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
-from codemojex.play.upkeep import player_lookup
 from tests.play.makers import ADA, BO, SECRET, T0, seat
 
 

@@ -12,8 +12,8 @@ from typing import Any
 from structlog.testing import capture_logs
 
 import emq
-from codemojex.play.upkeep import sweep
 from codemojex.scoring.guess_lanes import GuessLanes
+from codemojex.upkeep.queries import sweep
 from tests.bot.desk import Desk
 
 Raw = dict[str, Any]

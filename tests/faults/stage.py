@@ -14,7 +14,7 @@ from typing import Any
 
 import httpx
 
-from codemojex.play.upkeep.audit import AuditReport, audit
+from codemojex.audit import AuditReport, audit
 from codemojex.store.engine import Store, open_store
 from tests.faults import host, seams
 from tests.faults.actors import Actor, Lines

@@ -11,8 +11,8 @@ import random
 import pytest
 
 import emq
+from codemojex.audit import audit
 from codemojex.game.keyboards import Level
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from tests.bot.desk import Desk
 from tests.faults.fuzzing import carry_on, pester

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from codemojex.play.upkeep import broadcasts
 from codemojex.texts import texts_in
+from codemojex.upkeep.queries import broadcasts
 
 
 async def test_a_broadcast_reaches_everybody_once_who_wants_news(game):

@@ -9,11 +9,11 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 
 from codemojex.game.duels import DuelScore
-from codemojex.play.upkeep import retention
 from codemojex.play.views import stats
 from codemojex.testing.leaks import LeakScan
 from codemojex.texts import texts_in
 from codemojex.texts.markup import plain
+from codemojex.upkeep.queries import retention
 from tests.flows.test_privacy import LEFT
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")

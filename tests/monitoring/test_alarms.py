@@ -21,7 +21,7 @@ import emq
 from codemojex.bot.batch import Outcome
 from codemojex.monitoring import health, metrics
 from codemojex.monitoring.prober import Prober
-from codemojex.play.upkeep.backlog import Backlog
+from codemojex.monitoring.queries.backlog import Backlog
 from codemojex.store import heartbeats
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store

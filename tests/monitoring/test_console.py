@@ -13,8 +13,8 @@ import pytest
 import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.console import GamePages, charts, game
+from codemojex.monitoring.queries import reports
 from codemojex.play.admission import enqueued, updates
-from codemojex.play.upkeep import reports
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from emq import console

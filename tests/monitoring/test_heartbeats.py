@@ -13,9 +13,9 @@ import emq
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.health_panel import banners, processes
 from codemojex.monitoring.heartbeat import HeartbeatWriter
+from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.readiness import PartState
 from codemojex.monitoring.roles import read_roles
-from codemojex.play.upkeep.reports import PoisonedUpdate
 from codemojex.store import heartbeats
 from codemojex.store.engine import Store, StoreDown
 from codemojex.store.heartbeats import Heartbeat, Role

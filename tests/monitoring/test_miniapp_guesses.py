@@ -8,7 +8,7 @@ from datetime import timedelta
 import pytest
 
 from codemojex.monitoring import console
-from codemojex.play.upkeep import reports
+from codemojex.monitoring.queries import reports
 from tests.monitoring.promql import evaluate
 from tests.monitoring.test_alarms import RULES, Scene
 from tests.play.makers import NEAR, T0

@@ -19,10 +19,10 @@ from codemojex.outbound.outbox import UNREACHABLE
 from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players
-from codemojex.play.upkeep import sweep
 from codemojex.process.bot import NOTIFIER_GRACE_S
 from codemojex.process.run import _LAST_MOMENT_S
 from codemojex.store import postgres, schema
+from codemojex.upkeep.queries import sweep
 from tests.log_events import events
 from tests.outbound.desk import OPTIONS, Desk, make_bot, until
 from tests.ports import held

@@ -10,6 +10,8 @@ import pytest
 
 from bench.growth.filling import fill
 from bench.growth.game import OF_WHAT_WAITS
+from codemojex import audit
+from codemojex.monitoring.queries import backlog
 from codemojex.play.actions.app import games as app_games
 from codemojex.play.actions.app import reviews as app_reviews
 from codemojex.play.actions.app import rooms as app_rooms
@@ -28,10 +30,10 @@ from codemojex.play.rooms import challenges, games, members, preferences, rivalr
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep import audit, backlog, future_times, retention, sweep
 from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
+from codemojex.upkeep.queries import future_times, retention, sweep
 from tests.play import plans
 from tests.play.actions.app import app as in_app
 from tests.play.actions.app.app import App
@@ -92,7 +94,7 @@ async def _notifier(table):
 async def _sweeper(table):
     await table.admit((NEAR, ADA))
     await table.store.read(backlog.backlog)
-    await table.store.read(lambda tx: sweep.unqueued(tx, 10))
+    await table.store.read(lambda tx: enqueued.unqueued(tx, 10))
     await table.store.read(lambda tx: sweep.stuck(tx, T0, 10))
     await table.store.read(lambda tx: sweep.unsettled(tx, T0))
     await table.store.transact(lambda tx: future_times.reschedule(tx, T0, "UTC", 10))

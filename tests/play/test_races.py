@@ -8,10 +8,10 @@ import random
 
 import pytest
 
+from codemojex.audit import audit
 from codemojex.game.refusals import GameOver, NothingToGiveUp
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from tests.play.makers import ADA, FAR, GROUP, MISS, NEAR, SECRET, Person, circle, group, rows, seat
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from codemojex.audit import checks
+from codemojex.audit.rules import RULES
 from codemojex.cli.audit_fixes import FIXES
-from codemojex.play.upkeep.audit import checks
-from codemojex.play.upkeep.audit.rules import RULES
-from codemojex.upkeep.audit import PROMISES
+from codemojex.upkeep.queue_audit import PROMISES
 from tests.reference.markdown import code, page, table
 
 INTRO = """\

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.cli.audit_fixes import FIXES
-from codemojex.upkeep.audit import PROMISES
+from codemojex.upkeep.queue_audit import PROMISES
 from tests.reference.audit import database_rules
 from tests.reference.log_advice import ADVICE
 from tests.reference.log_events import log_calls

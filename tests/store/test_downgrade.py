@@ -9,9 +9,9 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from sqlalchemy import NullPool, create_engine, text
 
+from codemojex.audit import audit
 from codemojex.game.keyboards import Level
 from codemojex.play.outbox import outbox
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError

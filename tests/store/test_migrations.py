@@ -9,6 +9,7 @@ import pytest
 from sqlalchemy import inspect, text
 
 from alembic import command
+from codemojex.audit import audit
 from codemojex.game.keyboards import THEMES
 from codemojex.game.rating import START
 from codemojex.game.secret import commitment
@@ -16,10 +17,9 @@ from codemojex.play.admission.guesses import Guesses, Limits, Source
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people import players
 from codemojex.play.rooms import games
-from codemojex.play.upkeep import sweep
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
+from codemojex.upkeep.queries import sweep
 from tests.play.makers import NONCE, SECRET, mint, rows
 
 MONDAY = datetime(2026, 11, 30, 12, tzinfo=UTC)

@@ -9,12 +9,12 @@ from datetime import UTC, datetime
 import pytest
 from rich.console import Console
 
+from codemojex.audit import AuditReport, Violation
 from codemojex.config.settings import BadSettings
 from codemojex.game.keyboards import LENGTHS
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.local.telegram.chat_methods import pin_message
 from codemojex.local.telegram.message_methods import edit_text, send_message
-from codemojex.play.upkeep.audit import AuditReport, Violation
 from codemojex.swarm.command import table
 from codemojex.swarm.crowd import GameKind, Guess
 from codemojex.swarm.groups import GroupWatch

@@ -15,7 +15,7 @@ from typing import Any
 import httpx
 import pytest
 
-from codemojex.play.upkeep.audit import AuditReport, audit
+from codemojex.audit import AuditReport, audit
 from codemojex.store.engine import open_store
 from tests.forks import Program
 

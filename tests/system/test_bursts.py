@@ -10,8 +10,8 @@ import pytest
 from sqlalchemy import select
 
 import emq
+from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.upkeep import sweep
 from codemojex.scoring.bursts import BurstLimits, Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
@@ -236,7 +236,7 @@ async def _true(value: bool) -> bool:
 
 
 async def _landed(store: Store) -> bool:
-    return not await store.read(lambda tx: sweep.unqueued(tx, 1))
+    return not await store.read(lambda tx: enqueued.unqueued(tx, 1))
 
 
 async def test_a_scoring_worker_that_failed_can_be_run_again(store, valkey_url, queue, monkeypatch):

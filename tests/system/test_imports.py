@@ -26,7 +26,7 @@ WITHOUT = {
         "prometheus_client",
         "babel",
     },
-    "codemojex.upkeep.audit": {
+    "codemojex.upkeep.queue_audit": {
         "telegram",
         "aiohttp",
         "httpx",

@@ -1,21 +1,33 @@
-"""Record that the queue has accepted guesses."""
+"""Find the guesses that the queue has not accepted yet, and record those that it has."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import datetime
 
-from sqlalchemy import (
-    Connection,
-    bindparam,
-    select,
-    update,
-)
+from sqlalchemy import Connection, bindparam, select, update
 
-from codemojex.store.schema import (
-    guesses,
-)
+from codemojex.play.admission.guesses import GuessJob, guess_job
+from codemojex.store.predicates import is_waiting
+from codemojex.store.schema import AnySelect, guesses
 from codemojex.store.statements import chunks, listed
+
+
+def unqueued(tx: Connection, limit: int, after_id: str = "") -> list[GuessJob]:
+    """Guesses that are not known to be in the queue, in the order of their ids from above ``after_id`` on."""
+    return read_jobs(
+        tx, select_jobs(limit).where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.id > after_id)
+    )
+
+
+def select_jobs(limit: int) -> AnySelect:
+    """Return a query for `read_jobs` that selects up to ``limit`` guesses, oldest first."""
+    return select(guesses.c.id, guesses.c.player_id, guesses.c.game_id).order_by(guesses.c.id).limit(limit)
+
+
+def read_jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
+    """Return the jobs of the guesses that a query from `select_jobs` finds."""
+    return [guess_job(row.id, row.player_id, row.game_id) for row in tx.execute(query)]
 
 
 def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:

@@ -21,8 +21,8 @@ from codemojex.play.context import Actor
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people.players import Person
 from codemojex.play.rooms.game_options import Wishes
-from codemojex.play.upkeep import sweep
 from codemojex.store import schema
+from codemojex.upkeep.queries import sweep
 from tests.play.makers import mint, rows
 
 

@@ -20,8 +20,8 @@ from codemojex.play.people.players import seen
 from codemojex.play.rooms import games, members, rooms
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, RoomKind
-from codemojex.play.upkeep import sweep
 from codemojex.store import schema
+from codemojex.upkeep.queries import sweep
 from tests.play.makers import ADA, BO, CY, EASY_GOING, NONCE, T0, mint, rows
 
 BERLIN = "Europe/Berlin"

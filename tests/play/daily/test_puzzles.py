@@ -9,12 +9,12 @@ from datetime import timedelta
 
 import pytest
 
+from codemojex.audit import audit
 from codemojex.game.refusals import AlreadySolved, DayOver, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Limits, Source
 from codemojex.play.daily import daily
 from codemojex.play.outbox import outbox
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, CY, FAR, NEAR, SECRET, T0, WRONG, Person, mint, puzzle, rows
 

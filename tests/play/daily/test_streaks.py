@@ -8,12 +8,12 @@ from datetime import timedelta
 
 import pytest
 
+from codemojex.audit import audit
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.daily import daily, streaks
 from codemojex.play.daily.streaks import Streak
 from codemojex.play.lifecycle.scores import score
 from codemojex.play.people.players import seen
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from tests.play.makers import ADA, EASY_GOING, NONCE, T0, finish_days, mint, rows
 

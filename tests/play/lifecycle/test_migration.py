@@ -9,6 +9,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import update
 
+from codemojex.audit import audit
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.outbox import Draft
@@ -16,7 +17,6 @@ from codemojex.play.rooms import games, preferences, rooms
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.preferences import SHARED
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, EASY_GOING, FAR, NEAR, NONCE, SECRET, T0, mint, rows, seat
 

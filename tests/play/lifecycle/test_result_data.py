@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 
 from codemojex.play.lifecycle import scores
-from codemojex.play.upkeep import sweep
 from codemojex.store import schema
+from codemojex.upkeep.queries import sweep
 from tests.play.makers import (
     ADA,
     BO,

@@ -7,9 +7,9 @@ import json
 
 import pytest
 
+from codemojex.monitoring.queries import backlog
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft
-from codemojex.play.upkeep import backlog
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, NEAR, T0, mint, rows
 

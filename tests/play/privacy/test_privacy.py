@@ -9,6 +9,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import insert, select, update
 
+from codemojex.audit import audit
 from codemojex.play.admission import drafts, updates
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.admission.updates import UpdateKey
@@ -25,7 +26,6 @@ from codemojex.play.rooms import members, preferences, rooms
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from codemojex.upkeep.privacy_requests import PrivacyWorker
 from tests.play.makers import (

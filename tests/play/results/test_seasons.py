@@ -8,13 +8,13 @@ from datetime import timedelta
 
 from sqlalchemy import insert, update
 
+from codemojex.audit import audit
 from codemojex.game.rating import PROVISIONAL, START
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.people.players import seen
 from codemojex.play.results.periods import EVER, EVERYBODY
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from tests.play.makers import (
     ADA,

@@ -7,10 +7,10 @@ import random
 
 import pytest
 
+from codemojex.audit import audit
 from codemojex.game.modes import Mode
 from codemojex.play.people.players import Person
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep.audit import audit
 from codemojex.play.views import boards
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, group, puzzle, rows

@@ -9,10 +9,10 @@ import pytest
 from sqlalchemy import update
 
 from codemojex.game.modes import Mode
+from codemojex.play.admission import enqueued
 from codemojex.play.outbox import outbox
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep import sweep
 from codemojex.play.views import boards
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, CY, FAR, GROUP, MISS, NEAR, NONCE, SECRET, T0, group, rows, seat
@@ -130,7 +130,7 @@ async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonc
             games.game(tx, table.game.id),
             boards.board(tx, table.game.id, ADA.id),
             outbox.waiting(tx, GROUP, 100),
-            sweep.unqueued(tx, 100),
+            enqueued.unqueued(tx, 100),
         ]
 
     seen = [table.game, *await table.store.read(look)]

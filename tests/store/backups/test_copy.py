@@ -8,7 +8,7 @@ import pytest
 from sqlalchemy import inspect, make_url, select
 from sqlalchemy.exc import OperationalError
 
-from codemojex.play.upkeep.audit import rules
+from codemojex.audit import rules
 from codemojex.store import backups, revision, schema
 from codemojex.store.backups import transfer
 from codemojex.store.backups.errors import BadBackup, InUse, NotEmpty

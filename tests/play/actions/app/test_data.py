@@ -7,16 +7,17 @@ import json
 from datetime import timedelta
 
 import emq
+from codemojex.audit import audit
 from codemojex.game.notes import Notes
 from codemojex.play import coaching
 from codemojex.play.actions.app import games, reviews, rooms, views
+from codemojex.play.admission import enqueued
 from codemojex.play.people import players
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
-from codemojex.play.upkeep import retention, sweep
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import backups, changes, revision, schema
 from codemojex.store.engine import open_store
+from codemojex.upkeep.queries import retention, sweep
 from tests.play.actions.app.app import ADA, BO, REVIEW, App, in_group
 from tests.play.actions.front_end import new_runner
 from tests.play.makers import FAR, NEAR, SECRET, T0, rows
@@ -50,7 +51,7 @@ async def violations(app):
 async def test_app_games_leave_no_work_for_the_audit_or_the_sweeper_and_are_folded(app):
     solo, daily = await live(app)
     assert await violations(app) == []
-    assert await app.store.read(lambda tx: (sweep.unqueued(tx, 9), sweep.left_untold(tx))) == ([], False)
+    assert await app.store.read(lambda tx: (enqueued.unqueued(tx, 9), sweep.left_untold(tx))) == ([], False)
 
     await app.store.transact(lambda tx: retention.forget_notices(tx, LATER, 100))
     kept = [await app.see(ADA, game_id) for game_id in (solo, daily)]

@@ -9,6 +9,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import delete, insert, text, update
 
+from codemojex.audit import audit
 from codemojex.play.admission import drafts, hints
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.daily import daily
@@ -16,7 +17,6 @@ from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people.players import seen
 from codemojex.play.people.pseudonyms import pseudonym
 from codemojex.play.rooms import members
-from codemojex.play.upkeep.audit import audit
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.play.makers import (

@@ -13,13 +13,13 @@ from codemojex.play import coaching
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
-from codemojex.play.upkeep import broadcasts
 from codemojex.scoring.coach import CoachWorker
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
 from codemojex.store.engine import Store, StoreDown
 from codemojex.upkeep.privacy_requests import PrivacyWorker
+from codemojex.upkeep.queries import broadcasts
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.commits import FaultyCommits

@@ -10,16 +10,16 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, case, exists, func, or_, select
 
+from codemojex.audit.check import (
+    Check,
+    games_where,
+)
 from codemojex.game.rating import START
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
 from codemojex.play.results.standings import WORTH
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep.audit.check import (
-    Check,
-    games_where,
-)
 from codemojex.store.predicates import IS_CLOSED, is_crack
 from codemojex.store.schema import (
     AnySelect,

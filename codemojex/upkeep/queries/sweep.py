@@ -23,7 +23,9 @@ from sqlalchemy import (
     update,
 )
 
-from codemojex.play.admission.guesses import GuessJob, guess_job
+from codemojex.audit import NOTICE_PATIENCE, PATIENCE
+from codemojex.play.admission.enqueued import read_jobs, select_jobs
+from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle.scores import RESULTS, app_boards, result_drafts, stored_result
 from codemojex.play.outbox import addressees, cards, outbox
@@ -31,7 +33,6 @@ from codemojex.play.outbox.outbox import ANSWER_LOST, DROPPED, ONCE, SENDABLE, S
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.results.standings import standings
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.upkeep.audit import NOTICE_PATIENCE, PATIENCE
 from codemojex.store.locks import lock_guess_ids
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import (
@@ -63,13 +64,6 @@ class Forgotten:
     upto: int | None
 
 
-def unqueued(tx: Connection, limit: int, after_id: str = "") -> list[GuessJob]:
-    """Guesses that are not known to be in the queue, in the order of their ids from above ``after_id`` on."""
-    return _jobs(
-        tx, _guesses(limit).where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.id > after_id)
-    )
-
-
 def stuck(
     tx: Connection,
     older_than: datetime,
@@ -88,16 +82,16 @@ def stuck(
     """
     since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
     waiting = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.id > after_id
-    lost = _guesses(limit).where(*waiting, since < older_than)
+    lost = select_jobs(limit).where(*waiting, since < older_than)
     if paused:
         lost = lost.where(or_(guesses.c.enqueued_at.is_(None), guesses.c.player_id.not_in(paused)))
-    return _jobs(tx, lost)
+    return read_jobs(tx, lost)
 
 
 def unscored(tx: Connection, admitted_before: datetime, limit: int, after_id: str = "") -> list[GuessJob]:
     """Guesses admitted before then that have no score, in the order of their ids from above ``after_id`` on."""
     waiting = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.admitted_at < admitted_before
-    return _jobs(tx, _guesses(limit).where(*waiting, guesses.c.id > after_id))
+    return read_jobs(tx, select_jobs(limit).where(*waiting, guesses.c.id > after_id))
 
 
 def scored_of(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
@@ -293,11 +287,3 @@ def _writers() -> AnySelect:
 
 
 _WRITERS = _writers()
-
-
-def _guesses(limit: int) -> AnySelect:
-    return select(guesses.c.id, guesses.c.player_id, guesses.c.game_id).order_by(guesses.c.id).limit(limit)
-
-
-def _jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
-    return [guess_job(row.id, row.player_id, row.game_id) for row in tx.execute(query)]

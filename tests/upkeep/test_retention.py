@@ -11,6 +11,7 @@ import pytest
 from sqlalchemy import select, update
 from structlog.testing import capture_logs
 
+from codemojex.audit import audit
 from codemojex.config.settings import read_settings
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
@@ -23,11 +24,10 @@ from codemojex.play.results import trend
 from codemojex.play.results.periods import EVERYBODY
 from codemojex.play.rooms import challenges, game_options
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep import retention
-from codemojex.play.upkeep.audit import audit
 from codemojex.play.views import leaderboards, stats
 from codemojex.play.views.points import points_board
 from codemojex.store import schema
+from codemojex.upkeep.queries import retention
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from tests.play.histories import PEOPLE, TZ, play_history
 from tests.play.makers import (

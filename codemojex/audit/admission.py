@@ -7,7 +7,7 @@ from datetime import timedelta
 
 from sqlalchemy import exists, select
 
-from codemojex.play.upkeep.audit.check import (
+from codemojex.audit.check import (
     Check,
     ago,
     another,

@@ -7,9 +7,7 @@ from datetime import timedelta
 
 from sqlalchemy import exists, or_, select
 
-from codemojex.play.outbox.outbox import MOST_SENDS, WAITS
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
-from codemojex.play.upkeep.audit.check import (
+from codemojex.audit.check import (
     PATIENCE,
     Check,
     ago,
@@ -19,6 +17,8 @@ from codemojex.play.upkeep.audit.check import (
     of_a_day,
     old,
 )
+from codemojex.play.outbox.outbox import MOST_SENDS, WAITS
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import AnySelect, games, guesses, notices
 

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 from sqlalchemy import ColumnElement, exists, func, or_, select
 
-from codemojex.play.admission.hints import EACH
-from codemojex.play.upkeep.audit.check import (
+from codemojex.audit.check import (
     Check,
 )
+from codemojex.play.admission.hints import EACH
 from codemojex.store.schema import (
     AnySelect,
     coachings,

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
 import emq
-from codemojex.play.upkeep.audit import (
+from codemojex.audit import (
     NOT_QUEUED,
     NOT_SCORED,
     PATIENCE,
@@ -18,10 +18,10 @@ from codemojex.play.upkeep.audit import (
     broken,
     violation,
 )
-from codemojex.play.upkeep.sweep import scored_of
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
 from codemojex.store.statements import chunks
+from codemojex.upkeep.queries.sweep import scored_of
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.views import State
 

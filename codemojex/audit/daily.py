@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 from sqlalchemy import ColumnElement, case, exists, func, or_, select
 
-from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.upkeep.audit.check import (
+from codemojex.audit.check import (
     SINCE_DAY,
     Check,
     is_kept_day,
 )
+from codemojex.play.privacy.requests import RequestKind
+from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import is_crack
 from codemojex.store.schema import (
     days,

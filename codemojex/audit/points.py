@@ -7,10 +7,10 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Table, and_, case, exists, func, or_, select
 
+from codemojex.audit.check import Check
+from codemojex.audit.standings import is_leaving
 from codemojex.play.results.periods import EVER, EVERYBODY, SHARED
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep.audit.check import Check
-from codemojex.play.upkeep.audit.standings import is_leaving
 from codemojex.store.deployment import HAS_DELETED_GAMES
 from codemojex.store.schema import AnySelect, finishes, games, points, rooms, totals
 

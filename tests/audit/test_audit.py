@@ -11,6 +11,9 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import delete, insert, text, update
 
+from codemojex import audit as auditing
+from codemojex.audit import audit, checks
+from codemojex.audit.rules import RULES
 from codemojex.config.settings import Settings
 from codemojex.game.secret import commitment
 from codemojex.play.admission import updates
@@ -18,14 +21,11 @@ from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import outbox
 from codemojex.play.privacy import forget
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep import audit as auditing
-from codemojex.play.upkeep.audit import audit, checks
-from codemojex.play.upkeep.audit.rules import RULES
 from codemojex.process.connections import examine
 from codemojex.store import schema
 from codemojex.store.engine import open_store
+from tests.audit import test_audit_together
 from tests.play.makers import ADA, BO, CY, FAR, NEAR, NONCE, SECRET, T0, WRONG, group, mint, rows
-from tests.play.upkeep import test_audit_together
 
 games, guesses, notices = schema.games, schema.guesses, schema.notices
 NOW = T0 + timedelta(minutes=1)

@@ -14,17 +14,17 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Table, func, select, text
 
+from codemojex.audit.admission import NOT_QUEUED, admission
+from codemojex.audit.aids import aids
+from codemojex.audit.check import PATIENCE, Check, changed, of_changed, parameters
+from codemojex.audit.daily import finishing
+from codemojex.audit.members import company
+from codemojex.audit.notices import NOTICE_PATIENCE, telling
+from codemojex.audit.points import points_checks
+from codemojex.audit.rules import by_the_rules
+from codemojex.audit.settlement import NOT_SCORED, scoring, settlement
+from codemojex.audit.standings import gathering
 from codemojex.play.outbox.outbox import DROPPED, WAITS
-from codemojex.play.upkeep.audit.admission import NOT_QUEUED, admission
-from codemojex.play.upkeep.audit.aids import aids
-from codemojex.play.upkeep.audit.check import PATIENCE, Check, changed, of_changed, parameters
-from codemojex.play.upkeep.audit.daily import finishing
-from codemojex.play.upkeep.audit.members import company
-from codemojex.play.upkeep.audit.notices import NOTICE_PATIENCE, telling
-from codemojex.play.upkeep.audit.points import points_checks
-from codemojex.play.upkeep.audit.rules import by_the_rules
-from codemojex.play.upkeep.audit.settlement import NOT_SCORED, scoring, settlement
-from codemojex.play.upkeep.audit.standings import gathering
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
     AnySelect,

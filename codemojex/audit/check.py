@@ -137,7 +137,7 @@ def notices_where(*conditions: ColumnElement[bool]) -> AnySelect:
 
 
 def is_kept_day(day: ColumnElement[Any]) -> ColumnElement[bool]:
-    """The games of this day are all there, see play/upkeep/retention.py."""
+    """The games of this day are all there, see upkeep/queries/retention.py."""
     return ~exists().where(deployment.c.days_since > day)
 
 

@@ -6,14 +6,14 @@ from collections.abc import Iterator
 
 from sqlalchemy import ColumnElement, bindparam, exists, or_, select
 
-from codemojex.play.people.pseudonyms import LOWEST_CHAT
-from codemojex.play.rooms.rooms import RoomKind
-from codemojex.play.upkeep.audit.check import (
+from codemojex.audit.check import (
     Check,
     games_where,
     guesses_of_games_where,
     of_a_day,
 )
+from codemojex.play.people.pseudonyms import LOWEST_CHAT
+from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN, is_crack
 from codemojex.store.schema import (
     chats,

@@ -4,7 +4,7 @@ import pytest
 
 import emq
 from codemojex.upkeep.repair import repair
-from tests.system.test_reconciler import DAMAGE, LATER, bench  # noqa: F401
+from tests.upkeep.test_reconciler import DAMAGE, LATER, bench  # noqa: F401
 
 # ruff: noqa: F811
 

@@ -11,8 +11,8 @@ from codemojex.play.lifecycle import schedules
 from codemojex.play.lifecycle.schedules import ScheduleKind
 from codemojex.play.outbox import outbox
 from codemojex.play.rooms import preferences
-from codemojex.play.upkeep import future_times, sweep
 from codemojex.store import schema
+from codemojex.upkeep.queries import future_times, sweep
 from tests.play import makers
 from tests.play.makers import ADA, GROUP, Table, group, mint, rows
 

@@ -7,8 +7,7 @@ from datetime import timedelta
 
 from sqlalchemy import and_, exists, or_, select
 
-from codemojex.play.rooms.games import EndReason
-from codemojex.play.upkeep.audit.check import (
+from codemojex.audit.check import (
     SINCE_GUESS,
     Check,
     ago,
@@ -19,6 +18,7 @@ from codemojex.play.upkeep.audit.check import (
     of_a_day,
     old,
 )
+from codemojex.play.rooms.games import EndReason
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import (
     games,

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from codemojex.monitoring.queries.backlog import Backlog, backlog
 from codemojex.play.admission import enqueued
-from codemojex.play.upkeep import sweep
-from codemojex.play.upkeep.backlog import Backlog, backlog
 from codemojex.store.engine import open_store
 from codemojex.store.schema import notices
+from codemojex.upkeep.queries import sweep
 from tests.play.makers import ADA, NEAR, WRONG, rows, seat
 from tests.statements import sent_by
 

@@ -13,8 +13,8 @@ from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.people import players
-from codemojex.play.upkeep import retention, sweep
 from codemojex.store import schema
+from codemojex.upkeep.queries import retention, sweep
 from tests.play.makers import (
     ADA,
     BO,
@@ -50,8 +50,8 @@ async def test_guesses_without_a_queue_mark_are_found_in_order_with_their_payloa
     await _mark(table, receipts[1:2], 2)
 
     # when
-    found = await _read(table, sweep.unqueued, 2)
-    rest = await _read(table, sweep.unqueued, 10, found[-1].id)
+    found = await _read(table, enqueued.unqueued, 2)
+    rest = await _read(table, enqueued.unqueued, 10, found[-1].id)
 
     # then
     assert found == [receipts[0].item, receipts[2].item]

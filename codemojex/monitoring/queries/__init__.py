@@ -1,0 +1,1 @@
+"""The SQL behind operator reports. Each function takes an open transaction."""

@@ -1,1 +1,0 @@
-"""Operator and maintenance tasks: repair, retention, audit, reports and broadcasts."""
