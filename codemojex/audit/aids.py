@@ -9,7 +9,7 @@ from sqlalchemy import ColumnElement, exists, func, or_, select
 from codemojex.audit.check import (
     Check,
 )
-from codemojex.play.admission.hints import EACH
+from codemojex.play.aids.hints import EACH
 from codemojex.store.schema import (
     AnySelect,
     coachings,

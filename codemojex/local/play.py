@@ -32,7 +32,8 @@ from codemojex.local.web.listener import free_address
 from codemojex.monitoring.queries.backlog import unfinished
 from codemojex.outbound.app_links import group_app_link
 from codemojex.outbound.rate_limits import Budgets
-from codemojex.play.admission import drafts, routing
+from codemojex.play.admission import routing
+from codemojex.play.aids import drafts
 from codemojex.play.outbox import addressees
 from codemojex.play.people import languages
 from codemojex.play.rooms import game_options, games, rooms

@@ -14,7 +14,7 @@ from codemojex.concurrency.retry import should_log
 from codemojex.miniapp.auth import Launch
 from codemojex.miniapp.errors import ApiError
 from codemojex.net.bot_api import trouble
-from codemojex.play.actions.app import views
+from codemojex.play.actions.miniapp import views
 from codemojex.play.actions.runner import Runner
 from codemojex.play.actions.types import Actor, ChatRef
 from codemojex.texts.deep_links import group_token_in

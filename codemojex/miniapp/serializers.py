@@ -13,7 +13,7 @@ from telegram import Bot
 from codemojex.game.duels import DuelResult
 from codemojex.game.modes import Feedback
 from codemojex.game.secret import fingerprint
-from codemojex.play.actions.app.types import (
+from codemojex.play.actions.miniapp.types import (
     DailyResult,
     Duel,
     Ending,

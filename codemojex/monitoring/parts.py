@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import emq
+from codemojex.coach.worker import CoachWorker
 from codemojex.scoring.bursts import Bursts
-from codemojex.scoring.coach import CoachWorker
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store

@@ -19,6 +19,7 @@ from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.record import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
+from codemojex.coach.requests import CoachRequests
 from codemojex.concurrency.retry import Retry, should_log
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.parts import BotParts, OutboundParts
@@ -35,7 +36,6 @@ from codemojex.play.context import AfterCommit, Rules
 from codemojex.process.connections import make_bot
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
-from codemojex.scoring.coach_requests import CoachRequests
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment
 from codemojex.store.clock import Clock

@@ -15,6 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 import emq
+from codemojex.coach.worker import CoachWorker
 from codemojex.config.settings import Settings
 from codemojex.monitoring.heartbeat import HeartbeatWriter
 from codemojex.monitoring.parts import Parts
@@ -30,7 +31,6 @@ from codemojex.process.connections import Connections
 from codemojex.process.server_guard import ServerGuard
 from codemojex.process.supervisor import Part
 from codemojex.scoring.bursts import Bursts
-from codemojex.scoring.coach import CoachWorker
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.clock import SharedClock

@@ -289,7 +289,7 @@ hints = Table(
     Index(None, "player_id"),
 )
 
-# Who has asked the coach in which game; see play/coaching.py.
+# Who has asked the coach in which game; see play/aids/coaching.py.
 coachings = Table(
     "coachings",
     metadata,
@@ -306,7 +306,7 @@ coachings = Table(
     Index(None, "player_id"),
 )
 
-# A player's private notes in the Mini App; see play/admission/notes.py.
+# A player's private notes in the Mini App; see play/aids/notes.py.
 notes = Table(
     "notes",
     metadata,

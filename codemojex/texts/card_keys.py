@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from codemojex.play.admission import hints
-from codemojex.play.admission.drafts import GAP
+from codemojex.play.aids import hints
+from codemojex.play.aids.drafts import GAP
 from codemojex.play.outbox.buttons import Action, Tap, button, key_rows, page_row
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.cards import CardView

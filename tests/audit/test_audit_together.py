@@ -10,8 +10,8 @@ import pytest
 from sqlalchemy import delete, insert, text, update
 
 from codemojex.audit import audit
-from codemojex.play.admission import drafts, hints
 from codemojex.play.admission.guesses import Guesses, Source
+from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people.players import seen

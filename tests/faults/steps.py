@@ -177,7 +177,7 @@ APP_SEAMS = (
     Seam(
         "app_in_transaction",
         "bot",
-        "codemojex.play.actions.app.guesses:submit_many",
+        "codemojex.play.actions.miniapp.guesses:submit_many",
         "after",
         "the guess is written, but not committed",
     ),

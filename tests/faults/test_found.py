@@ -20,8 +20,8 @@ from emq.worker.lease import Lease
 from emq.worker.policy import Policies
 from tests.bot.desk import ADA, Desk
 from tests.play.makers import rows, seat
+from tests.scoring.test_bursts import admitted, running
 from tests.system.deployment import until
-from tests.system.test_bursts import admitted, running
 
 QUICK = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 

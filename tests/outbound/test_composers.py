@@ -11,7 +11,7 @@ from sqlalchemy import update
 from codemojex.local.telegram import Message
 from codemojex.local.telegram import Person as TelegramPerson
 from codemojex.outbound.messages import Unsent
-from codemojex.play.admission import drafts
+from codemojex.play.aids import drafts
 from codemojex.play.outbox import buttons
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people.players import Person

@@ -5,7 +5,7 @@ from __future__ import annotations
 import emq
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
-from codemojex.play.admission import drafts
+from codemojex.play.aids import drafts
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import Draft, write_many
 from codemojex.play.outbox.priority import Priority

@@ -11,8 +11,8 @@ from sqlalchemy import Connection, select, update
 from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import DEFAULT_THEME, Level, keyboard
 from codemojex.game.modes import Mode
-from codemojex.play.admission import hints
 from codemojex.play.admission.guesses import Guesses, Source
+from codemojex.play.aids import hints
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox

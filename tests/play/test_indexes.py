@@ -12,12 +12,13 @@ from bench.growth.filling import fill
 from bench.growth.game import OF_WHAT_WAITS
 from codemojex import audit
 from codemojex.monitoring.queries import backlog
-from codemojex.play.actions.app import games as app_games
-from codemojex.play.actions.app import reviews as app_reviews
-from codemojex.play.actions.app import rooms as app_rooms
-from codemojex.play.actions.app import views as app_views
-from codemojex.play.admission import app_keys, drafts, enqueued, hints, routing, updates
+from codemojex.play.actions.miniapp import games as app_games
+from codemojex.play.actions.miniapp import reviews as app_reviews
+from codemojex.play.actions.miniapp import rooms as app_rooms
+from codemojex.play.actions.miniapp import views as app_views
+from codemojex.play.admission import app_keys, enqueued, routing, updates
 from codemojex.play.admission.updates import UpdateKey
+from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily, reminders, streaks, unsettled
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import addressees, once, outbox
@@ -35,9 +36,9 @@ from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
 from codemojex.upkeep.queries import future_times, retention, sweep
 from tests.play import plans
-from tests.play.actions.app import app as in_app
-from tests.play.actions.app.app import App
 from tests.play.actions.front_end import Dispatched, new_runner
+from tests.play.actions.miniapp import app as in_app
+from tests.play.actions.miniapp.app import App
 from tests.play.makers import (
     ADA,
     BO,

@@ -21,8 +21,8 @@ from tests.bot.desk import ADA, Desk
 from tests.databases import own_postgres_url  # noqa: F401  a fixture by import
 from tests.play.makers import NONCE, SECRET, rows, seat
 from tests.proxy import FaultProxy
+from tests.scoring.test_bursts import admitted
 from tests.system.deployment import TOKEN, Deployment, Program, until
-from tests.system.test_bursts import admitted
 
 
 def written(text: str, update_id: int, message_id: int) -> dict[str, Any]:

@@ -14,9 +14,9 @@ from codemojex.store.engine import Store
 from emq.keys import Keyspace, slot
 from tests.emq.core.constellations import clustered
 from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, seat
+from tests.scoring.test_bursts import _many, running
 from tests.servers import Kind
 from tests.system.deployment import Deployment, until
-from tests.system.test_bursts import _many, running
 from tests.system.test_pausing import working
 
 GUESSES = ("🍌🍎🍇🍓🍒🍍", "🍎🍇🍌🍓🍒🍍", "🍎🍌🍓🍇🍒🍍")

@@ -5,9 +5,9 @@ from __future__ import annotations
 import random
 from itertools import permutations
 
+from codemojex.coach.replies import _review
 from codemojex.game.candidates import Pegs
 from codemojex.game.coaching import Turn
-from codemojex.scoring.coach_replies import _review
 from codemojex.texts import coach
 from codemojex.texts.language import Language, language
 from codemojex.texts.markup import Html

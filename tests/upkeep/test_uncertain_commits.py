@@ -8,12 +8,12 @@ from functools import partial
 import pytest
 
 import emq
+from codemojex.coach.worker import CoachWorker
 from codemojex.game.modes import Mode
-from codemojex.play import coaching
+from codemojex.play.aids import coaching
 from codemojex.play.outbox.outbox import Draft
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
-from codemojex.scoring.coach import CoachWorker
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
@@ -24,8 +24,8 @@ from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.commits import FaultyCommits
 from tests.play.makers import ADA, NEAR, SECRET, T0, rows, seat
+from tests.scoring.test_bursts import empty, running
 from tests.system.deployment import until
-from tests.system.test_bursts import empty, running
 
 SCRIPTS = ("FFFF", "FFFL")  # more failures than a job has attempts
 
@@ -57,9 +57,9 @@ async def test_a_winning_guess_is_scored_and_settled_once(store, valkey_url, que
 
 @pytest.mark.parametrize("script", SCRIPTS)
 async def test_the_coach_answers_once_and_does_not_give_up(store, valkey_url, queue, script, monkeypatch):
-    monkeypatch.setattr("codemojex.scoring.coach._DOWN_MS", 0)
-    monkeypatch.setattr("codemojex.scoring.coach._BEAT_MS", 20)
-    monkeypatch.setattr("codemojex.scoring.coach.answered", lambda *_: Draft(ADA.id, "answer", {}))
+    monkeypatch.setattr("codemojex.coach.worker._DOWN_MS", 0)
+    monkeypatch.setattr("codemojex.coach.worker._BEAT_MS", 20)
+    monkeypatch.setattr("codemojex.coach.worker.answered", lambda *_: Draft(ADA.id, "answer", {}))
     table = await seat(store, mode=Mode.PEGS)
     question = coaching.Question(table.game.id, ADA.id, helps=True)
     await store.transact(lambda tx: coaching.ask(tx, question, emq.mint, T0))

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from codemojex.game.refusals import GameRefused
-from codemojex.play.actions.app import views
-from codemojex.play.actions.app.access import refusal_of
-from codemojex.play.actions.app.types import GameSnapshot, RoomSnapshot, Version
+from codemojex.play.actions.miniapp import views
+from codemojex.play.actions.miniapp.access import refusal_of
+from codemojex.play.actions.miniapp.types import GameSnapshot, RoomSnapshot, Version
 from codemojex.play.actions.types import Actor, Session
 
 

@@ -16,8 +16,8 @@ from codemojex.miniapp.bodies import Body
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.responses import json_response, no_content
-from codemojex.play.actions.app import games, guesses, views
-from codemojex.play.actions.app.types import Entered, GameSnapshot, Notes
+from codemojex.play.actions.miniapp import games, guesses, views
+from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
 from codemojex.play.actions.types import Wishes
 
 _IDEMPOTENCY_KEY = re.compile(r"[A-Za-z0-9_-]{8,64}")

@@ -9,7 +9,7 @@ from aiohttp import web
 from codemojex.miniapp import serializers
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
-from codemojex.play.actions.app import reviews
+from codemojex.play.actions.miniapp import reviews
 
 # Together shorter than the time that requests get at shutdown.
 _PAUSES_S = (0.05, 0.1, 0.2, 0.4, 1.0)

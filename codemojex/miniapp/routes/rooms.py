@@ -10,8 +10,8 @@ from codemojex.miniapp.bodies import Body
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response, no_content
 from codemojex.miniapp.routes.games import game_response
-from codemojex.play.actions.app import rooms
-from codemojex.play.actions.app.types import RoomSnapshot
+from codemojex.play.actions.miniapp import rooms
+from codemojex.play.actions.miniapp.types import RoomSnapshot
 from codemojex.play.actions.types import Wishes
 
 

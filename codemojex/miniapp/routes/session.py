@@ -11,7 +11,7 @@ from codemojex.miniapp import serializers
 from codemojex.miniapp.bodies import Body
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
-from codemojex.play.actions.app import games, views
+from codemojex.play.actions.miniapp import games, views
 from codemojex.play.actions.types import full_name, language_for
 from codemojex.texts import deep_links
 from codemojex.texts.language import language

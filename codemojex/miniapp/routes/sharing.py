@@ -12,7 +12,7 @@ from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
 from codemojex.miniapp.serializers import Json, links_open_app
 from codemojex.net.bot_api import trouble
-from codemojex.play.actions.app import games
+from codemojex.play.actions.miniapp import games
 from codemojex.texts import texts_in
 from codemojex.texts.deep_links import share_link
 from codemojex.texts.markup import plain

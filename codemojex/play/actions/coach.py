@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from codemojex.game.refusals import BlindToCoach, NotCoached, NothingToReview
-from codemojex.play import coaching
 from codemojex.play.actions.action import action
-from codemojex.play.coaching import Question
+from codemojex.play.aids import coaching
+from codemojex.play.aids.coaching import Question
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.rooms import games, preferences, rooms

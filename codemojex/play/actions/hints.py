@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from codemojex.play.actions.action import action
-from codemojex.play.admission import hints
-from codemojex.play.admission.hints import Hint
+from codemojex.play.aids import hints
+from codemojex.play.aids.hints import Hint
 from codemojex.play.context import Context
 from codemojex.play.outbox import once
 from codemojex.play.outbox.outbox import Draft

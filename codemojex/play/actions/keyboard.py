@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from codemojex.game.pins import Slots
 from codemojex.play.actions.action import action
 from codemojex.play.actions.guesses import Submitted, admit
-from codemojex.play.admission import drafts
 from codemojex.play.admission.guesses import Source
+from codemojex.play.aids import drafts
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.outbox import cards

@@ -7,7 +7,7 @@ from codemojex.game.pins import Slots
 from codemojex.game.refusals import BadPosition, NotOnKeyboard
 from codemojex.game.words import Vocabulary
 from codemojex.play.actions.action import action
-from codemojex.play.admission import drafts
+from codemojex.play.aids import drafts
 from codemojex.play.context import Context
 from codemojex.play.rooms.games import GameView
 

@@ -15,9 +15,9 @@ from sqlalchemy import Connection
 from codemojex.game.admission import Rate
 from codemojex.game.refusals import Banned, GameRefused, GuessRefused
 from codemojex.play.actions.action import Action
-from codemojex.play.actions.app import guesses as app_guesses
-from codemojex.play.actions.app.guesses import AppGuess
 from codemojex.play.actions.batching import SharedTransactions
+from codemojex.play.actions.miniapp import guesses as app_guesses
+from codemojex.play.actions.miniapp.guesses import AppGuess
 from codemojex.play.admission.guesses import Receipt
 from codemojex.play.context import Actor, AfterCommit, Context, Rules, Session
 from codemojex.play.context.rate_limits import Act, RateLimiter, Refusal, rates

@@ -3,8 +3,8 @@
 Front ends import them from here, because the modules that define them also write to the database.
 """
 
-from codemojex.play.admission.drafts import Key as DraftKey
-from codemojex.play.admission.drafts import Remove
+from codemojex.play.aids.drafts import Key as DraftKey
+from codemojex.play.aids.drafts import Remove
 from codemojex.play.context import Actor
 from codemojex.play.context.rate_limits import Act
 from codemojex.play.context.session import Session

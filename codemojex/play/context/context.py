@@ -18,8 +18,9 @@ from codemojex.game.refusals import (
     NotRegistered,
     NotYourGame,
 )
-from codemojex.play.admission import drafts, routing
+from codemojex.play.admission import routing
 from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.aids import drafts
 from codemojex.play.context.actor import Actor
 from codemojex.play.context.effects import Effects
 from codemojex.play.context.session import Session

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, bindparam, func, or_, select
 
 from codemojex.game.modes import Feedback, feedback
-from codemojex.play.admission import hints
+from codemojex.play.aids import hints
 from codemojex.play.people.players import full_name
 from codemojex.play.results.standings import Place, Standings, among, standings
 from codemojex.play.rooms import games

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
 
 from codemojex.game.pins import no_pins
-from codemojex.play.admission.drafts import pinned
+from codemojex.play.aids.drafts import pinned
 from codemojex.play.lifecycle import votes
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox.cards import Card

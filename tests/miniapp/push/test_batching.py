@@ -10,8 +10,8 @@ import pytest
 from codemojex.game.refusals import NoGame, NotYourGame
 from codemojex.play.actions import batching, games, guesses
 from codemojex.play.actions.action import action
-from codemojex.play.actions.app.guesses import AppGuess
 from codemojex.play.actions.batching import SharedTransactions
+from codemojex.play.actions.miniapp.guesses import AppGuess
 from codemojex.play.context import Actor, Context
 from codemojex.play.people.players import Person
 from codemojex.store import schema

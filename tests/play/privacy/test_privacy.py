@@ -10,9 +10,10 @@ import pytest
 from sqlalchemy import insert, select, update
 
 from codemojex.audit import audit
-from codemojex.play.admission import drafts, updates
+from codemojex.play.admission import updates
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.admission.updates import UpdateKey
+from codemojex.play.aids import drafts
 from codemojex.play.daily import daily, reminders
 from codemojex.play.outbox import once, outbox
 from codemojex.play.outbox.outbox import Draft

@@ -1,0 +1,1 @@
+"""The coach's requests, its worker and its replies."""

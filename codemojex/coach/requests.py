@@ -1,0 +1,70 @@
+"""Enqueue pending coach requests.
+
+The database row is the source of truth. A request is enqueued again under the same id until it is answered, and
+the queue reports repeats as duplicates.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+
+import structlog
+
+import emq
+from codemojex.concurrency.retry import rest, should_log
+from codemojex.play.aids import coaching
+from codemojex.scoring.guess_lanes import GuessLanes
+from codemojex.store.engine import Store, StoreDown
+
+log = structlog.get_logger(__name__)
+
+_AT_ONCE = 500
+_EVERY_S = 5.0
+
+
+class CoachRequests:
+    """Enqueue coach requests when they are made, and periodically any that are still unanswered.
+
+    Args:
+        lanes: the lanes of the coach's queue, one per player.
+    """
+
+    def __init__(self, lanes: GuessLanes, store: Store) -> None:
+        self._lanes = lanes
+        self._store = store
+        self._stop = asyncio.Event()
+        self._woken = asyncio.Event()
+
+    def wake(self) -> None:
+        """Somebody has asked."""
+        self._woken.set()
+
+    def stop(self) -> None:
+        """Let `run` return."""
+        self._stop.set()
+        self._woken.set()
+
+    async def run(self) -> None:
+        """Send until `stop`; an outage is waited out."""
+        failures = 0
+        while not self._stop.is_set():
+            self._woken.clear()
+            try:
+                await self._send()
+                failures = 0
+            except (StoreDown, emq.EmqError) as error:
+                failures += 1
+                if should_log(failures):
+                    log.warning(
+                        "coach requests delayed: a server is unavailable",
+                        event_key="coach.server_unavailable",
+                        error=str(error),
+                        times=failures,
+                    )
+            await rest(self._woken, _EVERY_S)
+
+    async def _send(self) -> None:
+        """Those beyond the first go when these are answered."""
+        if jobs := await self._store.read(partial(coaching.waiting, limit=_AT_ONCE)):
+            await self._lanes.enqueue_many(jobs)

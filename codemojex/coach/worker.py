@@ -1,0 +1,99 @@
+"""The worker that answers coach requests.
+
+Counting possible codes can take seconds, so it has its own queue and thread and does not delay scoring. If a
+worker dies, another receives the job when its lease expires. Only the first answer written counts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from datetime import datetime
+from functools import partial
+
+import structlog
+from structlog.contextvars import bound_contextvars
+
+import emq
+from codemojex.coach.replies import answered
+from codemojex.play.aids import coaching
+from codemojex.play.aids.coaching import OpenQuestion
+from codemojex.play.outbox.outbox import Draft, NoticeRef
+from codemojex.scoring.worker import RestartableWorker
+from codemojex.store.clock import machine_time
+from codemojex.store.engine import Store, StoreDown
+from codemojex.telemetry.logs import named
+from emq import mint
+
+log = structlog.get_logger(__name__)
+
+
+_BEAT_MS = 5_000  # this queue is mostly empty
+_DOWN_MS = 5_000
+_MOST_ATTEMPTS = 3  # a question that ends its worker each time is answered without counting
+
+
+class CoachWorker:
+    """Answers questions one after the other, players in turn.
+
+    Args:
+        announce: has chats woken that have something to be told.
+    """
+
+    def __init__(
+        self,
+        conn: emq.Connector,
+        queue: str,
+        store: Store,
+        announce: Callable[[Sequence[NoticeRef]], None],
+        clock: Callable[[], datetime] = machine_time,
+    ) -> None:
+        self._store = store
+        self._announce = announce
+        self._clock = clock
+        options = emq.WorkerOptions(concurrency=1, batch=1, beat_ms=_BEAT_MS)
+        self._worker = RestartableWorker(
+            partial(emq.Worker, conn.queue(queue), self._answer, options=options)
+        )
+
+    @property
+    def worker(self) -> emq.Worker:
+        """The queue worker underneath, for its counters."""
+        return self._worker.worker
+
+    async def run(self) -> None:
+        """Answer until `stop`; an outage of the queue or the database is waited out."""
+        await self._worker.run()
+
+    def stop(self) -> None:
+        """Claim no more; `run` returns when the question in hand is answered."""
+        self._worker.stop()
+
+    async def _answer(self, job: emq.HeldJob) -> emq.Outcome:
+        with bound_contextvars(**named(job=[job.id])):
+            return await self._answer_or_wait(job)
+
+    async def _answer_or_wait(self, job: emq.HeldJob) -> emq.Outcome:
+        try:
+            asked = await self._store.read(lambda tx: coaching.asked(tx, job.id))
+            if asked is not None:
+                draft = await self._count(asked, job)
+                told = await self._store.transact(
+                    lambda tx: coaching.answer(tx, job.id, draft, mint, self._clock())
+                )
+                self._announce(told)
+        except StoreDown:
+            return emq.Later(_DOWN_MS)
+        return emq.DONE
+
+    async def _count(self, asked: OpenQuestion, job: emq.HeldJob) -> Draft:
+        """The answer; an apology where there is none to be had, so that nobody waits for ever."""
+        if job.attempt <= _MOST_ATTEMPTS:
+            try:
+                return await asyncio.to_thread(answered, asked, job.id)
+            except Exception as error:
+                log.exception("coach request failed", event_key="coach.failed", error=type(error).__name__)
+        question = asked.question
+        return Draft(
+            question.player_id, "coach_fails", {}, question.thread_id, question.player_id, question.game_id
+        )

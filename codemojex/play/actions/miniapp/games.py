@@ -1,0 +1,217 @@
+"""The Mini App's actions on games: start, take hints, save notes, give up and share.
+
+An action that takes a game id raises `NoSuchGame` or `NotYourGame` unless the actor may use that game.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import nullcontext, suppress
+from dataclasses import dataclass
+from enum import StrEnum
+
+from codemojex.game.notes import Notes, check_notes
+from codemojex.game.refusals import (
+    DailyNotGivenUp,
+    HintOutOfOrder,
+    NoHintsLeft,
+    NothingToGiveUp,
+    NothingToShare,
+    NotRegistered,
+    NotYourGame,
+    VoteCounted,
+)
+from codemojex.play.actions import challenges, endings, games, hints, sharing
+from codemojex.play.actions import daily as daily_actions
+from codemojex.play.actions.action import action
+from codemojex.play.actions.challenges import Accepted, RematchPending, RematchStarted, StillPlaying
+from codemojex.play.actions.daily import Finished
+from codemojex.play.actions.games import IfRunning, Queued
+from codemojex.play.actions.miniapp.access import at_seat, in_private, seat_in, snapshot
+from codemojex.play.actions.sharing import Shared
+from codemojex.play.aids import hints as given_hints
+from codemojex.play.aids import notes as stored_notes
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.people import players
+from codemojex.play.rooms import rivalries
+from codemojex.play.rooms.game_options import Wishes
+from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
+
+
+class EntryStatus(StrEnum):
+    """The result of following a challenge link or asking for a rematch."""
+
+    ACCEPTED = "accepted"
+    """The player has started the rival's code."""
+    STARTED = "started"
+    """They have started a new code, which goes to the rival afterwards."""
+    RESUMED = "resumed"
+    """They were already playing this challenge, or against this rival."""
+    STILL_PLAYING = "still_playing"
+    """They must finish another game first."""
+    PENDING = "pending"
+    """The rival has not opened their last rematch yet."""
+
+
+@dataclass(frozen=True, slots=True)
+class Entered:
+    """The player's open solo game, if any, and how they got there."""
+
+    game: GameSnapshot | None
+    status: EntryStatus
+
+
+@action()
+def start(ctx: Context, wishes: Wishes, in_group: bool = False) -> GameSnapshot:
+    """Start a game where `games.start` would, or resume the open one.
+
+    A solo game without guesses is replaced if it has other options than those requested.
+
+    Raises:
+        NotYourGame: ``in_group`` is set, but the actor is not in a group.
+        OpenedByAdmins, BadOption, BadMinutes: see `games.start`.
+    """
+    if in_group and ctx.actor.private:
+        raise NotYourGame
+    if in_group and (running := ctx.running(ctx.room())) is not None:
+        ctx.register()
+        return snapshot(ctx, running.id)  # any member may join it, even where only admins start games
+    with nullcontext(ctx) if in_group else in_private(ctx) as here:
+        started = games.start(here, wishes, IfRunning.RESUME | IfRunning.CORRECT_UNPLAYED)
+    if isinstance(started, Queued):
+        raise TypeError("a game was queued without IfRunning.QUEUE")
+    return snapshot(ctx, started.game.id)
+
+
+@action()
+def daily(ctx: Context) -> GameSnapshot:
+    """Start or resume today's daily. If the player has finished it, the snapshot has their ending."""
+    with in_private(ctx) as here:
+        started = daily_actions.start(here)
+    return snapshot(ctx, started.game.id if isinstance(started, Finished) else started.id)
+
+
+@action(cost=challenges.accept.cost)
+def accept(ctx: Context, code: str) -> Entered:
+    """Accept a friend's challenge. See `challenges.accept` for refusals."""
+    with in_private(ctx) as here:
+        return _enter(here, lambda: challenges.accept(here, code))
+
+
+@action()
+def rematch(ctx: Context, game_id: int) -> Entered:
+    """Continue the rivalry of a duel or a rematch, whichever side played it. See `challenges.rematch` for refusals."""
+    if rivalries.rival_in(ctx.tx, game_id, ctx.actor.id) is None:
+        seat_in(ctx, game_id)
+    with in_private(ctx) as here:
+        return _enter(here, lambda: challenges.rematch(here, game_id))
+
+
+@action()
+def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
+    """Take the hint with this number, counted from 1, unless the player already has it.
+
+    Raises:
+        HintOutOfOrder: it is not their next hint.
+        NoHintsLeft, GameOver, DayOver, OutOfGuesses, AlreadySolved: see `hints.ask`.
+    """
+    seat = seat_in(ctx, game_id)
+    if number > given_hints.EACH:
+        raise NoHintsLeft(given_hints.EACH)
+    with at_seat(ctx, seat) as here:
+        # Storing the player locks their row, so a repeated request sees the hint of the first.
+        taken = len(given_hints.given(ctx.tx, game_id, here.player_in(seat.game).id))
+        if not 1 <= number <= taken + 1:
+            raise HintOutOfOrder
+        if number > taken:
+            hints.ask(here, game_id)
+    return snapshot(ctx, game_id)
+
+
+@action(cost=(Act.TAP,))
+def save_notes(ctx: Context, game_id: int, notes: Notes) -> None:
+    """Replace the player's notes on an open game.
+
+    Notes on a closed game, or from a person who is not registered, are ignored. See `check_notes` for refusals.
+    """
+    game = seat_in(ctx, game_id).game
+    checked = check_notes(notes, game.keyboard)
+    if game.open and (player := ctx.find_player()) is not None:
+        stored_notes.save(ctx.tx, game_id, player.id, checked)
+
+
+@action()
+def give_up(ctx: Context, game_id: int) -> GameSnapshot:
+    """End a solo game, or vote to end a shared one. Does nothing if it is over or the player has voted.
+
+    Raises:
+        DailyNotGivenUp, NotYoursToGiveUp: see `votes.give_up`.
+    """
+    seat = seat_in(ctx, game_id)
+    if seat.kind is GameKind.DAILY:
+        raise DailyNotGivenUp
+    if seat.game.open:
+        with at_seat(ctx, seat) as here, suppress(VoteCounted, NothingToGiveUp):
+            endings.give_up(here, confirmed=True, game_id=game_id)
+    return snapshot(ctx, game_id)
+
+
+@action()
+def share(ctx: Context, game_id: int) -> Shared:
+    """Return the player's result in a game.
+
+    Raises:
+        NothingToShare: they have not finished it.
+    """
+    seat = seat_in(ctx, game_id)
+    with at_seat(ctx, seat) as here:
+        shared = sharing.share(here, seat.day or game_id)
+    if shared is None:
+        raise NothingToShare
+    return shared
+
+
+@action()
+def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> bool:
+    """Turn the reminder of the daily on or off, keeping a time chosen in the chat, and return whether it is on.
+
+    It stays off for a person who is not registered.
+
+    Raises:
+        UnknownArgument: there is no such time zone.
+    """
+    with in_private(ctx) as here:
+        try:
+            chosen = (
+                daily_actions.reminder(here) if time_zone is None else daily_actions.set_zone(here, time_zone)
+            )
+        except NotRegistered:
+            return False
+        if not enabled:
+            return daily_actions.stop_reminders(here).at is not None
+        chosen = daily_actions.remind_at(here, None if chosen.usual else chosen.minute)
+    # The app asks for permission to write first, but its initData is from before that.
+    players.reachable(ctx.tx, ctx.actor.id)
+    return chosen.at is not None
+
+
+_STATUSES = {
+    Accepted: EntryStatus.ACCEPTED,
+    RematchStarted: EntryStatus.STARTED,
+    RematchPending: EntryStatus.PENDING,
+    StillPlaying: EntryStatus.STILL_PLAYING,
+}
+
+
+def _enter(
+    ctx: Context, attempt: Callable[[], Accepted | RematchStarted | RematchPending | StillPlaying]
+) -> Entered:
+    result = attempt()
+    # The app starts a game whenever it opens, so a game without guesses must not be in the way.
+    if isinstance(result, StillPlaying) and not result.same and games.discard_unplayed(ctx, ctx.room()):
+        result = attempt()
+    resumed = isinstance(result, StillPlaying) and result.same
+    status = EntryStatus.RESUMED if resumed else _STATUSES[type(result)]
+    game = ctx.running(ctx.room())
+    return Entered(None if game is None else snapshot(ctx, game.id), status)

@@ -1,0 +1,135 @@
+"""Submit guesses from the Mini App, one at a time or as a batch."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from codemojex.game.parsing import check_guess, without_selectors
+from codemojex.game.refusals import GameRefused, GuessRefused, KeyReused
+from codemojex.play.actions.action import action
+from codemojex.play.actions.miniapp.access import at_seat, refusal_of, seats_of
+from codemojex.play.admission import app_keys
+from codemojex.play.admission.app_keys import Admitted
+from codemojex.play.admission.guesses import Receipt, Submission
+from codemojex.play.admission.senders import Sender, senders
+from codemojex.play.context import Actor, Context, Session
+from codemojex.play.context.rate_limits import Act, Refusal
+from codemojex.play.daily import daily
+from codemojex.play.outbox import cards
+from codemojex.play.people import players
+from codemojex.play.views.miniapp.seats import Seat
+from codemojex.play.views.miniapp.snapshots import GameKind
+
+
+@dataclass(frozen=True, slots=True)
+class AppGuess:
+    """A complete guess. Pins do not apply to it.
+
+    Attributes:
+        key: the client's idempotency key.
+        at: when the request arrived, which decides its day and its rate limit. Defaults to the session's time.
+    """
+
+    actor: Actor
+    game_id: int
+    key: str
+    symbols: Sequence[str]
+    at: datetime | None = None
+
+
+@action(cost=(Act.GUESS,))
+def submit(ctx: Context, game_id: int, key: str, symbols: Sequence[str]) -> Receipt:
+    """Submit one guess. Raises the refusal that `submit_many` would return."""
+    [result] = submit_many(ctx.session, [AppGuess(ctx.actor, game_id, key, symbols, ctx.at)])
+    if not isinstance(result, Receipt):
+        raise result
+    return result
+
+
+def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt | Refusal]:
+    """Admit guesses in order, and add their jobs to the session's effects. The caller charges `Act.GUESS`.
+
+    The number of statements is constant, unless a player is new, has a new name, or switches to or from the daily.
+    A repeated key returns its first receipt, whatever has happened to the game since. Its job is enqueued again, in
+    case the process that admitted it died first.
+
+    Returns:
+        For each guess, its receipt or one of these refusals: `UnderMaintenance`, `Banned`, `NoSuchGame`,
+        `NotYourGame`, `NotRegistered`, `KeyReused`, or those of `Guesses.submit`.
+    """
+    if not guesses:
+        return []
+    # The lock on the players also serializes two processes that receive the same key.
+    known = senders(session.tx, {each.actor.id for each in guesses}, lock=True)
+    seats = seats_of(session, [(each.actor, each.game_id) for each in guesses])
+    sources = [app_keys.source(each.actor.id, each.key, each.at or session.now) for each in guesses]
+    keys = [(source.chat_id, source.message_id) for source in sources]
+    admitted = app_keys.admitted(session.tx, set(keys))
+    results: dict[int, Receipt | Refusal] = {}
+    while len(results) < len(guesses):  # a key that occurs twice in the batch waits for another round
+        batch: dict[tuple[int, int], tuple[int, Seat, Submission]] = {}
+        for index, (guess, seat, key) in enumerate(zip(guesses, seats, keys, strict=True)):
+            if index in results or key in batch:
+                continue
+            checked = _check(session, guess, seat, admitted.get(key), guess.actor.id in known)
+            if isinstance(checked, Seat):
+                submission = Submission(
+                    guess.game_id, guess.actor.id, "".join(_symbols(guess)), sources[index]
+                )
+                batch[key] = index, checked, submission
+            else:
+                results[index] = checked
+        if not batch:
+            break
+        _register(session, [guesses[index].actor for index, _, _ in batch.values()], known)
+        outcomes = session.guesses.submit_many([submission for _, _, submission in batch.values()])
+        for (key, (index, seat, submission)), outcome in zip(batch.items(), outcomes, strict=True):
+            results[index] = outcome
+            if isinstance(outcome, Receipt):
+                admitted[key] = Admitted(replace(outcome, duplicate=True), submission.symbols)
+                _follow(session, seat, known)
+    receipts = {each.id: each for each in results.values() if isinstance(each, Receipt)}
+    session.effects.guesses += [receipt.item for receipt in receipts.values()]
+    return [results[index] for index in range(len(guesses))]
+
+
+def _symbols(guess: AppGuess) -> tuple[str, ...]:
+    return tuple(map(without_selectors, guess.symbols))
+
+
+def _check(
+    session: Session, guess: AppGuess, seat: Seat | GameRefused, first: Admitted | None, registered: bool
+) -> Seat | Receipt | Refusal:
+    """Return the seat if the guess is to be submitted, and otherwise its result."""
+    if first is not None:
+        same = first.receipt.game_id == guess.game_id and tuple(first.symbols) == _symbols(guess)
+        return refusal_of(session, guess.actor) or (first.receipt if same else KeyReused())
+    if isinstance(seat, Seat):
+        try:
+            check_guess(_symbols(guess), seat.game.keyboard)
+            if not registered:
+                at_seat(Context(session, guess.actor), seat).check_may_join(seat.game)
+        except (GuessRefused, GameRefused) as refusal:
+            return refusal
+    return seat
+
+
+def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, Sender]) -> None:
+    """Store the players who are new or have changed, in id order."""
+    for actor in sorted(actors, key=lambda actor: actor.id):
+        sender = known.get(actor.id)
+        if sender is None or actor.person is None or sender.told != players.told_of(actor.person):
+            Context(session, actor).register()
+
+
+def _follow(session: Session, seat: Seat, known: dict[int, Sender]) -> None:
+    """Route the player's guesses in their private chat to or from the daily, to match their guess in the app."""
+    sender = known.get(seat.player_id, Sender())
+    if seat.kind is GameKind.GROUP or sender.daily == seat.day:
+        return
+    daily.route(session.tx, seat.player_id, seat.day)
+    cards.reserve(session.tx, seat.game.id, seat.player_id)
+    known[seat.player_id] = replace(sender, daily=seat.day)
+    session.cache.clear()

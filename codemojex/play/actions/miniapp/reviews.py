@@ -1,0 +1,47 @@
+"""Request the coach's review of a finished game, and read it once the worker has computed it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from codemojex.game.refusals import BlindToCoach, NothingToReview, ReviewFailed
+from codemojex.play.actions.action import action
+from codemojex.play.actions.miniapp.access import snapshot
+from codemojex.play.aids import coaching
+from codemojex.play.aids.coaching import Question
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import Act
+
+
+@action(cost=(Act.TAP,))
+def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
+    """Return the review as the data of a ``coach_reviews`` notice, or None while the coach is working on it.
+
+    Only a call that gives the coach work counts against `Act.COUNT`.
+
+    Raises:
+        NoSuchGame, NotYourGame: the actor may not use the game.
+        BlindToCoach: its mode has no coach.
+        NothingToReview: the player did not guess in it, or has not finished it.
+        ReviewFailed: the coach could not compute it. The next call tries again.
+    """
+    seen, player_id = snapshot(ctx, game_id), ctx.actor.id
+    if seen.game.mode.spec.coach is None:
+        raise BlindToCoach
+    if seen.ending is None or not seen.ending.can_review:
+        raise NothingToReview
+    state = coaching.review_of(ctx.tx, game_id, player_id)
+    if state.failed:
+        coaching.clear_failure(ctx.tx, game_id, player_id)
+        raise ReviewFailed
+    if state.data is None and not state.pending:
+        ctx.session.rates.charge(player_id, [Act.COUNT], ctx.at)
+        coaching.ask(ctx.tx, Question(game_id, player_id, helps=False, in_app=True), ctx.rules.mint, ctx.now)
+        ctx.effects.requests = True
+    return state.data
+
+
+@action(cost=(), keeps_cache=True, read_only=True)
+def result(ctx: Context, game_id: int) -> dict[str, Any] | None:
+    """Return the actor's review if it is ready. It is free, because the front end polls it after `request`."""
+    return coaching.review_of(ctx.tx, game_id, ctx.actor.id).data

@@ -1,0 +1,167 @@
+"""Read the state that the Mini App shows. Nothing here writes, so an unknown or forgotten player stays unknown."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.game.refusals import DayOver, GameRefused
+from codemojex.play.actions.action import action
+from codemojex.play.actions.miniapp.access import seats_of, snapshot
+from codemojex.play.admission import routing
+from codemojex.play.context import Actor, Context, Session
+from codemojex.play.context.rate_limits import Act
+from codemojex.play.daily import daily
+from codemojex.play.people import players
+from codemojex.play.people.languages import language_for
+from codemojex.play.rooms import games, group_links, preferences, rivalries, rooms
+from codemojex.play.rooms.game_options import options_for
+from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rivalries import Standing
+from codemojex.play.rooms.rooms import ChatRef, Room, RoomKind
+from codemojex.play.views import cards as card_views
+from codemojex.play.views import stats as stats_view
+from codemojex.play.views.miniapp import games as game_views
+from codemojex.play.views.miniapp import rooms as room_views
+from codemojex.play.views.miniapp import versions as version_views
+from codemojex.play.views.miniapp.seats import Seat
+from codemojex.play.views.miniapp.snapshots import GameSnapshot, RoomSnapshot
+from codemojex.play.views.miniapp.versions import Version
+
+_RIVALS = 5
+
+_read = action(cost=(Act.TAP,), keeps_cache=True, read_only=True)
+
+
+class DailyState(StrEnum):
+    """How far a player is in today's daily."""
+
+    NEW = "new"
+    PLAYING = "playing"
+    FINISHED = "finished"
+
+
+@dataclass(frozen=True, slots=True)
+class AppSession:
+    """What the app needs when it opens.
+
+    Attributes:
+        registered_at: when the player was stored; None if they have never played or were forgotten.
+        language: the one chosen in /settings, otherwise Telegram's.
+        learning: the player has guessed in no other game in private, and has not turned tips off.
+        game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
+        day: today in DAILY_TZ, as YYYY-MM-DD.
+        level, mode: what a new game would get in the actor's chat.
+    """
+
+    registered_at: datetime | None
+    language: str
+    learning: bool
+    game: GameSnapshot | None
+    room: RoomSnapshot | None
+    day: str
+    daily: DailyState
+    level: Level
+    mode: Mode
+    rivals: Sequence[Standing]
+
+
+@dataclass(frozen=True, slots=True)
+class AppStats:
+    """The numbers of /stats, over all levels. ``distribution`` has (guesses, codes cracked), fewest first."""
+
+    games: int
+    cracked: int
+    rating: int | None
+    streak: int
+    best_streak: int
+    distribution: Sequence[tuple[int, int]]
+
+
+@_read
+def session(ctx: Context) -> AppSession:
+    """Return the actor's current state."""
+    actor, tx = ctx.actor, ctx.tx
+    chosen = preferences.chosen(tx, actor.id)
+    kind = RoomKind.PRIVATE if actor.private else RoomKind.GROUP
+    room = rooms.find(tx, actor.chat) or Room(0, kind, actor.chat.id, actor.thread_id, "")  # none is created
+    current = _current_game(ctx, room)
+    options = options_for(tx, room, actor.id, chosen.get("mode"), ctx.rules.usual)
+    player = players.known_player(tx, actor.id)
+    return AppSession(
+        registered_at=None if player is None else player.created_at,
+        language=chosen.get("language")
+        or language_for(None if actor.person is None else actor.person.language),
+        learning=card_views.is_learning(tx, actor.id, None if current is None else current.id),
+        game=None if current is None else snapshot(ctx, current.id),
+        room=room_views.snapshots(tx, [actor.id]).get(actor.id),
+        day=ctx.today,
+        daily=_daily_state(ctx),
+        level=options.level,
+        mode=options.mode,
+        rivals=rivalries.standings(tx, actor.id, _RIVALS),
+    )
+
+
+@_read
+def group(ctx: Context, token: str) -> ChatRef | None:
+    """Return the group that a link's token names. The front end must still verify that the actor is a member."""
+    return group_links.find(ctx.tx, ctx.rules.key, token)
+
+
+@_read
+def game(ctx: Context, game_id: int) -> GameSnapshot:
+    """Return a game as the actor sees it.
+
+    Raises:
+        NoSuchGame, NotYourGame: see `seats.find`.
+    """
+    return snapshot(ctx, game_id)
+
+
+@_read
+def stats(ctx: Context) -> AppStats:
+    """Return the actor's statistics."""
+    view = stats_view.stats(ctx.tx, ctx.actor.id, ctx.today)
+    cracks = sum((Counter(level.cracked) for level in view.levels), Counter[int]())
+    distribution = sorted(cracks.items())
+    return AppStats(view.games, view.cracked, view.rating, view.streak.days, view.streak.best, distribution)
+
+
+def games_of(session: Session, watched: Sequence[tuple[Actor, int]]) -> list[GameSnapshot | GameRefused]:
+    """Return what `game` returns or raises for each actor and game id, in a constant number of statements."""
+    seats = seats_of(session, watched)
+    allowed = [seat for seat in seats if isinstance(seat, Seat)]
+    found = iter(game_views.snapshots(session.tx, allowed, session.now, session.rules.tz))
+    return [next(found) if isinstance(seat, Seat) else seat for seat in seats]
+
+
+def rooms_of(session: Session, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
+    """Return the friends' room of each of these players who is in one, in at most two statements."""
+    return room_views.snapshots(session.tx, player_ids)
+
+
+def versions(session: Session, watched: Sequence[tuple[Actor, int | None]]) -> list[Version]:
+    """Return a value for each actor and game id that changes when the game does. This checks no permission."""
+    return version_views.read(session.tx, [(game_id, actor.id) for actor, game_id in watched])
+
+
+def _current_game(ctx: Context, room: Room) -> GameView | None:
+    if not room.alone:
+        return games.running(ctx.tx, room) or games.latest(ctx.tx, room)
+    with suppress(DayOver):
+        room = routing.find_room(ctx.tx, ctx.actor.id, room, ctx.at, ctx.rules.tz)
+    return games.running(ctx.tx, room)
+
+
+def _daily_state(ctx: Context) -> DailyState:
+    used, done = daily.progress(ctx.tx, ctx.actor.id, ctx.today)
+    if done:
+        return DailyState.FINISHED
+    return DailyState.PLAYING if used or daily.begun(ctx.tx, ctx.actor.id) == ctx.today else DailyState.NEW

@@ -1,0 +1,132 @@
+"""Read how games ended for their players."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime
+
+from sqlalchemy import Connection, select
+
+from codemojex.game.calendar import day_end, local_day
+from codemojex.game.duels import DuelResult
+from codemojex.play.daily import puzzles
+from codemojex.play.daily.puzzles import Solved
+from codemojex.play.results.periods import EVER, EVERYBODY
+from codemojex.play.rooms import rivalries
+from codemojex.play.rooms.games import EndReason
+from codemojex.play.views.miniapp.rivals import Opponent
+from codemojex.play.views.miniapp.seats import Seat
+from codemojex.play.views.miniapp.snapshots import DailyResult, Duel, Ending, OwnGuess, RatingChange
+from codemojex.store.records import fetch
+from codemojex.store.schema import AnyRow, finishes, seasons
+from codemojex.store.statements import pair_listed
+
+_Key = tuple[int, int]
+
+
+def read(
+    tx: Connection,
+    seats: Sequence[Seat],
+    guesses: Mapping[_Key, Sequence[OwnGuess]],
+    opponents: Mapping[int, Opponent],
+    now: datetime,
+    tz: str,
+) -> dict[_Key, Ending]:
+    """Return the ending of each seat that has one, by `Seat.key`.
+
+    Args:
+        guesses: the player's own guesses, by `Seat.key`.
+        opponents: by game id.
+    """
+    closed = {seat.key: seat for seat in seats if not seat.game.open}
+    rows = fetch(tx, _FINISHES, {"seats": closed.keys()}) if closed else []
+    finished = {(row.game_id, row.player_id): row for row in rows}
+    found = {key: _ending(seat, finished.get(key)) for key, seat in closed.items()}
+
+    duels = {key: each for key in closed if (each := opponents.get(key[0])) is not None}
+    scores = rivalries.scores(tx, {(player_id, each.id) for (_, player_id), each in duels.items()})
+    for key, opponent in duels.items():
+        if (theirs := opponent.rival.result) is not None:
+            duel = Duel(_result(finished.get(key)), theirs, scores[key[1], opponent.id])
+            found[key] = replace(found[key], duel=duel, can_rematch=True)
+
+    done = {
+        (seat.player_id, seat.game.id): seat for seat in seats if _finished_daily(seat, guesses[seat.key])
+    }
+    for who, solved in puzzles.solved_by(tx, done.keys()).items() if done else ():
+        seat = done[who]
+        found[seat.key] = _daily_ending(seat, solved, _rating(finished.get(seat.key)), now, tz)
+    return found
+
+
+def _ending(seat: Seat, finish: AnyRow | None) -> Ending:
+    """Return the ending of a closed game. For a daily, it assumes that the player did not finish."""
+    game, daily = seat.game, seat.day is not None
+    return Ending(
+        reason=EndReason.DAY_OVER if daily or game.closed_reason is None else game.closed_reason,
+        won=game.winner_id == seat.player_id,
+        winner=None if daily else seat.winner,
+        secret=game.secret or (),
+        rating=_rating(finish),
+        daily=None,
+        duel=None,
+        can_review=finish is not None and game.mode.spec.coach is not None,
+        can_share=finish is not None and not daily,
+        can_rematch=False,
+    )
+
+
+def _daily_ending(seat: Seat, solved: Solved, rating: RatingChange | None, now: datetime, tz: str) -> Ending:
+    result = solved.shared
+    standing = DailyResult(
+        streak=result.streak,
+        best_streak=result.best_streak,
+        players=solved.players,
+        rank=solved.ahead + 1 if result.cracked and solved.players else None,
+        next_at=day_end(result.day, tz) if result.day == local_day(now, tz) else None,
+        reminder=solved.reminded,
+    )
+    return Ending(
+        reason=EndReason.CRACKED if result.cracked else EndReason.OUT_OF_GUESSES,
+        won=result.cracked,
+        winner=None,
+        secret=tuple(solved.code),
+        rating=rating,
+        daily=standing,
+        duel=None,
+        can_review=seat.game.mode.spec.coach is not None,
+        can_share=True,
+        can_rematch=False,
+    )
+
+
+def _finished_daily(seat: Seat, guesses: Sequence[OwnGuess]) -> bool:
+    if seat.day is None or not guesses or any(guess.pending for guess in guesses):
+        return False
+    return len(guesses) >= seat.game.guess_limit or any(
+        each.score.exact == seat.game.places for each in guesses
+    )
+
+
+def _rating(finish: AnyRow | None) -> RatingChange | None:
+    if finish is None or finish.moved is None or finish.rating is None:
+        return None
+    return RatingChange(finish.rating, finish.moved)
+
+
+def _result(finish: AnyRow | None) -> DuelResult:
+    """A player who gave up without guessing has no row in `finishes`."""
+    return (
+        DuelResult(False, 0) if finish is None else DuelResult(finish.cracked, finish.guesses, finish.hints)
+    )
+
+
+_CURRENT_RATING = select(seasons.c.rating).where(
+    seasons.c.scope == EVERYBODY, seasons.c.period == EVER, seasons.c.player_id == finishes.c.player_id
+)
+_FINISHES = (
+    select(finishes.c.game_id, finishes.c.player_id, finishes.c.cracked, finishes.c.guesses, finishes.c.hints)
+    .add_columns(finishes.c.moved, _CURRENT_RATING.label("rating"))
+    .where(pair_listed(finishes.c.game_id, finishes.c.player_id, "seats"))
+)

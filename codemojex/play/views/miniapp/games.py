@@ -1,0 +1,103 @@
+"""Read games as their players see them. A daily costs the same however many people play it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+from functools import cache
+from typing import Any
+
+from sqlalchemy import BigInteger, Connection, case, select
+
+from codemojex.game.calendar import local_day
+from codemojex.game.modes import feedback
+from codemojex.play.aids.hints import EACH
+from codemojex.play.aids.notes import as_notes
+from codemojex.play.views.miniapp import endings, rivals, shared
+from codemojex.play.views.miniapp.seats import Seat
+from codemojex.play.views.miniapp.snapshots import GameSnapshot, OwnGuess
+from codemojex.store.predicates import is_published
+from codemojex.store.records import fetch
+from codemojex.store.schema import AnyRow, guesses, hints, notes
+from codemojex.store.statements import given, pair_looked_up
+
+
+def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> list[GameSnapshot]:
+    """Return the snapshot of each seat, in order. Statements that no seat needs are skipped.
+
+    Args:
+        tz: DAILY_TZ.
+    """
+    if not seats:
+        return []
+    own = _own_guesses(tx, seats)
+    keys = [{"game_id": game_id, "player_id": player_id} for game_id, player_id in own]
+    aids = {(row.game_id, row.player_id): row for row in fetch(tx, _aids(tx.dialect.name), {"seats": keys})}
+    together = shared.SharedGames.read(tx, [seat for seat in seats if seat.shared])
+    opponents = rivals.read(tx, seats)
+    ended = endings.read(tx, seats, own, opponents, now, tz)
+    today = local_day(now, tz)
+
+    def snapshot(seat: Seat) -> GameSnapshot:
+        game, made, aid, ending = seat.game, own[seat.key], aids[seat.key], ended.get(seat.key)
+        opponent = opponents.get(game.id)
+        hinted = tuple(symbol for symbol in aid[-EACH:] if symbol is not None)
+        in_time = game.takes_guesses(now) and seat.day in (None, today)
+        return GameSnapshot(
+            game=game,
+            kind=seat.kind,
+            day=seat.day,
+            playing=in_time and ending is None and len(made) < game.guess_limit,
+            guesses=tuple(made),
+            feed=together.feed(seat),
+            players=together.players(seat),
+            hints=hinted,
+            hints_left=EACH - len(hinted),
+            notes=as_notes(aid.crossed_out, aid.locked, game.places),
+            vote=together.vote(seat),
+            rival=None if opponent is None else opponent.rival,
+            ending=ending,
+        )
+
+    return [snapshot(seat) for seat in seats]
+
+
+def _own_guesses(tx: Connection, seats: Sequence[Seat]) -> dict[tuple[int, int], list[OwnGuess]]:
+    by_key = {seat.key: seat for seat in seats}
+    found: dict[tuple[int, int], list[OwnGuess]] = {key: [] for key in by_key}
+    for row in fetch(tx, _GUESSES, {"seats": by_key.keys()}):
+        key = row.game_id, row.player_id
+        found[key].append(_own_guess(row, by_key[key]))
+    return found
+
+
+def _own_guess(row: AnyRow, seat: Seat) -> OwnGuess:
+    score = feedback(seat.game.mode, row.points, row.exact, row.misplaced, over=not seat.game.open)
+    return OwnGuess(row.id, row.number, tuple(row.symbols), row.points is None, row.late, score)
+
+
+# The query itself withholds the score of a crack that is not settled.
+_GUESSES = (
+    select(guesses.c.game_id, guesses.c.player_id, guesses.c.id, guesses.c.number, guesses.c.symbols)
+    .add_columns(
+        *(case((is_published(), guesses.c[name])).label(name) for name in ("points", "exact", "misplaced"))
+    )
+    .add_columns(guesses.c.late)
+    .where(pair_looked_up(guesses.c.game_id, guesses.c.player_id, "seats"))
+    .order_by(guesses.c.number)
+)
+
+
+@cache
+def _aids(dialect: str) -> Any:
+    """Build the query for each seat's notes and, in its last columns, hints."""
+    row = given(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
+    seat = select(*row.values()).offset(0).subquery("seat").c
+    # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan whole tables to join them.
+    noted = notes.c.game_id == seat.game_id, notes.c.player_id == seat.player_id
+    hint = select(hints.c.symbol).where(hints.c.game_id == seat.game_id, hints.c.player_id == seat.player_id)
+    return (
+        select(seat.game_id, seat.player_id)
+        .add_columns(*(select(notes.c[name]).where(*noted).label(name) for name in ("crossed_out", "locked")))
+        .add_columns(*(hint.where(hints.c.number == n).label(f"hint_{n}") for n in range(1, EACH + 1)))
+    )

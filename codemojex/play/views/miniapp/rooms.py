@@ -1,0 +1,37 @@
+"""Read friends' rooms as their members see them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from sqlalchemy import Connection, select
+
+from codemojex.play.rooms.members import present_in
+from codemojex.play.views.miniapp.snapshots import RoomMember, RoomSnapshot
+from codemojex.store.predicates import IS_OPEN
+from codemojex.store.records import fetch
+from codemojex.store.schema import games, members, rooms
+from codemojex.store.statements import listed
+
+
+def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
+    """Return the room of each of these players who is in one, by player id."""
+    rows = fetch(tx, _JOINED, {"players": player_ids}) if player_ids else []
+    present = present_in(tx, {row.id for row in rows})
+    # Each list is built once, so that a large room whose members all watch it stays cheap.
+    names = {id: [RoomMember(each.name, you=False) for each in here] for id, here in present.items()}
+    places = {each.player_id: place for here in present.values() for place, each in enumerate(here)}
+    found = {}
+    for row in rows:
+        here, place = names[row.id].copy(), places[row.player_id]
+        here[place] = RoomMember(here[place].name, you=True)
+        found[row.player_id] = RoomSnapshot(row.id, row.code, place == 0, tuple(here), row.game_id)
+    return found
+
+
+_OPEN_GAME = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
+_JOINED = (
+    select(members.c.player_id, rooms.c.id, rooms.c.code, _OPEN_GAME.label("game_id"))
+    .join(rooms, rooms.c.id == members.c.room_id)
+    .where(listed(members.c.player_id, "players"), members.c.left_at.is_(None))
+)

@@ -1,0 +1,125 @@
+"""Look up games by id, and decide whether a player may use them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from sqlalchemy import Connection, select
+
+from codemojex.game.refusals import GameRefused, NoSuchGame, NotYourGame
+from codemojex.play.people.players import full_name
+from codemojex.play.rooms import members
+from codemojex.play.rooms.games import COLUMNS, GameView, as_view, is_valid_id
+from codemojex.play.rooms.members import Member
+from codemojex.play.rooms.rooms import RoomKind, supergroups_of
+from codemojex.play.views.miniapp.snapshots import GameKind
+from codemojex.store.records import fetch
+from codemojex.store.schema import AnyRow, games, guesses, players, rooms
+from codemojex.store.statements import listed, pair_looked_up
+
+
+class Claim(NamedTuple):
+    """A player's request to use a game. ``chat_id`` is their private chat, or a group that they are a member of."""
+
+    player_id: int
+    chat_id: int
+    game_id: int
+
+
+class Seat(NamedTuple):
+    """A game that a player may use.
+
+    Attributes:
+        chat_id, thread_id: the chat and topic of a group's game.
+        day: the day of a daily.
+        winner: the winner's name, once the game is closed.
+        members: the current members, if the game is in a friends' room.
+    """
+
+    player_id: int
+    game: GameView
+    kind: GameKind
+    chat_id: int | None
+    thread_id: int
+    day: str | None
+    winner: str | None
+    members: Sequence[Member]
+
+    @property
+    def key(self) -> tuple[int, int]:
+        """The ids of the game and the player."""
+        return self.game.id, self.player_id
+
+    @property
+    def shared(self) -> bool:
+        """Whether its players see each other's progress."""
+        return self.kind in (GameKind.ROOM, GameKind.GROUP)
+
+
+def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
+    """Return a seat, `NoSuchGame` or `NotYourGame` for each claim.
+
+    Anyone may use a daily. A game in a friends' room is for its members and, once it is over, for those who played it.
+    A claim for a group also holds for the supergroup that it has become, because the app may have stayed open.
+    """
+    ids = {claim.game_id for claim in claims if is_valid_id(claim.game_id)}
+    rows = {row.id: row for row in fetch(tx, _GAMES, {"games": ids})} if ids else {}
+    views = {id: as_view(row) for id, row in rows.items()}
+    present = members.present_in(tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK})
+    inside = {(room_id, member.player_id) for room_id, here in present.items() for member in here}
+    outsiders = [
+        (row.id, claim.player_id)
+        for claim in claims
+        if (row := rows.get(claim.game_id)) is not None
+        and row.kind == RoomKind.LINK
+        and not views[row.id].open
+        and (row.room_id, claim.player_id) not in inside
+    ]
+    played = set(fetch(tx, _PLAYED, {"seats": outsiders})) if outsiders else set()
+    group_of = {id: row.chat_id for id, row in rows.items() if _kind(row) is GameKind.GROUP}
+    elsewhere = (each.chat_id for each in claims if group_of.get(each.game_id) not in (None, each.chat_id))
+    moved = supergroups_of(tx, elsewhere)
+
+    def seat(claim: Claim) -> Seat | GameRefused:
+        row = rows.get(claim.game_id)
+        if row is None:
+            return NoSuchGame()
+        if row.kind == RoomKind.LINK:
+            allowed = (row.room_id, claim.player_id) in inside or (row.id, claim.player_id) in played
+        else:
+            chat_ids = claim.player_id, moved.get(claim.chat_id, claim.chat_id)
+            allowed = row.kind == RoomKind.DAILY or row.chat_id in chat_ids
+        if not allowed:
+            return NotYourGame()
+        winner = None if row.first_name is None else full_name(row.first_name, row.last_name)
+        here = present.get(row.room_id, ())
+        return Seat(
+            claim.player_id, views[row.id], _kind(row), row.chat_id, row.thread_id, row.day, winner, here
+        )
+
+    return [seat(claim) for claim in claims]
+
+
+def _kind(row: AnyRow) -> GameKind:
+    return _KINDS[row.kind] if row.challenge_id is None and row.rematch_of is None else GameKind.CHALLENGE
+
+
+_KINDS = {
+    RoomKind.PRIVATE: GameKind.SOLO,
+    RoomKind.DAILY: GameKind.DAILY,
+    RoomKind.LINK: GameKind.ROOM,
+    RoomKind.GROUP: GameKind.GROUP,
+    RoomKind.TOPIC: GameKind.GROUP,
+}
+_GAMES = (
+    select(*COLUMNS, games.c.challenge_id, games.c.rematch_of)
+    .add_columns(rooms.c.kind, rooms.c.chat_id, rooms.c.thread_id, rooms.c.day)
+    .add_columns(players.c.first_name, players.c.last_name)
+    .join(rooms, rooms.c.id == games.c.room_id)
+    .outerjoin(players, players.c.id == games.c.winner_id)
+    .where(listed(games.c.id, "games"))
+)
+_PLAYED = select(guesses.c.game_id, guesses.c.player_id).where(
+    pair_looked_up(guesses.c.game_id, guesses.c.player_id, "seats")
+)

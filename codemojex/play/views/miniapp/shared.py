@@ -1,0 +1,123 @@
+"""Read what the players of a friends' room or a group see of each other. Each game is read once for all of them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from itertools import islice
+from typing import Final
+
+from sqlalchemy import Connection, func, select
+
+from codemojex.game.modes import Feedback, feedback
+from codemojex.play.lifecycle import votes
+from codemojex.play.people.players import full_name
+from codemojex.play.results.standings import Standings, published
+from codemojex.play.views.boards import BoardRow, board_rows
+from codemojex.play.views.miniapp.seats import Seat
+from codemojex.play.views.miniapp.snapshots import FeedGuess, GameKind, PlayerRow, VoteCount
+from codemojex.store.predicates import is_published
+from codemojex.store.records import fetch
+from codemojex.store.schema import AnyRow, guesses, players
+from codemojex.store.statements import listed
+
+MAX_PLAYERS: Final = 20
+"""The leading players shown. A player further down is added below them."""
+MAX_FEED: Final = 20
+
+
+@dataclass(frozen=True, slots=True)
+class SharedGames:
+    """The state of shared games, by game id.
+
+    Attributes:
+        boards: the rows in order, by player id.
+        latest: the latest guesses in groups.
+        voters: the ids of the players who have voted to give up an open game.
+    """
+
+    boards: Mapping[int, Mapping[int, BoardRow]]
+    latest: Mapping[int, Sequence[AnyRow]]
+    voters: Mapping[int, set[int]]
+
+    @classmethod
+    def read(cls, tx: Connection, seats: Sequence[Seat]) -> SharedGames:
+        """Read the games of these seats."""
+        by_game = {seat.game.id: seat for seat in seats}
+        tables = published(tx, by_game.keys()) if seats else {}
+        boards = {id: _board(seat, tables.get(id, Standings())) for id, seat in by_game.items()}
+        groups = [id for id, seat in by_game.items() if seat.kind is GameKind.GROUP]
+        latest: dict[int, list[AnyRow]] = {}
+        for row in fetch(tx, _LATEST, {"games": groups}) if groups else ():
+            latest.setdefault(row.game_id, []).append(row)
+        return cls(
+            boards, latest, votes.voters_of(tx, [id for id, seat in by_game.items() if seat.game.open])
+        )
+
+    def players(self, seat: Seat) -> tuple[PlayerRow, ...]:
+        """Return the leading players and the seat's own."""
+        board = self.boards.get(seat.game.id, {})
+        rows = list(islice(board.values(), MAX_PLAYERS))
+        if (own := board.get(seat.player_id)) is not None and own not in rows:
+            rows.append(own)
+        return tuple(
+            PlayerRow(
+                row.name,
+                row.player_id == seat.player_id,
+                row.guesses,
+                row.rank,
+                Feedback(row.best, row.exact, row.misplaced),
+            )
+            for row in rows
+        )
+
+    def feed(self, seat: Seat) -> tuple[FeedGuess, ...]:
+        """Return the latest guesses of a group's game. In a friends' room, guesses are private."""
+        game = seat.game
+        return tuple(
+            FeedGuess(
+                full_name(row.first_name, row.last_name),
+                row.player_id == seat.player_id,
+                tuple(row.symbols),
+                feedback(game.mode, row.points, row.exact, row.misplaced, over=not game.open),
+            )
+            for row in self.latest.get(game.id, ())
+        )
+
+    def vote(self, seat: Seat) -> VoteCount | None:
+        """Return the votes to give up, counted as `votes.give_up` counts them."""
+        voters = self.voters.get(seat.game.id)
+        if voters is None:
+            return None
+        guessers = {id for id, row in self.boards[seat.game.id].items() if row.guesses}
+        playing = {id for id in guessers | voters if id > 0}
+        if seat.kind is GameKind.ROOM:
+            playing &= {member.player_id for member in seat.members}
+        count = len(voters & playing)
+        return VoteCount(count, votes.majority(playing), seat.player_id in voters) if count else None
+
+
+def _board(seat: Seat, table: Standings) -> dict[int, BoardRow]:
+    """Return a game's board. While it is open, the members of its room who have not guessed come last."""
+    rows = {row.player_id: row for row in board_rows(seat.game, table)}
+    for member in seat.members if seat.game.open else ():
+        rows.setdefault(member.player_id, BoardRow(None, member.player_id, member.name, None, None, None, 0))
+    return rows
+
+
+_other = guesses.alias("other")
+_last = select(func.max(_other.c.ordinal)).where(_other.c.game_id == guesses.c.game_id).scalar_subquery()
+_LATEST = (
+    select(
+        guesses.c.game_id, guesses.c.player_id, guesses.c.symbols, players.c.first_name, players.c.last_name
+    )
+    .add_columns(guesses.c.points, guesses.c.exact, guesses.c.misplaced)
+    .join(players, players.c.id == guesses.c.player_id)
+    .where(
+        listed(guesses.c.game_id, "games"),
+        guesses.c.ordinal > _last - MAX_FEED,
+        is_published(),
+        ~guesses.c.late,
+    )
+    .order_by(guesses.c.ordinal)
+)

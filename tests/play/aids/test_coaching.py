@@ -1,0 +1,75 @@
+"""Questions to the coach: asked once, answered once, and from nothing but what their player was told."""
+
+from __future__ import annotations
+
+import asyncio
+
+from codemojex.play.aids import coaching
+from codemojex.play.aids.coaching import Question
+from codemojex.play.outbox.outbox import Draft
+from codemojex.play.rooms.games import EndReason
+from emq import mint
+from tests.play.makers import ADA, FAR, NEAR
+
+
+async def _ask(table, **about) -> str:
+    """Ada asks; the id of the job."""
+    question = Question(table.game.id, ADA.id, **{"helps": True} | about)
+    await table.store.transact(lambda tx: coaching.ask(tx, question, mint, table.at(5)))
+    [job] = await table.store.read(lambda tx: coaching.waiting(tx, 10))
+    return job.id
+
+
+async def test_two_workers_with_one_question_give_one_answer(table):
+    # given
+    job = await _ask(table)
+    again = await _ask(table)
+    said = Draft(ADA.id, "coach_waits", {})
+
+    # when
+    told = await asyncio.gather(
+        *(
+            table.store.transact(lambda tx: coaching.answer(tx, job, said, mint, table.at(6)))
+            for _ in range(2)
+        )
+    )
+
+    # then
+    assert again == job
+    assert sorted(map(len, told)) == [0, 1]
+    assert await table.store.read(lambda tx: coaching.waiting(tx, 10)) == []
+    assert await table.store.read(lambda tx: coaching.asked(tx, job)) is None
+
+
+async def test_a_question_holds_only_the_answers_that_were_told(table):
+    # given: one guess has its score, another waits for it
+    await table.score(await table.guess(NEAR))
+    await table.guess(FAR)
+
+    # when
+    asked = await table.store.read(coaching_asked(await _ask(table)))
+
+    # then
+    assert [(each.symbols, each.points) for each in asked.told] == [(NEAR, 560)]
+    assert asked.question.helps
+
+
+async def test_who_was_helped_while_they_played_stays_marked(table):
+    # given: asked within the game and answered, then again after its end
+    job = await _ask(table)
+    said = Draft(ADA.id, "coach_waits", {})
+    await table.store.transact(lambda tx: coaching.answer(tx, job, said, mint, table.at(6)))
+    await table.settle(EndReason.GAVE_UP)
+    other = await _ask(table, helps=False)
+
+    # when
+    helped = await table.store.read(lambda tx: coaching.helped(tx, [table.game.id]))
+
+    # then
+    assert other != job
+    assert helped == {(table.game.id, ADA.id)}
+
+
+def coaching_asked(job: str):
+    """Reads what a job asks."""
+    return lambda tx: coaching.asked(tx, job)

@@ -1,0 +1,133 @@
+"""What cannot be encoded, scored or locked fails alone: its neighbours in a burst, a batch or a sweep go on."""
+
+from __future__ import annotations
+
+import psycopg
+import pytest
+
+import emq
+from codemojex.outbound.wakeups import announce
+from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.lifecycle import scores, settlement
+from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.scoring import worker as scoring
+from codemojex.scoring.guess_lanes import GuessLanes
+from codemojex.scoring.worker import ScoreWorker
+from codemojex.store import postgres
+from codemojex.store.engine import open_store
+from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
+from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, group, seat
+from tests.scoring.test_bursts import running
+from tests.system.deployment import until
+from tests.system.test_hardships import plain
+from tests.system.test_pausing import LATER, Away, Idle, put
+
+TOO_LARGE = 2**62
+
+
+async def test_an_id_too_large_for_a_lane_is_refused_at_its_place_in_a_burst(valkey_url, queue):
+    # given
+    people = [ADA.id, TOO_LARGE, -TOO_LARGE - 1, BO.id]
+    jobs = [GuessJob(emq.mint("JOB"), id, b"{}") for id in people]
+
+    # when
+    async with await emq.connect(valkey_url) as conn:
+        verdicts = await GuessLanes(conn, queue).enqueue_many(jobs)
+        woken = await announce(
+            emq.Lanes(conn, f"{queue}.notify"), [NoticeRef(job.id, job.player_id) for job in jobs]
+        )
+
+        # then
+        assert [str(verdict) for verdict in verdicts] == [
+            "enqueued",
+            "refused:kind",
+            "refused:kind",
+            "enqueued",
+        ]
+        assert woken
+        assert (await conn.queue(f"{queue}.notify").admin.counts()).waiting == 2
+
+
+async def test_a_guess_that_cannot_be_scored_spends_its_own_attempts_and_not_those_of_its_neighbours(
+    store, valkey_url, queue, monkeypatch
+):
+    # given
+    table = await group(store)
+    score = scores.score_guess
+
+    def fail(secret, symbols):
+        if list(symbols) == list(FAR):
+            raise ValueError("a row that nobody can read")
+        return score(secret, symbols)
+
+    monkeypatch.setattr(scores, "score_guess", fail)
+    async with await emq.connect(valkey_url) as conn:
+        items = [receipt.item for receipt in await table.admit((NEAR, ADA), (FAR, BO), (MISS, ADA))]
+        await GuessLanes(conn, queue).enqueue_many(items)
+        worker = ScoreWorker(
+            GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions(max_attempts=1)
+        )
+
+        async def settled() -> bool:
+            counts = await conn.queue(queue).admin.counts()
+            return counts.waiting + counts.active == 0
+
+        # when
+        async with running(worker):
+            await until(settled, "nothing waits any more")
+
+        # then
+        assert [row.scored_at is not None for row in await table.guesses()] == [True, False, True]
+        assert (await conn.queue(queue).admin.counts()).dead == 1
+
+
+async def test_a_row_that_somebody_keeps_holds_up_its_own_guess_only(
+    own_postgres_url, valkey_url, queue, monkeypatch
+):
+    # given
+    monkeypatch.setattr(postgres, "LOCK_S", 0.2)
+    monkeypatch.setattr(scoring, "_LOCKED_MS", 200)
+    store = open_store(own_postgres_url)
+    table = await group(store)
+    async with await emq.connect(valkey_url) as conn:
+        await put(table, GuessLanes(conn, queue), ADA, BO, ADA)
+        kept = (await table.guesses())[1].id
+        worker = ScoreWorker(
+            GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions(beat_ms=100)
+        )
+
+        async def scored(*expected: bool) -> bool:
+            return [row.scored_at is not None for row in await table.guesses()] == list(expected)
+
+        # when, then
+        with psycopg.connect(plain(own_postgres_url)) as other:
+            other.execute("SELECT * FROM guesses WHERE id = %s FOR UPDATE", [kept])
+            async with running(worker):
+                await until(lambda: scored(True, False, True), "the neighbours have their score")
+                other.rollback()
+                await until(lambda: scored(True, True, True), "the other one has its score, too")
+    await store.aclose()
+
+
+async def test_a_game_that_cannot_be_settled_holds_up_no_other_and_no_other_step(store, monkeypatch):
+    # given: two cracks that nobody settled
+    first, second = await seat(store, [ADA]), await seat(store, [BO])
+    await first.score(*await first.admit((SECRET, ADA)))
+    await second.score(*await second.admit((SECRET, BO)))
+    settle = settlement.settle
+
+    def fail(tx, game_id, *more, **options):
+        if game_id == first.game.id:
+            raise ValueError("a row that nobody can read")
+        return settle(tx, game_id, *more, **options)
+
+    monkeypatch.setattr(settlement, "settle", fail)
+    sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
+
+    # when
+    with pytest.raises(ValueError, match="nobody can read"):
+        await sweeper.once()
+
+    # then
+    assert sweeper.counts.settled == 1
+    assert (await second.row()).winner_id == BO.id
