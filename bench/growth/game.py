@@ -18,9 +18,9 @@ from bench.growth.filling import fill, somebody
 from bench.growth.players import Players
 from bench.growth.tables import Figures, Work, alternate
 from codemojex import audit
+from codemojex.outbound.claims import Outbox
 from codemojex.outbound.messages import Sent
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.outbox import Outbox
 from codemojex.play.admission import enqueued
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox

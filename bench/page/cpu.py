@@ -18,7 +18,7 @@ _STEPS = (
     ("codemojex/scoring/", "Use the job queue"),
     ("codemojex/outbound/wakeups", "Use the job queue"),
     ("codemojex/outbound/shared", "Apply rate limits"),
-    ("codemojex/outbound/outbox", "Claim, render and mark messages"),
+    ("codemojex/outbound/claims", "Claim, render and mark messages"),
     ("codemojex/outbound/", "Schedule and send messages"),
     ("emq/", "Use the job queue"),
     ("begin and commit", "Begin and commit transactions"),

@@ -27,9 +27,9 @@ def doctor(
     Exits with 1 if a check fails.
     """
     settings = load_settings()
-    from codemojex.cli.doctor import examine, say
-    from codemojex.cli.findings import Level
-    from codemojex.cli.role_checks import check_roles
+    from codemojex.cli.doctor.checks import examine, say
+    from codemojex.cli.doctor.findings import Level
+    from codemojex.cli.doctor.roles import check_roles
     from emq.cli.shell import say_json
 
     findings = runtime.run(lambda: examine(settings))

@@ -60,8 +60,8 @@ def init(
     Existing lines are kept. For a new database, retention periods are added.
     If another bot uses the default data folder, this bot gets its own.
     """
-    from codemojex.cli.doctor import examine, say
-    from codemojex.cli.findings import Level
+    from codemojex.cli.doctor.checks import examine, say
+    from codemojex.cli.doctor.findings import Level
 
     file = _open_file()
     saved = {name: entry.value for name, entry in file.entries.items() if entry.value}

@@ -22,7 +22,7 @@ app = typer.Typer(help="Show, set or delete the Telegram webhook.", no_args_is_h
 @app.command("info")
 def webhook_info(as_json: Json = False) -> None:
     """Show the registered URL, pending updates, last delivery error and update types."""
-    from codemojex.cli.doctor import webhook_finding
+    from codemojex.cli.doctor.checks import webhook_finding
 
     settings = read_settings()
     info = ask_telegram(settings, lambda bot: bot.get_webhook_info())

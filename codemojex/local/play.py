@@ -31,7 +31,7 @@ from codemojex.local.web import Listener, People, Site, Storage, Symbols
 from codemojex.local.web.listener import free_address
 from codemojex.monitoring.queries.backlog import unfinished
 from codemojex.outbound.app_links import group_app_link
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.play.admission import routing
 from codemojex.play.aids import drafts
 from codemojex.play.outbox import addressees

@@ -19,7 +19,7 @@ from codemojex.upkeep.sweeper import Sweeper
 if TYPE_CHECKING:
     from codemojex.bot.intake import Intake
     from codemojex.bot.polling import Poller
-    from codemojex.bot.record import BotRecord
+    from codemojex.bot.profile import BotRecord
     from codemojex.bot.webhook import Webhook
     from codemojex.miniapp.server import MiniAppServer
     from codemojex.outbound.callback_answers import CallbackAnswers

@@ -15,8 +15,8 @@ from sqlalchemy import Connection
 from codemojex.game.modes import Mode
 from codemojex.game.scoring import crack
 from codemojex.outbound import render_cards
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, guesses_of
-from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.outbox import board_messages, cards
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card

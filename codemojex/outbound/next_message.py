@@ -18,8 +18,8 @@ import emq
 from codemojex.outbound import render_cards
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.group_boards import GroupBoard
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Outgoing, compose
-from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.outbox import board_messages, cards, outbox, unreadable
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind, Waiting

@@ -17,7 +17,10 @@ import structlog
 from structlog.contextvars import bind_contextvars
 from telegram import Bot
 
+from codemojex.outbound.claims import Outbox, TextsByLanguage
 from codemojex.outbound.housekeeper import Housekeeper
+from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
+from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import (
     Blocked,
     CatchUp,
@@ -34,11 +37,8 @@ from codemojex.outbound.messages import (
 )
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outage import Outage
-from codemojex.outbound.outbox import Outbox, TextsByLanguage
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.outbound.send import Sender, TokenRefused, TurnResult
-from codemojex.outbound.shared_rate_limits import SharedBudgets
-from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown, StoreLocked

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from codemojex.outbound.app_links import AppLinks
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.limits.rate_limits import Budgets
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,9 +14,9 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from codemojex.concurrency.retry import Retry
-from codemojex.outbound.bot_budget import BotBudget
+from codemojex.outbound.limits.bot_budget import BotBudget
+from codemojex.outbound.limits.rate_limits import Budgets, Pace
 from codemojex.outbound.outage import retry
-from codemojex.outbound.rate_limits import Budgets, Pace
 from codemojex.play.outbox.priority import Priority
 
 _PRUNE_EVERY = 1_024

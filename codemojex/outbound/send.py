@@ -35,6 +35,8 @@ from telegram.error import (
 from telegram.request import RequestData
 
 from codemojex.net.bot_api import NO_CONNECTION, GatewayError, NotTelegram, trouble, wait_s
+from codemojex.outbound.claims import Outbox
+from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import (
     NOT_STARTED,
     Blocked,
@@ -51,9 +53,7 @@ from codemojex.outbound.messages import (
     Vanished,
 )
 from codemojex.outbound.outage import Outage
-from codemojex.outbound.outbox import Outbox
 from codemojex.outbound.pictures import Uploads
-from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown

@@ -17,7 +17,7 @@ from telegram.error import InvalidToken, TelegramError
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.polling import Poller, UpdateSource
-from codemojex.bot.record import BotRecord, introduce
+from codemojex.bot.profile import BotRecord, introduce
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.coach.requests import CoachRequests
 from codemojex.concurrency.retry import Retry, should_log
@@ -26,10 +26,10 @@ from codemojex.monitoring.parts import BotParts, OutboundParts
 from codemojex.net.bot_api import pause_s, trouble
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.callback_answers import CallbackAnswers
+from codemojex.outbound.limits.rate_limits import Rate
+from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.rate_limits import Rate
-from codemojex.outbound.shared_rate_limits import SharedBudgets
 from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.play.actions.runner import Runner
 from codemojex.play.context import AfterCommit, Rules

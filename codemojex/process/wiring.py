@@ -20,7 +20,7 @@ from codemojex.config.settings import Settings
 from codemojex.monitoring.heartbeat import HeartbeatWriter
 from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.readiness import of_roles
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.wakeups import Waker
 from codemojex.play.lifecycle.schedules import Opening
 from codemojex.play.outbox.outbox import NoticeRef

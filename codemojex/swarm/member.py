@@ -15,7 +15,7 @@ from dataclasses import replace
 
 from codemojex.concurrency import runtime
 from codemojex.config.settings import read_settings
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.process import run
 from codemojex.process.wiring import App, Overrides
 from codemojex.telemetry.logs import start_logs

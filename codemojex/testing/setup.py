@@ -17,7 +17,7 @@ from codemojex.bot.handlers.games import read_wishes
 from codemojex.config.settings import Settings, read_settings
 from codemojex.game.keyboards import DEFAULT_THEME, level_of
 from codemojex.local.telegram import LocalTelegram, Options
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.play.rooms.game_options import Wishes
 from codemojex.process.bot import FATAL
 from codemojex.process.run import EVERYTHING, open_parts

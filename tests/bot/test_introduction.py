@@ -11,7 +11,7 @@ from telegram.error import InvalidToken
 
 from codemojex.bot.commands import Menu
 from codemojex.bot.handlers import command_table, handlers
-from codemojex.bot.record import introduce
+from codemojex.bot.profile import introduce
 from codemojex.local.telegram import LocalTelegram
 from codemojex.texts import Texts, texts_in
 

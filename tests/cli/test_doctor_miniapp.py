@@ -13,9 +13,9 @@ from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 from multidict import CIMultiDict
 
-from codemojex.cli import miniapp_checks
-from codemojex.cli.findings import Finding, Level
-from codemojex.cli.miniapp_checks import check_miniapp, main_app_findings
+from codemojex.cli.doctor import miniapp as miniapp_checks
+from codemojex.cli.doctor.findings import Finding, Level
+from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.config.settings import Settings, read_settings
 from codemojex.store import heartbeats
 from codemojex.testing.game import Game

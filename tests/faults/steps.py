@@ -163,7 +163,7 @@ SEAMS = (
         "after",
         "Telegram has answered, nothing is noted",
     ),
-    Seam("told", "bot", "codemojex.outbound.outbox:Outbox.settle", "after", "the guess is marked as told"),
+    Seam("told", "bot", "codemojex.outbound.claims:Outbox.settle", "after", "the guess is marked as told"),
 )
 # The steps that only a guess from the Mini App takes.
 APP_SEAMS = (

@@ -12,7 +12,7 @@ from sqlalchemy import update
 
 from codemojex.local.telegram import EventKind, Message
 from codemojex.outbound.housekeeper import OLD_BOARD_KEPT_S
-from codemojex.outbound.rate_limits import Budgets
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.store.schema import notices
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group

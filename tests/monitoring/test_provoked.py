@@ -14,7 +14,7 @@ import pytest
 from sqlalchemy import Connection, insert, text
 
 import emq
-from codemojex.cli import doctor
+from codemojex.cli.doctor import checks as doctor
 from codemojex.config.settings import BadSettings, read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring import readiness
@@ -179,7 +179,7 @@ async def test_every_finding_of_the_doctor_is_provoked(
     # a queue that is away
     found = await _look(**{**servers, "redis_url": "redis://127.0.0.1:1"})
     assert found["queue"][0].level is doctor.Level.FAILED
-    assert left == set(), "lines of codemojex/cli/doctor.py"
+    assert left == set(), "lines of codemojex/cli/doctor/checks.py"
 
 
 _command = emq.Connector.command

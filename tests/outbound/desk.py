@@ -16,11 +16,11 @@ import emq
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.telegram.people import Person
 from codemojex.net.bot_api import Calls
+from codemojex.outbound.claims import Outbox
+from codemojex.outbound.limits.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.outbox import Outbox
-from codemojex.outbound.rate_limits import Budgets, Rate
-from codemojex.outbound.shared_rate_limits import SharedBudgets
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import Draft, Notice, NoticeRef
 from codemojex.play.people import players

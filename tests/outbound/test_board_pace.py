@@ -6,9 +6,9 @@ from itertools import pairwise
 
 from codemojex.game.modes import Mode
 from codemojex.local.telegram.model import EventKind
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.next_message import HEAD
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.rate_limits import Budgets
 from codemojex.texts.markup import MAX_CODE_POINTS
 from tests.outbound.desk import Desk, until
 from tests.outbound.matches import EDIT, MANY, shown_match, told

@@ -8,13 +8,13 @@ from collections.abc import Sequence
 
 import pytest
 
-from codemojex.outbound.bot_budget import BotBudget
+from codemojex.outbound.claims import ClaimedMessage
+from codemojex.outbound.limits.bot_budget import BotBudget
+from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import Expired
 from codemojex.outbound.next_message import ChatSelection, MessageGroup
 from codemojex.outbound.outage import Outage
-from codemojex.outbound.outbox import ClaimedMessage
 from codemojex.outbound.send import Sender, deliver
-from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.engine import open_store

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from codemojex.local.telegram.groups import Group
+from codemojex.outbound.claims import UNREACHABLE
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Blocked
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.outbox import UNREACHABLE
-from codemojex.outbound.rate_limits import Budgets
 from codemojex.play.admission import updates
 from codemojex.play.lifecycle import migration
 from codemojex.play.rooms import rooms

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+from codemojex.outbound.limits.rate_limits import Budgets, Rate
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.rate_limits import Budgets, Rate
 from codemojex.texts.markup import MAX_CODE_POINTS
 from tests.outbound.desk import OPTIONS, Desk, until
 from tests.texts import makers

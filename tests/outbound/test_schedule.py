@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.outage import Outage, retry
-from codemojex.outbound.rate_limits import Budgets
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.play.outbox.priority import Priority
 from tests.outbound.desk import UNLIMITED, longest

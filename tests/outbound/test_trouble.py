@@ -12,10 +12,10 @@ from sqlalchemy.util import await_
 from structlog.testing import capture_logs
 
 from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S
-from codemojex.outbound import outbox
+from codemojex.outbound import claims as outbox
+from codemojex.outbound.claims import UNREACHABLE
 from codemojex.outbound.notifier import REPEAT_AFTER_S
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.outbox import UNREACHABLE
 from codemojex.outbound.send import TokenRefused
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.people import players
@@ -686,7 +686,7 @@ async def test_an_outcome_that_cannot_be_written_down_repeats_no_message_of_othe
             raise ValueError("this one cannot be written down")
         really(tx, settled, now, tz)
 
-    monkeypatch.setattr("codemojex.outbound.outbox.settle", settle_others)
+    monkeypatch.setattr("codemojex.outbound.claims.settle", settle_others)
 
     # when
     with capture_logs() as logs:

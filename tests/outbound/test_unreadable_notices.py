@@ -7,7 +7,7 @@ import pytest
 from sqlalchemy import update
 
 import emq
-from codemojex.cli.role_checks import check_roles
+from codemojex.cli.doctor.roles import check_roles
 from codemojex.config.settings import Settings
 from codemojex.outbound import next_message
 from codemojex.play.outbox import cards, outbox, unreadable, version_0_2

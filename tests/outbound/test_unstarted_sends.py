@@ -33,7 +33,7 @@ NO_GRACE = replace(OPTIONS, grace_s=0.0)
 
 @pytest.fixture(autouse=True)
 def patient_shutdown(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("codemojex.outbound.outbox._CLOSING_S", 60.0)
+    monkeypatch.setattr("codemojex.outbound.claims._CLOSING_S", 60.0)
 
 
 @pytest.fixture

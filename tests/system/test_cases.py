@@ -18,8 +18,8 @@ from telegram import Bot
 from telegram.error import TelegramError
 
 from codemojex.bot.polling import Poller, UpdateSource
-from codemojex.bot.record import introduce
-from codemojex.cli.doctor import privacy_finding
+from codemojex.bot.profile import introduce
+from codemojex.cli.doctor.checks import privacy_finding
 from codemojex.game.keyboards import keyboard
 from codemojex.game.parsing import parse_guess
 from codemojex.game.refusals import TooLong

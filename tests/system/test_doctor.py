@@ -9,7 +9,7 @@ import pytest
 from sqlalchemy import text
 from telegram import WebhookInfo
 
-from codemojex.cli.doctor import (
+from codemojex.cli.doctor.checks import (
     Level,
     connections_finding,
     examine,

@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 import pytest
 
 import emq
-from codemojex.cli.doctor import examine as examine_all
+from codemojex.cli.doctor.checks import examine as examine_all
 from codemojex.config.settings import Settings
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 import emq
-from codemojex.cli import support_checks
-from codemojex.cli.doctor import examine
-from codemojex.cli.findings import Level
+from codemojex.cli.doctor import support as support_checks
+from codemojex.cli.doctor.checks import examine
+from codemojex.cli.doctor.findings import Level
 from codemojex.config import support
 from codemojex.config.settings import read_settings
 from tests.commands import codemojex_here

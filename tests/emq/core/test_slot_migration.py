@@ -13,8 +13,8 @@ import pytest
 import redis
 
 import emq
-from codemojex.outbound.rate_limits import Budgets
-from codemojex.outbound.shared_rate_limits import SharedBudgets
+from codemojex.outbound.limits.rate_limits import Budgets
+from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.play.outbox.priority import Priority
 from emq.connection import delivery, subscription
 from emq.connection.connector import open_connector

@@ -8,10 +8,10 @@ from collections.abc import Sequence
 import structlog
 
 from codemojex.concurrency.batcher import Batcher
-from codemojex.outbound.adaptive_rate import RECOVERY_S, Backoff, Meter
-from codemojex.outbound.bot_budget import BotBudget
+from codemojex.outbound.limits.adaptive_rate import RECOVERY_S, Backoff, Meter
+from codemojex.outbound.limits.bot_budget import BotBudget
+from codemojex.outbound.limits.shared_rate_limits import Permit, SharedBudgets
 from codemojex.outbound.messages import Delayed
-from codemojex.outbound.shared_rate_limits import Permit, SharedBudgets
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 

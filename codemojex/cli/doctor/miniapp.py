@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 import aiohttp
 
-from codemojex.cli.findings import Finding, Level
+from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
 from codemojex.monitoring.roles import read_roles
 from codemojex.process.connections import open_database

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 
-from codemojex.outbound.adaptive_rate import AdaptiveRate
-from codemojex.outbound.rate_limits import Budgets, Pace, Rate
+from codemojex.outbound.limits.adaptive_rate import AdaptiveRate
+from codemojex.outbound.limits.rate_limits import Budgets, Pace, Rate
 from codemojex.play.outbox.priority import Priority
 
 

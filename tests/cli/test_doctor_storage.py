@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from codemojex.cli.storage_checks import size_finding, storage_findings
+from codemojex.cli.doctor.storage import size_finding, storage_findings
 from codemojex.config.settings import read_settings
 from tests.play.makers import FAR, NEAR, T0
 

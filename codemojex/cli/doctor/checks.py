@@ -15,10 +15,10 @@ from telegram.error import InvalidToken, TelegramError
 
 import emq
 from codemojex.cli import echo
-from codemojex.cli.findings import Finding, Level
-from codemojex.cli.miniapp_checks import check_miniapp, main_app_findings
-from codemojex.cli.storage_checks import check_previous_database, storage_findings
-from codemojex.cli.support_checks import check_queue_version, check_support
+from codemojex.cli.doctor.findings import Finding, Level
+from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
+from codemojex.cli.doctor.storage import check_previous_database, storage_findings
+from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.config.settings import (
     BadSettings,
     Settings,

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 
 from sqlalchemy import Connection, func, select
 
-from codemojex.cli.findings import Finding, Level
+from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
 from codemojex.process.connections import usage_of
 from codemojex.store import deployment

@@ -18,7 +18,7 @@ import structlog
 
 import emq
 from codemojex.concurrency.retry import Retry
-from codemojex.outbound.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, Rate
 from codemojex.play.outbox.priority import Priority
 from emq.keys import Script
 

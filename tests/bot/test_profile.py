@@ -13,7 +13,7 @@ from telegram import Bot, Update
 from telegram.error import InvalidToken
 
 from codemojex.bot.handlers import guessing
-from codemojex.bot.record import BotRecord
+from codemojex.bot.profile import BotRecord
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring.readiness import of_updates

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.outbound.rate_limits import Budgets, Pace, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, Pace, Rate
 
 
 def greedy(pace: Pace, start: float, count: int) -> list[float]:

@@ -11,13 +11,13 @@ import pytest
 
 import emq
 from codemojex.local.telegram.rate_limits import Budgets as TelegramBudgets
-from codemojex.outbound.adaptive_rate import SAFE_RATE
-from codemojex.outbound.bot_budget import BotBudget
+from codemojex.outbound.limits.adaptive_rate import SAFE_RATE
+from codemojex.outbound.limits.bot_budget import BotBudget
+from codemojex.outbound.limits.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.shared_rate_limits import Permit, SharedBudgets
+from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import Delayed
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.rate_limits import Budgets, Rate
-from codemojex.outbound.shared_rate_limits import Permit, SharedBudgets
-from codemojex.outbound.throttle import Throttle
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from tests.outbound.desk import Desk, SteeredClock, at_work

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import emq
-from codemojex.cli.findings import Finding, Level
+from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
 from codemojex.monitoring.roles import RoleState, RoleStatus, read_roles
 from codemojex.play.outbox import unreadable

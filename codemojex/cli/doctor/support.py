@@ -5,7 +5,7 @@ from __future__ import annotations
 import platform
 
 import emq
-from codemojex.cli.findings import Finding, Level
+from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.installation import REINSTALL, installed_version
 from codemojex.config.settings import Settings
 from codemojex.config.support import SYSTEMS, version_problem

@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from codemojex.outbound.adaptive_rate import RECOVERY_S, SAFE_RATE, AdaptiveRate, Backoff
-from codemojex.outbound.rate_limits import Budgets, Rate
+from codemojex.outbound.limits.adaptive_rate import RECOVERY_S, SAFE_RATE, AdaptiveRate, Backoff
+from codemojex.outbound.limits.rate_limits import Budgets, Rate
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.play.outbox.priority import Priority
 

@@ -1,0 +1,1 @@
+"""Telegram's rate limits: for each chat, for the bot, and shared between processes."""
