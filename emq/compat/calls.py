@@ -1,6 +1,6 @@
-"""Decorators that map the call forms of release 80f80da onto today's signatures.
+"""Accept arguments under the names that they had in early 0.1.0.
 
-Each marks its wrapper with an attribute, from which the compatibility tests derive the earlier signature.
+The decorator marks its wrapper with an attribute, from which the compatibility tests derive the earlier signature.
 """
 
 from __future__ import annotations
@@ -30,21 +30,3 @@ def argument_aliases(**aliases: str) -> Callable[[Callable[P, T]], Callable[P, T
         return call
 
     return decorate
-
-
-def accepts_connector(function: Callable[..., T]) -> Callable[..., T]:
-    """Also accept a connector and a queue name, ``conn, queue``, in place of a queue."""
-    from ..connection.connector import Connector  # imports this module indirectly
-
-    @functools.wraps(function)
-    def call(*args: Any, **kwargs: Any) -> T:
-        if "conn" in kwargs:
-            args = (*args, kwargs.pop("conn"))
-        at = next((at for at, given in enumerate(args) if isinstance(given, Connector)), None)
-        if at is not None:
-            name, *rest = args[at + 1 :] or [kwargs.pop("queue", None)]
-            args = (*args[:at], args[at].queue(name), *rest)
-        return function(*args, **kwargs)
-
-    vars(call)["accepts_connector"] = True
-    return call

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, overload
 
-from ..compat.calls import accepts_connector
+from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
 from ..results import Counts
 from ..worker.options import WorkerStats

@@ -12,7 +12,8 @@ from dataclasses import asdict, replace
 from typing import Literal, TypeAlias, overload
 
 from ..backoff import Outage
-from ..compat.calls import accepts_connector, argument_aliases
+from ..compat.calls import argument_aliases
+from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain
 from ..keys import Keyspace

@@ -6,7 +6,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from emq.compat.calls import accepts_connector, argument_aliases
+from emq.compat.calls import argument_aliases
+from emq.compat.connectors import accepts_connector
 from tests.compat.frozen import FOLDER, RELEASES, ROOT, SEAL, changed_since_sealed, git
 from tests.compat.probes.defaults import of_parameters
 from tests.compat.probes.shapes import shape

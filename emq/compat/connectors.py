@@ -1,0 +1,31 @@
+"""Accept a connector and a queue name where early 0.1.0 took them in place of a queue.
+
+The decorator marks its wrapper with an attribute, from which the compatibility tests derive the earlier signature.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+from ..connection.connector import Connector
+
+T = TypeVar("T")
+
+
+def accepts_connector(function: Callable[..., T]) -> Callable[..., T]:
+    """Also accept a connector and a queue name, ``conn, queue``, in place of a queue."""
+
+    @functools.wraps(function)
+    def call(*args: Any, **kwargs: Any) -> T:
+        if "conn" in kwargs:
+            args = (*args, kwargs.pop("conn"))
+        at = next((at for at, given in enumerate(args) if isinstance(given, Connector)), None)
+        if at is not None:
+            name, *rest = args[at + 1 :] or [kwargs.pop("queue", None)]
+            args = (*args[:at], args[at].queue(name), *rest)
+        return function(*args, **kwargs)
+
+    vars(call)["accepts_connector"] = True
+    return call
