@@ -24,7 +24,7 @@ from codemojex.store import deployment, revision
 from codemojex.store.engine import Store, StoreDown, open_store
 from codemojex.store.errors import StoreError
 from codemojex.store.usage import Usage, read_usage
-from codemojex.upkeep import queue_audit as audit
+from codemojex.upkeep import queue_audit
 
 if TYPE_CHECKING:
     from telegram import Bot
@@ -292,6 +292,6 @@ async def _with_queue(store: Store, settings: Settings, now: datetime, report: A
             paused = await lanes.paused()
         if paused and not report.holds:
             report = await _audited(store, now, report.since, paused)
-        found = await audit.compare(store, lanes, queue.queue(settings.notify_queue), now, paused)
+        found = await queue_audit.compare(store, lanes, queue.queue(settings.notify_queue), now, paused)
     counts = {**report.counts, **found.counts}
     return replace(report, counts=counts, violations=[*report.violations, *found.violations])

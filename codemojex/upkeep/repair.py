@@ -12,7 +12,7 @@ from codemojex.outbound.wakeups import announce
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
-from codemojex.upkeep import queue_audit as audit
+from codemojex.upkeep import queue_audit
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 
@@ -79,7 +79,7 @@ async def repair(
 
 async def _find(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now: datetime) -> list[Repair]:
     found = await store.read(lambda tx: {check: broken(tx, check, now) for check in _IN_DATABASE}, long=True)
-    differences = await audit.compare(store, lanes, wakeups, now, await lanes.paused())
+    differences = await queue_audit.compare(store, lanes, wakeups, now, await lanes.paused())
     found |= differences.found | {NOT_QUEUED: differences.unmarked}
     return [
         Repair(check, action, [str(id) for id in sorted(found[check])])
