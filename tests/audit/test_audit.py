@@ -89,13 +89,10 @@ async def test_an_empty_database_breaks_no_promise(store):
 
 
 async def test_a_finished_game_is_counted_and_breaks_no_promise(store):
-    # given
     await _finished(store)
 
-    # when
     report = await _audit(store, MUCH_LATER)
 
-    # then
     assert report.violations == []
     counted = {name: report.counts[name] for name in ("admitted", "queued", "scored", "told", "late")}
     assert counted == {"admitted": 3, "queued": 3, "scored": 3, "told": 3, "late": 1}
@@ -166,14 +163,11 @@ FOLLOW = {"finish_wrong", "finish_missing"}
 
 @pytest.mark.parametrize("name", PLANTED)
 async def test_a_broken_promise_is_named_alone_with_a_sample(store, name):
-    # given
     table, receipts = await _finished(store)
     await _do(store, *PLANTED[name](table, receipts))
 
-    # when
     report = await _audit(store, MUCH_LATER if name == "scored_without_a_notice" else NOW)
 
-    # then
     violations = [violation for violation in report.violations if violation.name not in FOLLOW]
     assert [violation.name for violation in violations] == [name]
     [found] = violations
@@ -202,7 +196,6 @@ async def test_who_is_passed_over_is_named_and_who_only_has_much_to_wait_for_is_
     await table.guess(NEAR, BO, seconds=2)
     await _do(store, update(guesses).values(enqueued_at=T0))
 
-    # then
     [found] = (await _audit(store, table.at(230))).violations
     assert (found.name, found.samples) == ("passed_over", [(await table.guesses())[0].id])
     assert (await store.read(lambda tx: audit(tx, table.at(230), [ADA.id]))).holds
@@ -271,10 +264,8 @@ async def test_what_was_in_order_and_is_over_is_passed_over_until_everything_is_
     table, receipts = await _finished(store)
     await _do(store, *PLANTED["scored_wrongly"](table, receipts), _notice_of(receipts[0], sends=3))
 
-    # when
     report = await store.read(lambda tx: audit(tx, MUCH_LATER, since=table.at(60)))
 
-    # then
     assert report.violations == []
     assert {report.counts[name] for name in ("games_closed", "admitted", "notices")} == {0}
     assert await _names(store, MUCH_LATER) - FOLLOW == {"scored_wrongly", "sent_too_often"}
@@ -303,20 +294,16 @@ async def _forget(table, receipts):
 
 @pytest.mark.parametrize("change", [_guess_on, _wait_again, _tell_again, _forget])
 async def test_a_game_that_is_over_is_looked_at_again_when_it_has_changed_all_the_same(store, change):
-    # given
     table, receipts = await _finished(store)
     await _do(store, *PLANTED["scored_wrongly"](table, receipts))
 
-    # when
     await _do(store, *await change(table, receipts))
 
-    # then
     report = await store.read(lambda tx: audit(tx, MUCH_LATER, since=table.at(60)))
     assert "scored_wrongly" in {found.name for found in report.violations}
 
 
 async def test_an_audit_goes_on_from_where_the_one_before_found_everything_in_order(store, tmp_path):
-    # given
     table, receipts = await _finished(store)
     settings = Settings(codemojex_home=tmp_path)
     first = await examine(store, settings, MUCH_LATER)
@@ -327,7 +314,6 @@ async def test_an_audit_goes_on_from_where_the_one_before_found_everything_in_or
     then = MUCH_LATER + timedelta(days=1)
     second = await examine(store, settings, then)
 
-    # then
     assert (second.holds, second.since) == (True, MUCH_LATER - auditing.NOTICE_PATIENCE)
     assert second.counts["admitted"] == 0
     everything = await examine(store, settings, then, everything=True)
@@ -368,7 +354,6 @@ async def _loosen(store, table, rule):
 async def test_what_the_tables_refuse_is_named_where_their_rules_are_gone(
     own_store, name, table, constraint, values
 ):
-    # given
     played = await group(own_store)
     first, second = await played.admit((NEAR, ADA), (FAR, ADA))
     await played.score(first, second)
@@ -378,24 +363,19 @@ async def test_what_the_tables_refuse_is_named_where_their_rules_are_gone(
     else:
         await _do(own_store, _notice_of(second, guess_id=first.id))
 
-    # when
     report = await _audit(own_store)
 
-    # then
     assert [(violation.name, violation.count) for violation in report.violations] == [(name, 2)]
 
 
 async def test_two_open_games_in_a_room_are_named(own_store):
-    # given
     first = await group(own_store)
     await _do(own_store, "DROP INDEX uq_games_open_room")
     copied = dict((await first.row())._mapping)
     del copied["id"]
 
-    # when
     await _do(own_store, insert(games).values(**copied))
 
-    # then
     assert await _names(own_store) == {"two_games_in_a_room"}
 
 
@@ -414,10 +394,8 @@ async def test_the_report_is_plain_json_without_any_secret(store):
     for plant in PLANTED.values():
         await _do(store, *plant(table, receipts))
 
-    # when
     told = json.dumps((await _audit(store, MUCH_LATER)).as_dict(), ensure_ascii=False)
 
-    # then
     assert json.loads(told)["holds"] is False
     for symbol in SECRET:
         assert symbol not in told
@@ -457,8 +435,6 @@ async def test_an_audit_may_think_longer_than_a_transaction_may_lie_idle(store, 
 
     monkeypatch.setattr(auditing, "by_the_rules", think)
 
-    # when
     report = await store.read(impatient)
 
-    # then
     assert (report.counts["players"], report.violations) == (3, [])

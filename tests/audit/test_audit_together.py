@@ -99,14 +99,11 @@ async def test_a_lively_evening_breaks_no_promise(store):
 
 
 async def test_a_puzzle_that_is_over_breaks_no_promise(store):
-    # given
     _, puzzle = await _lived(store)
     due = T0 + timedelta(days=1)
 
-    # when
     await store.transact(lambda tx: settlement.settle(tx, puzzle.id, due, mint))
 
-    # then
     assert await _violations(store, due) == []
     assert (await rows(store, finishes, game_id=puzzle.id))[0].won
 
@@ -213,14 +210,11 @@ _FOLLOW = {
 
 @pytest.mark.parametrize("name", PLANTED)
 async def test_a_broken_promise_is_named_alone(store, name):
-    # given
     table, puzzle = await _lived(store)
     await _do(store, *PLANTED[name](table.game, puzzle))
 
-    # when
     violations = await _violations(store)
 
-    # then
     assert {found.name for found in violations} - _FOLLOW.get(name, set()) == {name}
     [found] = [found for found in violations if found.name == name]
     assert (found.count, len(found.samples)) == (1, 1)
@@ -253,10 +247,8 @@ async def test_a_finish_in_an_open_game_is_found(store):
 
 
 async def test_a_puzzle_that_stays_open_long_after_its_day_is_named(store):
-    # given
     _, puzzle = await _lived(store)
 
-    # then
     late = [found.name for found in await _violations(store, T0 + timedelta(days=2))]
     assert late == []
     [found] = await _violations(store, T0 + timedelta(days=3, hours=3))
@@ -270,10 +262,8 @@ async def test_a_person_in_two_rooms_is_named_where_the_rule_is_gone(own_databas
     other = await store.transact(_second_room)
     await _do(store, "DROP INDEX uq_members_present")
 
-    # when
     await _do(store, _member(other.id, ADA.id))
 
-    # then
     [found] = await _violations(store)
     assert (found.name, found.samples) == ("in_two_rooms", [str(ADA.id)])
     await store.aclose()
@@ -284,7 +274,6 @@ def _second_room(tx):
 
 
 async def test_a_symbol_hinted_or_pinned_twice_is_named_where_the_rule_is_gone(own_database_url):
-    # given
     store = open_store(own_database_url)
     table, _ = await _lived(store)
     if store.kind == "PostgreSQL":
@@ -295,12 +284,10 @@ async def test_a_symbol_hinted_or_pinned_twice_is_named_where_the_rule_is_gone(o
             await _do(store, f"CREATE TABLE loose AS SELECT * FROM {name}", f"DROP TABLE {name}")  # noqa: S608
             await _do(store, f"ALTER TABLE loose RENAME TO {name}")
 
-    # when
     [first, _] = await rows(store, schema.hints)
     pin = {"game_id": table.game.id, "player_id": BO.id, "position": 4, "symbol": "🍇", "pinned_at": T0}
     await _do(store, update(schema.hints).values(symbol=first.symbol), insert(schema.pins).values(**pin))
 
-    # then
     assert {found.name for found in await _violations(store)} == {"pin_impossible", "hint_untrue"}
     await store.aclose()
 
@@ -312,10 +299,8 @@ async def test_nothing_that_is_found_tells_a_secret_or_a_name(store):
     for plant in PLANTED.values():
         await _do(store, *plant(table.game, puzzle))
 
-    # when
     report = await store.read(lambda tx: audit(tx, NOW))
 
-    # then
     told = json.dumps(report.as_dict(), ensure_ascii=False)
     assert (
         len(report.violations) >= len(PLANTED) - 1

@@ -32,11 +32,8 @@ def test_each_level_is_harder_than_the_one_before_in_pegs_clearly(mode, clearly)
 
 
 def test_what_ratings_go_by_is_what_the_simulation_gives():
-    # given
     careful, _ = MEASURED[4, 6, Mode.PEGS]
 
-    # when
     again = cracked(CAREFUL, Crowd(Puzzle(4, 6)), 400)
 
-    # then
     assert sum(again[:5]) / 400 == pytest.approx(sum(careful[:5]) / OF, abs=0.06)

@@ -58,12 +58,10 @@ def test_every_package_is_pinned_and_none_by_its_address():
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_a_driver_reports_seconds_missing_operations_and_errors(tmp_path):
-    # given
     (tmp_path / "drive.py").write_text(STUB)
     program = Program((sys.executable, str(tmp_path / "drive.py")), {"PYTHONPATH": str(DRIVERS)})
 
     async with Driver(program, "redis://127.0.0.1:1/0", tmp_path / "log") as driver:
-        # then
         assert await driver.seconds("enqueue", 500) == 0.5
         assert await driver.seconds("drain", 50) >= 0.049  # the pauses between the first job and the last
         with pytest.raises(Missing):
@@ -75,11 +73,9 @@ async def test_a_driver_reports_seconds_missing_operations_and_errors(tmp_path):
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_a_driver_that_exits_reports_its_last_line_of_output(tmp_path):
-    # given
     program = Program((sys.executable, "-c", "raise SystemExit('no such library')"), {})
 
     async with Driver(program, "redis://127.0.0.1:1/0", tmp_path / "log") as driver:
-        # then
         with pytest.raises(Broken, match="no such library"):
             await driver.seconds("enqueue", 1)
 
@@ -123,7 +119,6 @@ async def test_a_driver_cannot_be_redirected_and_must_use_the_benchmarks_server(
         emq.connect(own_server.url) as conn,
         Driver(program, own_server.url, tmp_path / "log") as driver,
     ):
-        # then
         assert await driver.seconds("flows", 50) == 1
         [idle] = await Lineup(conn, {"idle": driver}).compare("flows", jobs=50, rounds=1)
     assert isinstance(idle.error, Broken)

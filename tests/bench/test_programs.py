@@ -27,15 +27,12 @@ def test_a_bench_can_be_loaded(program: str) -> None:
 
 
 def test_a_profile_tells_time_by_part_of_the_path_and_by_whose_code_runs() -> None:
-    # given
     intake = ("codemojex/store/engine.py::Store._commit", "codemojex/bot/intake.py::Intake._handle_all")
     asked = (*intake, "sqlalchemy/engine/default.py::DefaultDialect.do_execute")
     idle = ("/usr/lib/python3.11/runpy.py::_run_code", "codemojex/concurrency/runtime.py::run")
 
-    # when
     costs = Costs.of([(0.003, intake), (0.002, asked), (0.001, idle)], guesses=10)
 
-    # then
     assert costs.parts == pytest.approx({intake[-1]: 500, "the event loop": 100})
     assert costs.codes == pytest.approx(
         {"codemojex/bot": 300, "the database, or its driver": 200, "codemojex/concurrency": 100}
@@ -43,17 +40,14 @@ def test_a_profile_tells_time_by_part_of_the_path_and_by_whose_code_runs() -> No
 
 
 def test_a_profile_notes_processor_time_by_function() -> None:
-    # given
     def work() -> None:
         until = time.process_time() + 0.05
         while time.process_time() < until:
             pass
 
-    # when
     with Sampler() as sampler:
         time.sleep(0.05)
         work()
 
-    # then
     spent = sum(seconds for _, seconds, stack in sampler.stacks() if stack[-1].endswith("_by_function"))
     assert 0.02 < spent < 0.1

@@ -47,38 +47,31 @@ async def _none(_):
 
 
 async def test_who_begins_a_game_is_asked_about_only_where_admins_alone_may(desk_free):
-    # given
     async def strict(groups):
         return {FRUIT} & set(groups)
 
     bot = Asked(_nobody)
     admins = Admins(bot, strict)  # type: ignore[arg-type]
 
-    # when
     known = await admins.of([desk_free.message(ADA, "/new", FRUIT - n) for n in range(3)])
 
-    # then
     assert known == {FRUIT: frozenset()}
     assert bot.times == 1
 
 
 async def test_admins_are_asked_for_once_a_minute(desk_free):
-    # given
     now = [0.0]
     bot = Asked(_nobody)
     admins = Admins(bot, _none, clock=lambda: now[0])  # type: ignore[arg-type]
     batch = [desk_free.message(ADA, "/giveup", FRUIT)]
 
-    # when
     for now[0] in (0.0, 30.0, 59.0, 61.0):
         assert await admins.of(batch) == {FRUIT: frozenset()}
 
-    # then
     assert bot.times == 2
 
 
 async def test_many_groups_are_asked_at_once_and_a_slow_one_holds_up_nobody(desk_free, monkeypatch):
-    # given
     monkeypatch.setattr(admins_, "_LIMIT_S", 3)
     asked, all_asked = set(), asyncio.Event()
 
@@ -92,16 +85,13 @@ async def test_many_groups_are_asked_at_once_and_a_slow_one_holds_up_nobody(desk
     admins = Admins(Asked(slow), _none)  # type: ignore[arg-type]
     batch = [desk_free.message(ADA, "/giveup", FRUIT - n) for n in range(20)]
 
-    # when
     known = await admins.of(batch)
 
-    # then
     assert set(known) == {FRUIT - n for n in range(1, 20)}
 
 
 @pytest.mark.parametrize("error", [TimedOut(), NetworkError("away")], ids=str)
 async def test_a_group_that_telegram_says_nothing_about_has_no_admins_and_is_asked_again(desk_free, error):
-    # given
     async def fails(_):
         raise error
 
@@ -109,6 +99,5 @@ async def test_a_group_that_telegram_says_nothing_about_has_no_admins_and_is_ask
     admins = Admins(bot, _none)  # type: ignore[arg-type]
     batch = [desk_free.message(ADA, "/giveup", FRUIT)]
 
-    # then
     assert [await admins.of(batch) for _ in range(2)] == [{}, {}]
     assert bot.times == 2

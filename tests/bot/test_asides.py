@@ -21,13 +21,10 @@ def unseen(desk, text):
 
 
 async def test_everybody_in_a_group_is_told_once_that_edits_do_not_count(desk):
-    # given
     await desk.group(ADA, "/new")
 
-    # when
     await desk.take(*(edited(desk, who, SECRET, FRUIT) for who in (ADA, ADA, BO)))
 
-    # then
     assert ["Edited" in said for said in (await desk.hears(FRUIT))[1:]] == [True, True]
     assert await desk.guesses() == []
 
@@ -38,10 +35,8 @@ async def test_an_edited_word_in_a_group_is_nobodys_business(desk):
 
 
 async def test_an_edited_command_is_not_run(desk):
-    # when
     await desk.take(edited(desk, ADA, "/new"))
 
-    # then
     assert await desk.games() == []
     assert "Edited" in await desk.last(ADA)
 
@@ -52,13 +47,10 @@ async def test_an_anonymous_admin_who_chats_is_told_nothing(desk):
 
 
 async def test_an_anonymous_admin_cannot_open_a_game_and_may_look(desk):
-    # given
     await desk.group(ADA, "/new", NEAR)
 
-    # when
     await desk.take(unseen(desk, "/new"), unseen(desk, "/top"), unseen(desk, "/rules"))
 
-    # then
     assert len(await desk.games()) == 1
     said = (await desk.hears(FRUIT))[1:]
     assert "Anonymous admins" in said[0]
@@ -68,11 +60,9 @@ async def test_an_anonymous_admin_cannot_open_a_game_and_may_look(desk):
 
 
 async def test_somebody_who_writes_as_a_channel_decides_nothing(desk):
-    # given
     await desk.group(ADA, "/new", NEAR)
     channel = {"id": -1_009_000_000_009, "type": "channel", "title": "Mine"}
 
-    # when
     await desk.take(
         *(
             desk.message(136_817_688, text, FRUIT, sender_chat=channel)

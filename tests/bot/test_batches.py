@@ -44,7 +44,6 @@ async def _cost(desk, people) -> int:
 
 
 async def test_plain_guesses_cost_as_many_statements_as_one(desk):
-    # when
     few = await _cost(desk, range(ADA, ADA + 2))
     many = await _cost(desk, range(ADA + 10, ADA + 32))
 
@@ -68,14 +67,12 @@ async def test_who_talks_between_the_guesses_of_others_costs_them_nothing(desk):
         await desk.private(who, "/new")
     await desk.private(BO, *["hello"] * 14)
 
-    # when
     guesses = await _sent(desk, *(desk.message(who, NEAR) for who in people))
     talk = [desk.message(who, said) for who in people for said in (MISS, "hello")]
     for raw in talk[1::2]:
         raw["message"] |= {"from": person(BO), "chat": chat_of(BO)}
     beside = await _sent(desk, *talk)
 
-    # then
     assert await desk.guesses() == [NEAR, MISS] * len(people)
     assert beside == guesses
 
@@ -89,7 +86,6 @@ async def test_a_flood_costs_no_statement_a_message_once_it_was_told(desk, said)
     await desk.private(ADA, *[said] * 40)
     told = len(await desk.notices(ADA))
 
-    # when
     one, many = [await _sent(desk, *(desk.message(ADA, said) for _ in range(n))) for n in (1, 60)]
 
     # then: seen twice, and the marks; SQLite begins with a statement
@@ -99,7 +95,6 @@ async def test_a_flood_costs_no_statement_a_message_once_it_was_told(desk, said)
 
 
 async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_of_a_batch(desk, monkeypatch):
-    # given
     together = []
 
     def noted(admission, snapshot, shots):
@@ -125,7 +120,6 @@ async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_
     ]
     await desk.take(*batch)
 
-    # then
     assert together == [[ADA, BO, BO, CY, BO], [ADA, CY]]
     assert await desk.outcomes(batch) == ["handled"] * len(batch)
     first, *_, second = await desk.games()
@@ -134,27 +128,21 @@ async def test_what_is_odd_cuts_only_the_guesses_of_its_own_person_and_chat_out_
 
 
 async def test_an_admitted_guess_is_on_the_disk_before_telegram_may_forget_it(desk):
-    # given
     await desk.private(ADA, "/new")
 
-    # when
     with statements(desk.store) as seen:
         await desk.private(ADA, NEAR)
 
-    # then
     assert len(await desk.guesses()) == 1
     assert not [said for said in seen if "synchronous_commit" in said]
 
 
 async def test_guesses_of_one_room_look_for_its_game_once(desk):
-    # given
     await desk.group(ADA, "/new")
 
-    # when
     with statements(desk.store) as seen:
         await desk.group(BO, *WRONG[:10])
 
-    # then
     assert len(await desk.guesses()) == 10
     assert [seen[f"INSERT INTO {table}"] for table in ("rooms", "players")] == [0, 1]
 
@@ -173,10 +161,8 @@ async def test_whose_guesses_are_special_is_asked_once_for_a_batch(desk, monkeyp
     await desk.private(BO, "/new")
     asked.clear()
 
-    # when
     await desk.take(*(desk.message(who, NEAR) for who in (ADA, BO) * 5))
 
-    # then
     assert asked == [[ADA, BO]]
 
 
@@ -186,7 +172,6 @@ async def test_what_a_command_changes_is_not_remembered_wrongly(desk):
         ADA, "/new", NEAR, "/giveup yes", SECRET, "/new", "/pin 1 🍌", "🍎🍇🍓🍒🍍", "/unpin", SECRET
     )
 
-    # then
     first, second = await desk.games()
     assert [(row.game_id, row.symbols) for row in await rows(desk.store, schema.guesses)] == [
         (first.id, NEAR),
@@ -204,10 +189,8 @@ async def test_an_update_that_is_set_aside_is_forgotten_with_all_it_had_found_ou
     await desk.take(poison)
     monkeypatch.undo()
 
-    # when
     await desk.private(ADA, SECRET)
 
-    # then
     assert await desk.outcomes([poison]) == ["poison"]
     assert await desk.guesses() == [SECRET]
 
@@ -228,7 +211,6 @@ async def test_a_player_met_in_an_update_that_is_set_aside_is_met_again(desk, mo
     # when: Ada's first message fails after she was written down
     await desk.group(ADA, SECRET, SECRET)
 
-    # then
     assert await desk.guesses() == [SECRET]
 
 
@@ -246,17 +228,14 @@ async def test_after_a_meeting_the_batch_starts_over_and_leaves_one_of_each(desk
     game = await desk.game(ADA)
     monkeypatch.setattr(updates, "record_all", meets_once)
 
-    # when
     await desk.take(desk.message(ADA, NEAR), desk.callback(ADA, f"g:{game.id}:1:0"))
 
-    # then
     assert met
     assert await desk.guesses() == [NEAR]
     assert len(desk.queued) == len(desk.answers) == 1
 
 
 async def test_nothing_is_answered_or_queued_before_the_commit(desk, monkeypatch):
-    # given
     await desk.private(ADA, "/new")
     told = len(desk.told)
 
@@ -265,11 +244,9 @@ async def test_nothing_is_answered_or_queued_before_the_commit(desk, monkeypatch
 
     monkeypatch.setattr(desk.store, "transact", down)
 
-    # when
     with pytest.raises(StoreDown):
         await desk.take(desk.message(ADA, NEAR), desk.callback(ADA, "g:1:1:0"))
 
-    # then
     assert (desk.queued, desk.answers, len(desk.told)) == ([], [], told)
 
 
@@ -293,11 +270,9 @@ async def test_an_update_that_has_the_database_cut_the_line_is_set_aside_and_its
     monkeypatch.setattr(Batch, "_alone", ends)
     batch = [*(desk.message(who, NEAR) for who in people), heavy, desk.message(BO, "/ping")]
 
-    # when
     with capture_logs() as said:
         assert await desk.intake.handle(batch) == batch[-1]["update_id"] + 1
 
-    # then
     assert await desk.outcomes(batch) == ["handled"] * 6 + ["poison", "handled"]
     assert await desk.guesses() == [NEAR] * 6
     assert len(desk.queued) == 6
@@ -307,7 +282,6 @@ async def test_an_update_that_has_the_database_cut_the_line_is_set_aside_and_its
 
 
 async def test_a_database_that_takes_nothing_is_an_outage_and_nobody_is_set_aside(desk, monkeypatch):
-    # given
     await desk.private(ADA, "/new")
     guess = desk.message(ADA, NEAR)
 
@@ -315,7 +289,6 @@ async def test_a_database_that_takes_nothing_is_an_outage_and_nobody_is_set_asid
         cut = DBAPIError("SELECT", {}, Exception("closed"), connection_invalidated=True)
         raise StoreDown("away") from cut
 
-    # when
     with monkeypatch.context() as away:
         away.setattr("codemojex.bot.batch.Batch.run", down)
         away.setattr("codemojex.bot.intake.prove_writable", down)
@@ -342,10 +315,8 @@ async def test_who_is_locked_by_somebody_else_waits_alone_and_is_answered_afterw
         assert await_(desk.intake.handle(batch)) == batch[-1]["update_id"] + 1
         await_(desk.take(later, batch[0], desk.message(BO, MISS)))
 
-    # when
     await desk.store.transact(meanwhile)
 
-    # then
     assert await desk.outcomes([*batch, later]) == ["waiting", "handled", "handled", "waiting"]
     assert [job.player_id for job in desk.queued] == [BO, CY, BO]
 
@@ -353,7 +324,6 @@ async def test_who_is_locked_by_somebody_else_waits_alone_and_is_answered_afterw
     desk.restart()
     await desk.private(ADA, SECRET)
 
-    # then
     found = await rows(desk.store, schema.guesses, player_id=ADA)
     assert [row.symbols for row in sorted(found, key=lambda row: row.number)] == [NEAR, MISS, SECRET]
     assert await desk.outcomes([batch[0], later]) == ["handled"] * 2
@@ -361,10 +331,8 @@ async def test_who_is_locked_by_somebody_else_waits_alone_and_is_answered_afterw
 
 
 async def test_the_offset_is_past_the_highest_id_and_none_where_nothing_can_be_confirmed(desk):
-    # given
     first, second = desk.message(ADA, "/ping"), desk.message(ADA, "/ping")
 
-    # then
     assert await desk.intake.handle([second, first, {"update_id": "7"}]) == second["update_id"] + 1
     assert await desk.intake.handle([{"update_id": 2**70}, {}]) is None
     assert await desk.intake.handle([]) is None
@@ -372,30 +340,24 @@ async def test_the_offset_is_past_the_highest_id_and_none_where_nothing_can_be_c
 
 
 async def test_an_update_that_is_nested_too_deeply_to_be_kept_costs_its_neighbours_nothing(desk):
-    # given
     deep: object = 7
     for _ in range(3_000):
         deep = [deep]
     odd = {"update_id": 900, "message": {"text": deep}}
 
-    # when
     await desk.take(odd, desk.message(BO, "/ping"))
 
-    # then
     assert await desk.outcomes([odd]) == ["poison"]
     assert "I'm here" in await desk.last(BO)
 
 
 async def test_an_update_of_an_unknown_kind_costs_its_neighbours_nothing_whatever_it_is_called(desk):
-    # given
     odd = [
         {"update_id": 900 + n, kind: {}} for n, kind in enumerate(["po\0ll", "\ud800", "x" * 90, "\0" * 90])
     ]
 
-    # when
     await desk.take(*odd, desk.message(BO, "/ping"))
 
-    # then
     assert await desk.outcomes(odd) == ["unknown"] * 4
     assert "I'm here" in await desk.last(BO)
 
@@ -414,20 +376,16 @@ async def test_an_update_of_an_unknown_kind_costs_its_neighbours_nothing_whateve
     ids=str,
 )
 async def test_a_malformed_message_is_set_aside_alone(desk, part, value):
-    # given
     broken = desk.message(ADA, "/ping")
     broken["message"][part] = value
 
-    # when
     await desk.take(broken, desk.message(BO, "/ping"))
 
-    # then
     assert (await desk.outcomes([broken]))[0] in ("poison", "ignored")
     assert "I'm here" in await desk.last(BO)
 
 
 async def test_a_guess_that_was_confirmed_and_came_to_nothing_has_left_why(desk):
-    # given
     await desk.private(ADA, "/new")
     batch = [
         desk.message(ADA, SECRET),
@@ -439,7 +397,6 @@ async def test_a_guess_that_was_confirmed_and_came_to_nothing_has_left_why(desk)
     # when: one is a guess, one the same again, and Bo has no game
     await desk.take(*batch)
 
-    # then
     why = {row.update_id: (row.outcome, row.reason) for row in await rows(desk.store, schema.updates)}
     assert [why[raw["update_id"]] for raw in batch] == [
         ("handled", None),

@@ -48,19 +48,15 @@ def test_other_words_set_nothing(words):
 
 
 async def test_the_usual_mode_is_that_of_the_next_game(desk):
-    # when
     await desk.private(ADA, "/settings mode pegs", "/new", "/giveup yes", "/new classic")
 
-    # then
     assert [game.mode for game in await desk.games()] == ["pegs", "classic"]
 
 
 async def test_a_chosen_language_is_spoken_at_once_and_from_then_on(desk):
-    # when
     await desk.private(ADA, "/settings language ru", "/ping")
     await desk.private(ADA, "/ping")
 
-    # then
     said = await desk.hears(ADA)
     assert "Настройки" in said[0]
     assert "I'm here" not in said[2]
@@ -71,14 +67,11 @@ async def test_a_chosen_language_is_spoken_at_once_and_from_then_on(desk):
 
 
 async def test_the_first_message_of_a_person_is_answered_in_their_language(desk):
-    # given
     update = desk.message(ADA, "/start")
     update["message"]["from"] = RUSSIAN
 
-    # when
     await desk.take(update)
 
-    # then
     assert "Привет" in json.loads((await desk.notices(ADA))[0].data)["text"]
 
 
@@ -89,16 +82,13 @@ async def test_settings_have_buttons_for_who_may_choose(desk):
     await desk.group(BO, "/settings")
     await desk.private(BO, "/settings")
 
-    # then
     assert ["markup" in json.loads(row.data) for row in await desk.notices()] == [True, False, True]
 
 
 async def test_only_admins_choose_for_a_group(desk):
-    # given
     desk.admins[FRUIT] = [ADA]
     await desk.group(BO, "/settings")
 
-    # when
     await desk.group(BO, "/settings mode pegs")
     refused = await desk.last(FRUIT)
     toast = await desk.tap(BO, "/settings mode blind", FRUIT)
@@ -106,7 +96,6 @@ async def test_only_admins_choose_for_a_group(desk):
     await desk.group(ADA, "/settings mode pegs")
     await desk.tap(ADA, "/settings language ru", FRUIT)
 
-    # then
     assert "admins" in refused
     assert "admins" in toast
     assert nothing is None
@@ -115,36 +104,28 @@ async def test_only_admins_choose_for_a_group(desk):
 
 
 async def test_nobody_chooses_for_somebody_else(desk):
-    # given
     await desk.private(ADA, "/start")
 
-    # when
     await desk.tap(BO, "/settings mode pegs", ADA)
 
-    # then
     assert [row.mode for row in await rows(desk.store, schema.players) if row.id == ADA] == [None]
 
 
 async def test_a_group_speaks_the_language_of_who_opened_its_first_game(desk):
-    # given
     update = desk.message(ADA, "/new", FRUIT)
     update["message"]["from"] = RUSSIAN
 
-    # when
     await desk.take(update)
     await desk.group(BO, "/ping")
 
-    # then
     assert (await rows(desk.store, schema.chats))[0].locale == "ru"
     assert "I'm here" not in json.loads((await desk.notices(FRUIT))[-1].data)["text"]
 
 
 async def test_everything_stored_about_a_person_is_handed_over_as_a_file(desk):
-    # when
     await desk.private(ADA, "/new", NEAR, "/privacy export")
     await desk.privacy_worker.once()
 
-    # then
     [document] = [row for row in await desk.notices(ADA) if row.kind == "document"]
     data = json.loads(document.data)
     assert data["name"].endswith(".json")
@@ -155,53 +136,43 @@ async def test_everything_stored_about_a_person_is_handed_over_as_a_file(desk):
 
 @pytest.mark.parametrize("how", ["/privacy forget yes", "button"])
 async def test_a_forgotten_person_leaves_guesses_without_a_name(desk, how):
-    # given
     await desk.private(ADA, "/new", NEAR)
     await desk.private(ADA, "/privacy forget")
     asked = json.loads((await desk.notices(ADA))[-1].data)
     data = [button["callback_data"] for button in asked["markup"]["inline_keyboard"][0]]
 
-    # when
     if how == "button":
         await desk.tap(ADA, data[0])
     else:
         await desk.private(ADA, how)
     await desk.privacy_worker.once()
 
-    # then
     assert [row.id < 0 for row in await rows(desk.store, schema.players)] == [True]
     assert await desk.guesses() == [NEAR]
     assert (await desk.games())[0].state == "closed"
 
 
 async def test_a_person_who_keeps_everything_is_not_forgotten(desk):
-    # when
     await desk.private(ADA, "/new", NEAR, "/privacy forget")
     await desk.tap(ADA, "/privacy forget no")
     said = await desk.last(ADA)
 
-    # then
     assert "Nothing was deleted" in said
     assert [row.id for row in await rows(desk.store, schema.players)] == [ADA]
 
 
 async def test_nobody_forgets_somebody_else(desk):
-    # given
     await desk.private(ADA, "/start")
 
-    # when
     await desk.tap(BO, "/privacy forget yes", ADA)
 
-    # then
     assert [row.id for row in await rows(desk.store, schema.players)] == [ADA]
 
 
 async def test_what_is_done_while_somebody_is_being_forgotten_is_forgotten_with_the_rest(desk):
-    # when
     await desk.private(ADA, "/new", NEAR, "/privacy forget yes", "/giveup yes", "/new", SECRET)
     await desk.privacy_worker.once()
 
-    # then
     assert await desk.guesses() == [NEAR, SECRET]
     assert [row.id < 0 for row in await rows(desk.store, schema.players)] == [True]
     assert await rows(desk.store, schema.poison) == []

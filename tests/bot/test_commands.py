@@ -22,7 +22,6 @@ async def test_new_with_a_game_on_is_refused(desk):
 
 
 async def test_a_game_in_a_group_has_one_board_which_board_brings_to_the_bottom(desk):
-    # when
     await desk.group(ADA, "/new", "/board", "/board")
 
     # then: one card, sent once, as a new message
@@ -32,10 +31,8 @@ async def test_a_game_in_a_group_has_one_board_which_board_brings_to_the_bottom(
 
 
 async def test_board_shows_the_game_that_is_on_or_the_last_one(desk):
-    # when
     await desk.private(ADA, "/board", "/new", "/board", "/giveup yes", "/board")
 
-    # then
     said = await desk.hears(ADA)
     assert "No game in progress" in said[0]
     assert "[card]" in said
@@ -68,10 +65,8 @@ async def test_a_symbol_is_pinned_to_one_position_only(desk):
 
 
 async def test_pins_are_shown_and_let_go_one_by_one_or_all(desk):
-    # when
     await desk.private(ADA, "/new", "/pin 3 🍌", "/pin 4 🍎", "/pin", "/unpin 3", "/unpin all", "/pin")
 
-    # then
     said = [each for each in await desk.hears(ADA) if each != "[card]"]
     assert "⬜⬜🍌🍎⬜⬜" in said[2]
     assert "⬜⬜⬜🍎⬜⬜" in said[3]
@@ -86,30 +81,24 @@ async def test_without_a_game_there_is_nothing_to_help_with(desk, words):
 
 
 async def test_a_hint_in_a_group_goes_to_the_chat_of_who_asked(desk):
-    # given
     await desk.private(ADA, "/start")
     await desk.group(ADA, "/new", "/hint")
 
-    # then
     assert "is in the code" in await desk.last(ADA)
     assert "private chat" in await desk.last(FRUIT)
     assert not any(symbol in said for said in await desk.hears(FRUIT) for symbol in SECRET)
 
 
 async def test_a_hint_for_somebody_the_bot_cannot_write_to_costs_nothing(desk):
-    # when
     await desk.group(ADA, "/new", "/hint")
 
-    # then
     assert "tap Start" in await desk.last(FRUIT)
     assert await rows(desk.store, schema.hints) == []
 
 
 async def test_two_hints_name_two_symbols_and_a_third_is_refused(desk):
-    # when
     await desk.private(ADA, "/new", "/hint", "/hint", "/hint")
 
-    # then
     asked = await rows(desk.store, schema.hints)
     assert len({hint.symbol for hint in asked}) == 2
     assert {hint.symbol for hint in asked} <= set(SECRET)
@@ -117,19 +106,16 @@ async def test_two_hints_name_two_symbols_and_a_third_is_refused(desk):
 
 
 async def test_a_majority_of_those_who_have_guessed_gives_up(desk):
-    # given
     await desk.group(ADA, "/new", NEAR)
     await desk.group(BO, NEAR)
     await desk.group(CY, NEAR)
 
-    # when
     await desk.group(ADA, "/giveup")
     first = await desk.last(FRUIT)
     await desk.group(ADA, "/giveup")
     again = (await desk.game(FRUIT)).state
     await desk.group(BO, "/giveup")
 
-    # then
     assert "Ada" in first
     assert "2" in first
     assert again == "open"
@@ -143,23 +129,19 @@ async def test_who_has_not_guessed_has_no_vote_unless_they_are_an_admin(desk):
     await desk.group(CY, "/giveup")
     before = (await desk.game(FRUIT)).state
 
-    # when
     await desk.group(BO, "/giveup")
     voted = await desk.last(FRUIT)
     await desk.group(ADA, "/giveup")
 
-    # then
     assert before == "open"
     assert "1 of 2 votes" in voted
     assert (await desk.game(FRUIT)).state == "closed"
 
 
 async def test_verify_proves_the_last_game_and_keeps_the_running_one_sealed(desk):
-    # given
     await desk.private(ADA, "/new", "/giveup yes", "/new", "/verify")
     first, second = await desk.games()
 
-    # then
     said = await desk.last(ADA)
     assert first.commitment in said
     assert second.commitment in said
@@ -167,10 +149,8 @@ async def test_verify_proves_the_last_game_and_keeps_the_running_one_sealed(desk
 
 
 async def test_rules_name_the_symbols_of_the_game_that_is_on(desk):
-    # when
     await desk.private(ADA, "/rules", "/new easy animals", "/rules")
 
-    # then
     said = [each for each in await desk.hears(ADA) if each != "[card]"]
     assert "apple" in said[0]
     assert "dog" in said[1]
@@ -178,24 +158,19 @@ async def test_rules_name_the_symbols_of_the_game_that_is_on(desk):
 
 
 async def test_ping_says_how_long_the_message_took(desk):
-    # given
     update = desk.message(ADA, "/ping")
     update["message"]["date"] -= 2
 
-    # when
     await desk.take(update)
 
-    # then
     assert "2000 ms" in await desk.last(ADA)
 
 
 async def test_stats_and_top_count_what_was_settled(desk):
-    # given
     await desk.group(ADA, "/new", NEAR)
     await desk.group(BO, MISS, SECRET)
     await desk.score()
 
-    # when
     await desk.group(BO, "/top", "/top global all", "/top today", "/leaderboard month", "/stats")
 
     # then: Bo won
@@ -265,14 +240,11 @@ PHOTO = {"file_id": "a", "file_unique_id": "b", "width": 9, "height": 9}
     ids=["sticker", "caption", "first of an album", "second of an album", "dice", "service message"],
 )
 async def test_what_has_no_text_is_answered_in_private_and_passed_over_in_groups(desk, sent, answers):
-    # given
     updates = [desk.message(ADA, "", chat, **sent) for chat in (None, FRUIT)]
     for update in updates:
         del update["message"]["text"]
 
-    # when
     await desk.take(*updates)
 
-    # then
     assert ["I can only read text" in said for said in await desk.hears(ADA)] == [True] * answers
     assert await desk.hears(FRUIT) == []

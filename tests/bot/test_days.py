@@ -30,11 +30,9 @@ async def test_guesses_go_to_the_puzzle_of_the_day_once_it_is_begun(desk, words)
     # given: a game of her own is on
     await desk.private(ADA, "/new", NEAR)
 
-    # when
     await desk.private(ADA, words)
     await desk.private(ADA, wrong(await secret_of(desk), 1))
 
-    # then
     own, daily = await desk.games()
     guesses = await rows(desk.store, schema.guesses)
     assert [guess.game_id for guess in guesses] == [own.id, daily.id]
@@ -42,19 +40,15 @@ async def test_guesses_go_to_the_puzzle_of_the_day_once_it_is_begun(desk, words)
 
 
 async def test_everybody_has_the_same_puzzle(desk):
-    # when
     await desk.private(ADA, "/daily")
     await desk.private(BO, "/daily")
 
-    # then
     assert len(await desk.games()) == 1
 
 
 async def test_leave_goes_back_to_the_own_game(desk):
-    # given
     await desk.private(ADA, "/new", "/daily", "/leave", NEAR)
 
-    # then
     own, _ = await desk.games()
     assert [guess.game_id for guess in await rows(desk.store, schema.guesses)] == [own.id]
 
@@ -66,31 +60,26 @@ async def test_a_new_game_takes_the_guesses_even_while_the_daily_is_begun(desk):
 
 
 async def test_after_the_last_guess_plain_guesses_are_for_the_own_game_again(desk):
-    # given
     await desk.private(ADA, "/new", "/daily")
     secret = await secret_of(desk)
 
     # when: twelve wrong ones, as it is a Sunday and one more, in one batch
     await desk.private(ADA, *(wrong(secret, n) for n in range(1, 13)), SECRET)
 
-    # then
     own, daily = await desk.games()
     guesses = await rows(desk.store, schema.guesses)
     assert [guess.game_id for guess in guesses] == [daily.id] * 12 + [own.id]
 
 
 async def test_a_finished_day_is_shared_without_a_symbol_and_not_begun_again(desk):
-    # given
     await desk.private(ADA, "/daily", "/share")
     early = await desk.last(ADA)
     secret = await secret_of(desk)
     await desk.private(ADA, wrong(secret, 1), secret)
     await desk.score()
 
-    # when
     await desk.private(ADA, "/share", "/daily")
 
-    # then
     shared, again = (await desk.hears(ADA))[-2:]
     assert "Nothing to share" in early
     assert "2/12" in shared
@@ -117,19 +106,16 @@ async def test_the_day_is_that_of_the_message_however_late_it_arrives(desk):
 
 
 async def test_share_offers_the_last_finished_daily_on_later_days(desk):
-    # given
     await desk.private(ADA, "/daily")
     await desk.private(ADA, await secret_of(desk))
     await desk.score()
 
-    # when
     desk.now += timedelta(days=1)
     await desk.private(ADA, "/share")
     yesterday = await desk.last(ADA)
     desk.now += timedelta(days=1)
     await desk.private(ADA, "/share")
 
-    # then
     assert "#333" in yesterday
     assert "#333" in await desk.last(ADA)
 
@@ -147,7 +133,6 @@ async def test_days_on_which_clocks_change_are_days(store, day, hours):
         desk.now = begins + timedelta(seconds=seconds)
         await desk.private(ADA, "/daily")
 
-    # then
     assert [room.day for room in await rows(store, schema.rooms) if room.kind == "daily"][:1] == [day]
     assert len(await desk.games()) == 2
 
@@ -165,22 +150,18 @@ async def test_a_group_is_told_where_the_daily_is_played(desk):
 
 
 async def test_buttons_of_the_daily_make_guesses(desk):
-    # given
     await desk.private(ADA, "/daily")
     [game] = await desk.games()
 
-    # when
     for key in range(6):
         await desk.tap(ADA, f"g:{game.id}:{key}:0")
     said = await desk.tap(ADA, f"g:{game.id}:submit:0")
 
-    # then
     assert "submitted:" in said
     assert len(await desk.guesses()) == 1
 
 
 async def test_a_finished_daily_is_verified_once_it_is_over(desk):
-    # given
     await desk.private(ADA, "/daily")
     [game] = await desk.games()
     await desk.private(ADA, wrong(game.secret, 1))
@@ -188,8 +169,6 @@ async def test_a_finished_daily_is_verified_once_it_is_over(desk):
     desk.now += timedelta(days=1)
     await desk.store.transact(lambda tx: settlement.settle(tx, game.id, desk.now, emq.mint))
 
-    # when
     await desk.private(ADA, "/verify")
 
-    # then
     assert game.commitment in await desk.last(ADA)

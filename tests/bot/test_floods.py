@@ -44,14 +44,11 @@ def test_after_its_burst_a_player_can_try_only_two_codes_a_minute():
 
 
 def test_a_batch_that_is_not_committed_costs_nothing():
-    # given
     kept = RateLimiter(rates(1.0))
 
-    # when
     for _ in range(100):
         kept.begin().charge(1, [Act.EXPORT], NOW)
 
-    # then
     assert _passes(kept, Act.EXPORT, 50) == 3
 
 
@@ -71,15 +68,12 @@ def test_nothing_is_refused_where_the_limits_are_lifted():
 
 
 def test_who_has_acted_least_lately_is_forgotten_where_there_are_too_many(monkeypatch):
-    # given
     monkeypatch.setattr(rate_limits, "_MAX_TRACKED", 3)
     kept = RateLimiter(rates(1.0))
     for actor in (1, 2, 3):
         assert _passes(kept, Act.EXPORT, 5, actor) == 3
     _passes(kept, Act.EXPORT, 1, 1)
 
-    # when
     _passes(kept, Act.EXPORT, 1, 4)
 
-    # then
     assert [_passes(kept, Act.EXPORT, 5, actor) for actor in (1, 3, 2)] == [0, 0, 3]

@@ -24,7 +24,6 @@ async def room(desk):
 
 
 async def test_an_invitation_leads_there_by_code_and_by_link(desk):
-    # when
     await desk.private(ADA, "/invite", "/invite")
 
     # then: the same room both times
@@ -36,23 +35,18 @@ async def test_an_invitation_leads_there_by_code_and_by_link(desk):
 
 
 async def test_who_comes_by_the_link_is_in_and_the_others_hear_of_it(desk, room):
-    # when
     await desk.private(CY, f"/start r_{room}")
 
-    # then
     assert "Ada, Bo" in await desk.last(CY)
     assert "Cy joined" in await desk.last(ADA)
     assert "Cy joined" in await desk.last(BO)
 
 
 async def test_joining_twice_changes_nothing_and_is_told_to_nobody(desk, room):
-    # given
     before = await desk.hears(ADA)
 
-    # when
     await desk.private(BO, f"/join {room}")
 
-    # then
     assert await desk.hears(ADA) == before
     assert len(await rows(desk.store, schema.members)) == 2
 
@@ -65,12 +59,10 @@ async def test_a_code_of_no_room_is_refused(desk, words):
 
 
 async def test_a_game_is_dealt_to_everybody_in_the_room_and_all_play_it(desk, room):
-    # when
     await desk.private(BO, "/new")
     await desk.private(ADA, NEAR)
     await desk.private(BO, MISS)
 
-    # then
     assert [(await desk.hears(who))[-1] for who in (ADA, BO)] == ["[card]"] * 2
     assert await desk.guesses() == [NEAR, MISS]
     assert len(await desk.games()) == 1
@@ -78,70 +70,55 @@ async def test_a_game_is_dealt_to_everybody_in_the_room_and_all_play_it(desk, ro
 
 
 async def test_the_board_brings_the_card_of_the_room_back(desk, room):
-    # given
     await desk.private(BO, "/new")
     await desk.private(ADA, NEAR)
     await desk.score()
 
-    # when
     await desk.private(BO, "/board")
 
-    # then
     assert (await desk.hears(BO))[-1] == "[card]"
     [one] = {card.game_id for card in await rows(desk.store, schema.cards) if card.chat_id == BO}
     assert one == (await desk.games())[0].id
 
 
 async def test_who_comes_later_gets_the_game_that_is_on(desk, room):
-    # when
     await desk.private(BO, "/new")
     await desk.private(CY, f"/join {room}")
     await desk.private(CY, SECRET)
 
-    # then
     assert await desk.guesses() == [SECRET]
 
 
 async def test_a_vote_is_told_to_everybody_in_the_room(desk, room):
-    # given
     await desk.private(ADA, "/new", NEAR)
     await desk.private(BO, NEAR)
 
-    # when
     await desk.private(BO, "/giveup")
 
-    # then
     for who in (ADA, BO):
         assert "Bo wants to give up" in await desk.last(who)
 
     # and when
     await desk.private(ADA, "/giveup")
 
-    # then
     assert [game.state for game in await desk.games()] == ["closed"]
 
 
 async def test_an_admin_of_some_group_does_not_decide_in_a_room_of_friends(desk, room):
-    # given
     desk.admins[ADA] = [ADA]
     await desk.private(ADA, "/new", NEAR)
     await desk.private(BO, NEAR)
 
-    # when
     await desk.private(ADA, "/giveup")
 
-    # then
     assert [game.state for game in await desk.games()] == ["open"]
 
 
 async def test_who_leaves_plays_alone_again_and_the_others_hear_of_it(desk, room):
-    # given
     await desk.private(ADA, "/new")
 
-    # when
     await desk.private(BO, "/leave", "/new", SECRET, "/leave")
 
-    # then
     assert "Bo left" in await desk.last(ADA)
     assert "not in a room" in await desk.last(BO)
     assert (await desk.game(BO)).room_id == (await desk.games())[1].room_id
@@ -149,13 +126,10 @@ async def test_who_leaves_plays_alone_again_and_the_others_hear_of_it(desk, room
 
 
 async def test_who_joins_another_room_has_left_the_first(desk, room):
-    # given
     await desk.private(CY, "/invite")
     [other] = {row.code for row in await rows(desk.store, schema.rooms) if row.code not in (None, room)}
 
-    # when
     await desk.private(BO, f"/join {other}")
 
-    # then
     assert "Bo left" in await desk.last(ADA)
     assert "Bo joined" in await desk.last(CY)

@@ -33,10 +33,8 @@ async def bot(telegram: LocalTelegram) -> AsyncIterator[Bot]:
 
 
 async def test_everybody_is_shown_the_commands_in_their_language(telegram, bot, store):
-    # when
     await introduce(bot, store, polls=True)
 
-    # then
     shown = {code: telegram.person("P", language_code=code).commands for code in ("en", "ru", "de")}
     assert shown["en"] == commands("en")
     assert shown["ru"] == commands("ru")
@@ -47,10 +45,8 @@ async def test_everybody_is_shown_the_commands_in_their_language(telegram, bot, 
 async def test_telegram_shows_what_the_bot_is_in_each_language_and_fewer_commands_in_groups(
     telegram, bot, store
 ):
-    # when
     await introduce(bot, store, polls=True)
 
-    # then
     for code in ("en", "ru"):
         assert telegram.person("P", language_code=code).description == texts_in(code).about()
         spoken = None if code == "en" else code
@@ -62,31 +58,25 @@ async def test_telegram_shows_what_the_bot_is_in_each_language_and_fewer_command
 
 
 async def test_what_telegram_shows_already_is_not_set_again(telegram, bot, store):
-    # given
     await introduce(bot, store, polls=True)
     await bot.set_my_description("")
     before = len(telegram.requests)
 
-    # when
     await introduce(bot, store, polls=False)
 
-    # then
     assert [each.method for each in telegram.requests[before:] if each.method.startswith("set")] == [
         "setMyDescription"
     ]
 
 
 async def test_what_the_operator_set_in_botfather_is_kept_and_shown_in_every_language(telegram, bot, store):
-    # given
     await introduce(bot, store, polls=True)
     telegram.set_description("Our club's game")
     telegram.set_description("Игра клуба", short=True, language="ru")
     telegram.set_menu_button("Club", "https://example.org/club")
 
-    # when
     await introduce(bot, store, polls=True)
 
-    # then
     shown = {telegram.person("P", language_code=code).description for code in ("en", "ru")}
     assert shown == {"Our club's game"}
     assert (await bot.get_my_short_description("ru")).short_description == "Игра клуба"
@@ -104,47 +94,37 @@ async def test_texts_that_the_bot_published_earlier_are_updated(telegram, bot, s
     )
     monkeypatch.setattr(Texts, "about_in_short", lambda _: "A later short description")
 
-    # when
     await introduce(bot, store, polls=True)
 
-    # then
     assert (await bot.get_my_description("ru")).description == texts_in("ru").about()
     assert (await bot.get_my_short_description()).short_description == "A later short description"
 
 
 @pytest.mark.parametrize("polls", [True, False])
 async def test_only_a_bot_that_polls_takes_the_webhook_away_and_drops_nothing(telegram, bot, store, polls):
-    # given
     await bot.set_webhook("http://127.0.0.1:9/hook")
     await telegram.person("Ada").send("hello")
 
-    # when
     await introduce(bot, store, polls=polls)
 
-    # then
     assert ((await bot.get_webhook_info()).url == "") is polls
     assert len(telegram.pending()) == 1
 
 
 async def test_a_telegram_that_takes_no_commands_is_no_reason_not_to_start(telegram, bot, store):
-    # given
     telegram.fail_next("setMyCommands", status=500)
     telegram.fail_next("getMyDescription", status=404)
 
-    # when
     with capture_logs() as said:
         await introduce(bot, store, polls=True)
 
-    # then
     assert sum(line["event_key"] == "bot.profile_failed" for line in said) == 2
 
 
 async def test_a_token_that_is_refused_ends_the_start(telegram, store):
-    # given
     wrong = Bot("7000000009:wrong", base_url=f"{telegram.url}/bot")
     await wrong.request.initialize()
 
-    # then
     with pytest.raises(InvalidToken):
         await introduce(wrong, store, polls=True)
     await wrong.request.shutdown()
@@ -152,7 +132,6 @@ async def test_a_token_that_is_refused_ends_the_start(telegram, store):
 
 @pytest.mark.parametrize("code", ["en", "ru"])
 def test_the_help_lists_what_there_is_a_handler_for(code):
-    # given
     handled = {name for handler in handlers() for name in getattr(handler, "commands", ())}
 
     # then: each in Telegram's limits

@@ -9,7 +9,6 @@ from codemojex.bot.webhook import kept_secret
 
 
 def test_the_secret_is_the_same_every_time_and_readable_by_its_owner_alone(tmp_path):
-    # when
     first, second = (kept_secret(tmp_path / "webhook.secret") for _ in range(2))
 
     # then: one that Telegram takes

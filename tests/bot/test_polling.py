@@ -83,35 +83,29 @@ async def _taken(book: Book, count: int) -> bool:
 
 
 async def test_updates_arrive_in_order_and_are_confirmed_once_they_are_committed(telegram):
-    # given
     ada, book = telegram.person("Ada"), Book()
     for n in range(250):
         await ada.send(f"message {n}")
 
-    # when
     async with polled(telegram, book):
         await until(lambda: _taken(book, 250), "every update is taken")
 
-    # then
     assert book.taken == sorted(book.taken)
     assert len(set(book.taken)) == 250
     assert telegram.pending() == []
 
 
 async def test_a_batch_that_could_not_be_committed_is_confirmed_to_nobody_and_tried_again(telegram):
-    # given
     ada, book = telegram.person("Ada"), Book()
     book.outages = 3
     await ada.send("hello")
 
-    # when
     with capture_logs() as said:
         async with polled(telegram, book):
             await until(lambda: _true(book.outages < 3), "the first try has failed")
             assert len(telegram.pending()) == 1
             await until(lambda: _taken(book, 1), "the update is taken after all")
 
-    # then
     assert len(book.taken) == 1
     assert any(line["event_key"] == "polling.database_unavailable" for line in said)
 
@@ -139,14 +133,11 @@ async def test_stopping_during_a_database_outage_leaves_the_batch_at_telegram(te
     ids=str,
 )
 async def test_trouble_at_telegram_is_waited_out(telegram, fault):
-    # given
     ada, book = telegram.person("Ada"), Book()
     telegram.fail_next("getUpdates", **fault)
     await ada.send("hello")
 
-    # when
     async with polled(telegram, book):
-        # then
         await until(lambda: _taken(book, 1), "the update is taken after all")
 
 
@@ -157,22 +148,17 @@ async def test_a_proxy_that_answers_in_telegrams_place_is_waited_out(telegram, s
     telegram.intercept("<html>Try later</html>", "getUpdates", status=status, times=2)
     await ada.send("hello")
 
-    # when
     async with polled(telegram, book) as poller:
-        # then
         await until(lambda: _taken(book, 1), "the update is taken after all")
         assert not poller.standby
 
 
 async def test_an_answer_that_was_lost_comes_again(telegram):
-    # given
     ada, book = telegram.person("Ada"), Book()
     telegram.lose_answer("getUpdates")
     await ada.send("hello")
 
-    # when
     async with polled(telegram, book):
-        # then
         await until(lambda: _taken(book, 1), "the update is taken after all")
 
 
@@ -182,10 +168,8 @@ async def test_a_bot_to_which_nobody_writes_knows_at_once_that_it_polls(telegram
     await source.open()
     poller = Poller(source, Book())  # type: ignore[arg-type]
 
-    # when
     task = asyncio.create_task(poller.run())
 
-    # then
     await until(lambda: _true(poller.last_good_at is not None), "the first poll is answered")
     poller.stop()
     await task
@@ -193,10 +177,8 @@ async def test_a_bot_to_which_nobody_writes_knows_at_once_that_it_polls(telegram
 
 
 async def test_a_poll_that_fails_says_why_until_one_is_answered(telegram):
-    # given
     telegram.fail_next("getUpdates", status=502, times=3)
 
-    # when, then
     async with polled(telegram, Book()) as poller:
         await until(lambda: _true(poller.trouble.startswith("NetworkError")), "the trouble is told")
         await until(lambda: _true(poller.trouble == ""), "the trouble is over")
@@ -204,7 +186,6 @@ async def test_a_poll_that_fails_says_why_until_one_is_answered(telegram):
 
 
 async def test_a_webhook_that_somebody_sets_meanwhile_is_taken_away_again(telegram):
-    # given
     ada, book = telegram.person("Ada"), Book()
     async with polled(telegram, book) as poller:
         await until(lambda: _true(telegram.polling), "it polls")
@@ -248,10 +229,8 @@ async def test_who_stands_by_polls_as_soon_as_the_other_leaves(telegram, valkey_
             async with polled(telegram, second, handover=handover) as newcomer:
                 await until(lambda: _true(newcomer.standby), "the other stands by")
 
-                # when
                 await old.aclose()
 
-                # then
                 await ada.say(None, "hello")
                 await until(lambda: _taken(second, 1), "it has the message")
                 assert not newcomer.standby
@@ -282,7 +261,6 @@ async def test_who_stands_by_polls_soon_after_the_other_was_killed(telegram, val
             working.cancel()
             await asyncio.gather(working, return_exceptions=True)
 
-            # then
             await ada.say(None, "hello")
             await until(lambda: _taken(second, 1), "it has the message")
             assert second.reread_times >= 1
@@ -302,11 +280,9 @@ async def test_updates_that_come_again_after_they_were_confirmed_are_asked_for_e
 
     monkeypatch.setattr(polling, "rest", rest)
 
-    # when
     with capture_logs() as said:
         await asyncio.wait_for(poller.run(), 60)
 
-    # then
     assert source.fetched <= len(pauses) + 2
     assert pauses[-1] > 10 * pauses[0]
     assert [line["times"] for line in said] == [1, 2, 4, 8]
@@ -318,13 +294,11 @@ async def test_updates_that_come_again_after_they_were_confirmed_are_asked_for_e
     ids=str,
 )
 async def test_an_answer_that_is_no_list_of_updates_is_trouble_like_any_other(answer, monkeypatch, caplog):
-    # given
     async def answered(*_: object, **__: object) -> tuple[int, bytes]:
         return 200, answer
 
     monkeypatch.setattr(Calls, "do_request", answered)
 
-    # then
     with pytest.raises(TelegramError):
         await UpdateSource("http://127.0.0.1:9", "1:a").fetch(None)
     assert not caplog.records
@@ -337,11 +311,9 @@ def test_a_flood_wait_of_a_day_is_said_and_looked_at_again_in_between():
 
 
 async def test_a_token_that_is_refused_ends_the_polling(telegram):
-    # given
     source = UpdateSource(telegram.url, "7000000009:wrong", poll_s=1)
     await source.open()
 
-    # then
     with pytest.raises(InvalidToken):
         await Poller(source, Book()).run()  # type: ignore[arg-type]
     await source.close()

@@ -53,7 +53,6 @@ async def _true(value: bool) -> bool:
 
 
 async def test_a_bot_that_was_renamed_heeds_commands_under_its_new_name(telegram, bot):
-    # given
     ada = telegram.person("Ada")
     group = telegram.group("Fruit", [ada])
     telegram.rename("new_name_bot")
@@ -62,25 +61,20 @@ async def test_a_bot_that_was_renamed_heeds_commands_under_its_new_name(telegram
     guess = next(guessing.guess.handlers())
     assert not guess.check_update(update)
 
-    # when
     await BotRecord(bot, None).once()
 
-    # then
     assert guess.check_update(update)
 
 
 @pytest.mark.parametrize("instead", ["", "http://127.0.0.1:9/elsewhere"], ids=["deleted", "another"])
 async def test_a_webhook_that_was_taken_away_is_set_again(telegram, bot, instead):
     async with posted(bot) as (webhook, record):
-        # given
         ours = telegram.world.courier.webhook
         await bot.set_webhook(instead)
 
-        # when
         with capture_logs() as said:
             await record.once()
 
-        # then
         assert telegram.world.courier.webhook == ours
         assert [line["log_level"] for line in said] == ["warning", "info"]
         assert of_updates(webhook, time.monotonic()).ready
@@ -88,31 +82,25 @@ async def test_a_webhook_that_was_taken_away_is_set_again(telegram, bot, instead
 
 async def test_an_address_that_telegram_writes_otherwise_is_the_same(telegram, bot):
     async with posted(bot, "http://LocalHost:9") as (_, record):
-        # given
         await bot.set_webhook("http://localhost:9/")
 
-        # when
         with capture_logs() as said:
             await record.once()
 
-        # then
         assert said == []
 
 
 async def test_a_webhook_that_telegram_cannot_reach_is_not_ready_and_says_how_much_waits(telegram, bot):
     async with posted(bot, "http://127.0.0.1:9/hook") as (webhook, record):
-        # given
         assert of_updates(webhook, time.monotonic()).ready
         await telegram.person("Ada").send("hello")
 
-        # when
         async def unreached() -> bool:
             await record.once()
             return not of_updates(webhook, time.monotonic()).ready
 
         await until(unreached, "it is known that posts fail")
 
-        # then
         assert (
             of_updates(webhook, time.monotonic()).reason
             == "Telegram cannot deliver updates: Connection refused; updates waiting: 1"
@@ -121,7 +109,6 @@ async def test_a_webhook_that_telegram_cannot_reach_is_not_ready_and_says_how_mu
 
 
 async def test_a_token_that_was_revoked_ends_the_bot_and_other_trouble_does_not(telegram, bot):
-    # given
     record = BotRecord(bot, None)
     telegram.fail_next("getMe", status=502)
     running = asyncio.create_task(record.run())
@@ -129,9 +116,7 @@ async def test_a_token_that_was_revoked_ends_the_bot_and_other_trouble_does_not(
     record.stop()
     await running
 
-    # when
     telegram.fail_next("getMe", status=401)
 
-    # then
     with pytest.raises(InvalidToken):
         await BotRecord(bot, None).run()

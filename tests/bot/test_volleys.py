@@ -111,16 +111,13 @@ async def _emptied(store: Any) -> None:
 
 @pytest.mark.parametrize("seed", range(8))
 async def test_a_volley_comes_to_what_its_guesses_come_to_one_by_one(store, monkeypatch, seed):
-    # given
     with monkeypatch.context() as alone:
         alone.setattr("codemojex.bot.batch.read_plain", lambda _: None)
         wanted = await _played(store, seed)
     await _emptied(store)
 
-    # when
     found = await _played(store, seed)
 
-    # then
     assert wanted["guesses"]
     assert found == wanted
 
@@ -142,39 +139,31 @@ async def test_one_of_many_guesses_that_fails_is_found_by_halves_and_its_neighbo
     monkeypatch.setattr("codemojex.bot.batch.submit_plain", fails)
     monkeypatch.setattr("codemojex.play.actions.guesses.read_guess", lambda *_: 1 / 0)
 
-    # when
     await desk.take(*batch)
 
-    # then
     assert tries == [16, 16, 8, 4, 2, 2, 1, 1, 4, 8]
     assert await desk.outcomes(batch) == ["poison" if who == CY else "handled" for who in people]
     assert await desk.guesses() == [NEAR] * 15
 
 
 async def test_two_bots_that_get_the_same_updates_admit_each_once(store):
-    # given
     one, two = Desk(store), Desk(store)
     for who in PEOPLE:
         await one.private(who, "/new")
     batch = [one.message(who, six) for six in WRONG[:3] for who in PEOPLE]
 
-    # when
     await asyncio.gather(one.take(*batch), two.take(*batch))
 
-    # then
     assert sorted(await one.guesses()) == sorted(3 * WRONG[:3])
     assert len(one.queued) + len(two.queued) == 9
 
 
 async def test_each_game_counts_its_guesses_in_the_order_of_the_batch(desk):
-    # given
     await desk.group(ADA, "/new")
     await desk.group(BO, MISS)
 
-    # when
     await desk.take(*(desk.message(who, six, FRUIT) for six in (NEAR, WRONG[1]) for who in (BO, ADA)))
 
-    # then
     found = sorted(await rows(desk.store, schema.guesses), key=lambda row: row.ordinal)
     assert [(row.ordinal, row.player_id, row.number) for row in found] == [
         (1, BO, 1),
@@ -187,30 +176,24 @@ async def test_each_game_counts_its_guesses_in_the_order_of_the_batch(desk):
 
 
 async def test_whoever_guesses_for_the_first_time_in_a_group_is_admitted_with_the_others(desk, monkeypatch):
-    # given
     await desk.group(ADA, "/new")
     alone = []
     monkeypatch.setattr("codemojex.bot.batch.Batch._alone", lambda _, case: alone.append(case))
     shots = ((BO, NEAR), (ADA, NEAR), (STRANGERS[0], NEAR), (BO, FAR))
     batch = [desk.message(who, six, FRUIT) for who, six in shots]
 
-    # when
     await desk.take(*batch)
 
-    # then
     assert not alone
     assert [job.player_id for job in desk.queued] == [BO, ADA, STRANGERS[0], BO]
     assert {row.id for row in await rows(desk.store, schema.players)} == {ADA, BO, STRANGERS[0]}
 
 
 async def test_whoever_says_something_else_in_a_group_is_not_made_a_player(desk):
-    # given
     await desk.group(ADA, "/new")
 
-    # when
     await desk.take(desk.message(BO, NEAR, FRUIT), desk.message(STRANGERS[0], "hello", FRUIT))
 
-    # then
     assert {row.id for row in await rows(desk.store, schema.players)} == {ADA, BO}
 
 
@@ -242,10 +225,8 @@ async def test_whoever_says_something_else_in_a_group_is_not_made_a_player(desk)
     ids=repr,
 )
 def test_whatever_is_not_plain_in_every_part_is_left_to_the_handlers(desk_free, change):
-    # given
     plain = desk_free.message(ADA, NEAR)
 
-    # then
     assert read_plain(plain) is not None
     assert read_plain({**plain, "message": plain["message"] | change}) is None
     assert read_plain({**plain, "edited_message": {}}) is None

@@ -119,7 +119,6 @@ async def test_what_is_sent_arrives_and_what_waited_is_not_dropped(telegram):
     ada, book = telegram.person("Ada"), Book()
     await ada.send("before")
 
-    # when
     async with listening(telegram, book):
         await ada.send("after")
         await until(lambda: _true(len(book.taken) == 2), "both are taken")
@@ -131,11 +130,9 @@ async def test_what_is_sent_arrives_and_what_waited_is_not_dropped(telegram):
 
 
 async def test_the_webhook_stays_set_when_the_process_leaves(telegram):
-    # when
     async with listening(telegram, Book()) as door:
         await until(lambda: _true(telegram.world.courier.webhook is not None), "the webhook is set")
 
-    # then
     assert telegram.world.courier.webhook is not None
     assert telegram.world.courier.webhook.url == door.url
 
@@ -197,14 +194,12 @@ async def test_nothing_is_answered_before_it_is_committed(telegram):
         posting = asyncio.create_task(post(door))
         await until(lambda: _true(book.begun == 1), "the intake has it")
 
-        # then
         assert not posting.done()
         book.open.set()
         assert (await posting).status_code == 200
 
 
 async def test_what_arrives_during_a_commit_makes_one_batch(telegram, monkeypatch):
-    # given
     book, asked = Book(), []
     ask = Batcher.ask
 
@@ -218,14 +213,12 @@ async def test_what_arrives_during_a_commit_makes_one_batch(telegram, monkeypatc
         first = asyncio.create_task(post(door))
         await until(lambda: _true(book.begun == 1), "the first is being committed")
 
-        # when
         bodies = [json.dumps({"update_id": n}).encode() for n in range(8, 28)]
         others = [asyncio.create_task(post(door, body)) for body in bodies]
         await until(lambda: _true(len(asked) == 21), "they wait in this process")
         book.open.set()
         answers = [await each for each in (first, *others)]
 
-    # then
     assert {answer.status_code for answer in answers} == {200}
     assert book.batches[0] == [7]
     assert len(book.batches) <= 3
@@ -233,34 +226,28 @@ async def test_what_arrives_during_a_commit_makes_one_batch(telegram, monkeypatc
 
 
 async def test_while_the_database_is_down_nothing_is_confirmed_and_all_comes_again(telegram):
-    # given
     ada, book = telegram.person("Ada"), Book()
     book.errors = [StoreDown("away")]
 
-    # when
     with capture_logs() as said:
         async with listening(telegram, book):
             await ada.send("hello")
             await until(lambda: _true(len(book.taken) == 1), "it is taken after all")
 
-    # then
     assert [delivery.status for delivery in telegram.deliveries][:1] == [503]
     assert len(events(said, "webhook.database_unavailable")) == 1
 
 
 async def test_a_fault_of_the_intake_confirms_nothing_and_ends_nothing(telegram):
-    # given
     book = Book()
     book.errors = [RuntimeError("a bug")]
 
-    # then
     async with listening(telegram, book) as door:
         assert (await post(door)).status_code == 500
         assert (await post(door)).status_code == 200
 
 
 async def test_what_is_in_hand_at_the_stop_is_committed_and_answered(telegram):
-    # given
     book = Book()
     book.open.clear()
     async with listening(telegram, book) as door:
@@ -270,43 +257,35 @@ async def test_what_is_in_hand_at_the_stop_is_committed_and_answered(telegram):
         # when: it stops while the commit is under way
         asyncio.get_running_loop().call_later(0.3, book.open.set)
 
-    # then
     assert (await posting).status_code == 200
     assert book.taken == [7]
 
 
 @pytest.mark.parametrize("fault", [{"status": 500}, {"status": 429, "retry_after": 1}], ids=str)
 async def test_trouble_when_the_webhook_is_set_is_waited_out(telegram, fault):
-    # given
     telegram.fail_next("setWebhook", **fault)
     ada, book = telegram.person("Ada"), Book()
 
-    # when
     async with listening(telegram, book):
         await ada.send("hello")
 
-        # then
         await until(lambda: _true(len(book.taken) == 1), "it is taken")
 
 
 async def test_an_address_that_is_taken_is_said_in_one_sentence(telegram):
-    # given
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         door = WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
 
-        # then
         with pytest.raises(BadSettings, match=rf"WEBHOOK_LISTEN: cannot listen on 127.0.0.1:{port}"):
             await Webhook(None, Book().handle, door).run()  # type: ignore[arg-type]
 
 
 async def test_a_token_that_is_refused_ends_the_webhook(telegram):
-    # given
     port = free_port()
     bot = Bot("7000000009:wrong", base_url=f"{telegram.url}/bot")
     await bot.request.initialize()
 
-    # then
     with pytest.raises(InvalidToken):
         await Webhook(
             bot, Book().handle, WebhookAddress("http://127.0.0.1/hook", "127.0.0.1", port, SECRET)
@@ -320,13 +299,10 @@ def test_the_secret_is_in_no_representation_of_the_door():
 
 @pytest.mark.parametrize("left", [b"", bytes(43), b"\xff\xfe", b"two words"])
 def test_a_kept_secret_that_was_damaged_is_made_anew_and_never_empty(tmp_path, left):
-    # given
     path = tmp_path / "webhook.secret"
     path.write_bytes(left)
 
-    # when
     secret = kept_secret(path)
 
-    # then
     assert WEBHOOK_SECRET.fullmatch(secret)
     assert kept_secret(path) == secret

@@ -9,10 +9,8 @@ from codemojex.concurrency.retry import Retry
 
 
 def test_pauses_double_up_to_the_longest_and_begin_again_after_a_success():
-    # given
     retry = Retry(0.5, 3.0, dice=lambda: 1.0)
 
-    # then
     assert [retry.next_s() for _ in range(5)] == [0.5, 1.0, 2.0, 3.0, 3.0]
     assert retry.failures == 5
     retry.succeeded()
@@ -31,14 +29,11 @@ def test_any_number_of_failures_has_a_pause():
 
 
 async def test_a_stop_ends_a_pause():
-    # given
     stop, began = asyncio.Event(), time.monotonic()
     pause = asyncio.create_task(Retry(600.0, 600.0).pause(stop))
 
-    # when
     await asyncio.sleep(0)
     stop.set()
     await pause
 
-    # then
     assert time.monotonic() - began < 60

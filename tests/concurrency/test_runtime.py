@@ -31,15 +31,12 @@ def nothing_frozen() -> Iterator[None]:
 
 @pytest.mark.usefixtures("nothing_frozen")
 def test_what_was_there_at_the_start_is_left_alone_until_the_end() -> None:
-    # given
     before = gc.get_threshold()
     old = _Ring()
     freed = weakref.ref(old)
-    # when
     with reduced_gc():
         del old
         gc.collect()
-        # then
         assert gc.get_freeze_count() > 0
         assert freed() is not None
         assert gc.get_threshold() > before
@@ -51,9 +48,7 @@ def test_what_was_there_at_the_start_is_left_alone_until_the_end() -> None:
 
 @pytest.mark.usefixtures("nothing_frozen")
 def test_who_was_not_the_first_leaves_the_end_to_the_first() -> None:
-    # given
     with reduced_gc():
-        # when
         with reduced_gc():
             pass
         # then: a command that ends in a process of somebody else's costs it nothing
@@ -61,10 +56,8 @@ def test_who_was_not_the_first_leaves_the_end_to_the_first() -> None:
 
 
 def test_a_ring_made_meanwhile_is_freed() -> None:
-    # given
     with reduced_gc():
         freed = weakref.ref(_Ring())
-        # when
         for _ in range(2 * gc.get_threshold()[0]):
             [_Ring()]
         # then: nobody asked for it

@@ -13,28 +13,22 @@ LINE = re.compile(r"^([A-Z_]+)=(.*)$", re.MULTILINE)
 
 
 def test_every_variable_and_its_default_stand_in_the_example_file():
-    # given
     written = dict(LINE.findall((ROOT / ".env.example").read_text()))
 
-    # when
     read = {}
     for name, field in Settings.model_fields.items():
         default = field.default
         read[name.upper()] = "" if default is None else str(getattr(default, "value", default))
 
-    # then
     assert written == read
 
 
 def test_the_example_file_is_itself_a_working_configuration(monkeypatch):
-    # given
     for name in Settings.model_fields:
         monkeypatch.delenv(name.upper(), raising=False)
 
-    # when
     settings = read_settings(_env_file=ROOT / ".env.example")
 
-    # then
     assert settings == read_settings(_env_file=None)
 
 
@@ -75,30 +69,24 @@ def test_the_example_file_is_itself_a_working_configuration(monkeypatch):
     ],
 )
 def test_a_value_that_cannot_work_is_named_in_one_line(monkeypatch, name, value):
-    # given
     monkeypatch.setenv(name, value)
 
-    # when
     with pytest.raises(BadSettings) as refusal:
         read_settings(_env_file=None)
 
-    # then
     assert str(refusal.value).startswith(f"{name}: ")
     assert "codemojex settings" in str(refusal.value)
 
 
 def test_a_variable_that_is_set_to_nothing_takes_back_the_line_of_the_file(monkeypatch, tmp_path):
-    # given
     file = tmp_path / ".env"
     file.write_text("REDIS_URL=redis://elsewhere\nWORKER_BATCH=7\nGUESS_QUEUE=theirs\n")
     monkeypatch.delenv("GUESS_QUEUE", raising=False)
 
-    # when
     monkeypatch.setenv("REDIS_URL", "")
     monkeypatch.setenv("WORKER_BATCH", "")
     settings = read_settings(_env_file=file)
 
-    # then
     assert (settings.redis_url, settings.worker_batch, settings.guess_queue) == (None, 100, "theirs")
 
 
@@ -120,10 +108,8 @@ def test_a_slip_of_the_pen_in_the_environment_is_found_among_other_programs_name
 
 
 def test_an_unknown_time_zone_is_told_what_a_name_looks_like(monkeypatch):
-    # given
     monkeypatch.setenv("DAILY_TZ", "CEST")
 
-    # then
     with pytest.raises(
         BadSettings, match=r"^DAILY_TZ: there is no such time zone; use a name like Europe/Berlin"
     ):
@@ -191,11 +177,9 @@ def test_listeners_that_can_coexist_are_accepted(given):
 
 
 def test_the_secret_of_the_webhook_is_in_no_representation_and_no_log_line(monkeypatch):
-    # given
     monkeypatch.setenv("WEBHOOK_SECRET", "aSecretOfThisTest")
     settings = read_settings(_env_file=None)
 
-    # then
     assert "aSecretOfThisTest" not in repr(settings)
     assert "aSecretOfThisTest" in secrets_of(settings)
 
@@ -206,32 +190,25 @@ def test_a_missing_token_says_where_to_get_one():
 
 
 def test_one_name_for_both_queues_is_refused(monkeypatch):
-    # given
     monkeypatch.setenv("GUESS_QUEUE", "x")
     monkeypatch.setenv("NOTIFY_QUEUE", "x")
 
-    # then
     with pytest.raises(BadSettings, match="GUESS_QUEUE and NOTIFY_QUEUE are the same"):
         read_settings(_env_file=None)
 
 
 def test_the_home_folder_is_made_for_its_owner_alone(monkeypatch, tmp_path):
-    # given
     monkeypatch.setenv("CODEMOJEX_HOME", str(tmp_path / "new" / "home"))
 
-    # when
     home = read_settings(_env_file=None).make_home()
 
-    # then
     assert home.stat().st_mode & 0o777 == 0o700
 
 
 def test_a_home_that_cannot_be_made_is_one_sentence(monkeypatch, tmp_path):
-    # given
     (tmp_path / "file").write_text("")
     monkeypatch.setenv("CODEMOJEX_HOME", str(tmp_path / "file" / "home"))
 
-    # then
     with pytest.raises(BadSettings, match=r"CODEMOJEX_HOME: cannot create"):
         read_settings(_env_file=None).make_home()
 

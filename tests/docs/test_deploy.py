@@ -50,12 +50,10 @@ def test_what_is_called_is_a_command():
 
 
 def test_what_is_set_is_a_setting_with_a_value_that_works():
-    # given
     given = {name: value for name, value in SETTINGS.items() if name not in ("PATH", "PYTHONUNBUFFERED")}
     for service in OURS:
         given |= {name: interpolated(value) for name, value in service["environment"].items()}
 
-    # then
     assert set(given) <= {name.upper() for name in Settings.model_fields}
     settings = read_settings(_env_file=None, **{name.lower(): value for name, value in given.items()})
     assert {settings.redis_url, settings.store_url.partition("@")[2]} == {
@@ -67,11 +65,9 @@ def test_what_is_set_is_a_setting_with_a_value_that_works():
 
 
 def test_probes_ask_where_the_program_answers():
-    # given
     (port,) = {SETTINGS["OPS_LISTEN"].rpartition(":")[2]}
     routes = {resource.canonical for resource in Listener(None).app().router.resources()}
 
-    # then
     assert re.findall(r"127\.0\.0\.1:(\d+)(/\w+)", IMAGE) == [(port, "/ready")]
     served = [container for container in CONTAINERS if "ports" in container]
     assert len(served) == 4

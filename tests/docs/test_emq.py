@@ -86,12 +86,10 @@ def test_every_extra_can_be_found(page: str) -> None:
 
 @pytest.mark.usefixtures("starts_processes")
 def test_the_api_reference_has_every_public_name_and_needs_no_network(tmp_path: Path) -> None:
-    # when
     subprocess.run(
         [sys.executable, "-W", "error", ROOT / ".ci/api_reference.py", tmp_path], check=True, timeout=200
     )
 
-    # then
     pages = {page.relative_to(tmp_path): page.read_text("utf-8") for page in tmp_path.rglob("*.html")}
     missing = [name for name in emq.__all__ if f'id="{name}"' not in pages[Path("emq.html")]]
     assert missing == ["metrics", "sync"]  # modules, which have pages

@@ -80,18 +80,15 @@ def test_the_programs_of_a_page_do_what_it_says(page, tmp_path, valkey_url, queu
 
 
 async def test_the_web_app_of_a_page_sends_a_burst(tmp_path, valkey_url, queue):
-    # given
     blocks = BLOCK.findall((ROOT / "docs/emq/producing.md").read_text())
     for language, text in blocks:
         if text.startswith("# app.py"):
             Reader(tmp_path, valkey_url, queue).try_out(language, text)
     app = runpy.run_path(str(tmp_path / "app.py"))["app"]
 
-    # when
     async with TestClient(TestServer(app)) as client:
         answer = await client.post("/invitations", json=["Ada", "Bert"])
 
-        # then
         assert await answer.json() == ["enqueued", "enqueued"]
         assert await (await client.post("/invitations", json=[])).json() == []
 

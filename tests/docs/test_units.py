@@ -24,12 +24,10 @@ def test_the_lines_of_a_unit_win_over_the_file_of_settings(unit, monkeypatch, tm
     shutil.copy(ROOT / ".env.example", tmp_path / ".env")
     monkeypatch.chdir(tmp_path)
 
-    # when
     for name, value in given.items():
         monkeypatch.setenv(name, value)
     settings = read_settings()
 
-    # then
     assert given == {"OPS_LISTEN": settings.ops_listen, "CODEMOJEX_HOME": str(settings.codemojex_home)}
     assert "\nWorkingDirectory=/etc/codemojex\n" in said
     assert "\nEnvironmentFile=" not in said, "systemd lets it win over Environment="
@@ -38,7 +36,6 @@ def test_the_lines_of_a_unit_win_over_the_file_of_settings(unit, monkeypatch, tm
 
 @pytest.mark.usefixtures("starts_processes")
 def test_systemd_understands_the_units(tmp_path):
-    # given
     if shutil.which("systemd-analyze") is None:
         pytest.skip("this machine has no systemd-analyze")
     units = []
@@ -46,11 +43,9 @@ def test_systemd_understands_the_units(tmp_path):
         units.append(tmp_path / unit.name.replace("@", "@1"))
         units[-1].write_text(unit.read_text("utf-8").replace("/usr/local/bin/codemojex", "/bin/true"))
 
-    # when
     looked = subprocess.run(
         ["systemd-analyze", "verify", "--man=no", *map(str, units)],
         capture_output=True, text=True, timeout=60, check=False,
     )  # fmt: skip
 
-    # then
     assert not [unit.name for unit in units if unit.name in looked.stderr], looked.stderr

@@ -10,7 +10,6 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 async def test_pins_fill_their_positions(game):
     """Pins fill their positions until the game ends, and the merged guess is validated."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎", "/pin 3 🍇")
 
@@ -18,21 +17,17 @@ async def test_pins_fill_their_positions(game):
     await ada.guesses("🍌🍓🍒🍋")
     await ada.guesses("🥝🍌🍑🍓🍒🍍")
 
-    # then
     assert [each.symbols for each in await ada.chat.guessed()] == ["🍎🍌🍇🍓🍒🍋", "🍎🍌🍇🍓🍒🍍"]
     assert ada.saw("🍎🍌🍇🍓🍒🍋")
     assert ada.chat.winner == "Ada"
 
 
 async def test_a_merged_guess_is_checked(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎")
 
-    # when
     await ada.guesses("🍎🍇🍓🍒🍍")
 
-    # then
     assert "can't repeat" in ada.last
     assert await ada.chat.guessed() == []
 
@@ -42,11 +37,9 @@ async def test_a_merged_guess_is_checked(game):
     [("/pin 7 🍌", "1"), ("/pin 0 🍌", "1"), ("/pin 3 🥦", "🥦"), ("/pin 4 🍎", "🍎"), ("/pin x", "x")],
 )
 async def test_a_pin_that_cannot_be_is_refused(game, command, said):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 3 🍎")
 
-    # when
     await ada.says(command)
     await ada.guesses("🍌🍇🍓🍒🍍")
 
@@ -56,40 +49,32 @@ async def test_a_pin_that_cannot_be_is_refused(game, command, said):
 
 
 async def test_unpin_frees_a_place_or_all(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎", "/pin 2 🍌", "/pin 3 🍇")
 
-    # when
     await ada.says("/unpin 2")
     await ada.guesses("🍓🍒🍍🍋")
     await ada.says("/unpin")
     await ada.guesses(NEAR)
 
-    # then
     assert [each.symbols for each in await ada.chat.guessed()] == ["🍎🍓🍇🍒🍍🍋", NEAR]
 
 
 async def test_pins_end_with_the_game(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍋", "/giveup yes", "/new")
 
-    # when
     await ada.guesses(ada.chat.secret)
 
-    # then
     assert ada.chat.winner == "Ada"
 
 
 async def test_two_hints_name_two_symbols_of_the_secret_and_cost_sixty_each(game):
     """A hint names one symbol of the secret. Each of the two hints costs 60 points of the final best."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new 15")
     await ada.guesses(NEAR)
 
-    # when
     told = []
     for _ in range(2):
         await ada.says("/hint")
@@ -99,30 +84,25 @@ async def test_two_hints_name_two_symbols_of_the_secret_and_cost_sixty_each(game
     refused = ada.last
     await game.pass_time(minutes=15)
 
-    # then
     assert len(set(told)) == len(told) == 2
     assert "in the code" not in refused
     assert [(each.points, each.hints) for each in await game.finishes(ada.chat.played)] == [(440, 2)]
 
 
 async def test_a_crack_wins_whatever_the_hints(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.alone.starts()
     await group.ada.guesses(NEAR)
 
-    # when
     await group.bo.says("/hint", "/hint")
     await group.bo.guesses(group.secret)
 
-    # then
     assert group.winner == "Bo"
     assert {each.name: each.points for each in await game.finishes(group.played)} == {"Ada": 560, "Bo": 480}
 
 
 async def test_in_a_group_a_hint_is_told_in_private(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
@@ -132,7 +112,6 @@ async def test_in_a_group_a_hint_is_told_in_private(game):
     await group.ada.alone.starts()
     await group.ada.says("/hint")
 
-    # then
     assert "haven't used a hint" in unknown
     assert "in the code" in group.ada.alone.last
     assert not group.saw("in the code")
@@ -141,20 +120,17 @@ async def test_in_a_group_a_hint_is_told_in_private(game):
 
 
 async def test_who_blocked_the_bot_is_charged_for_no_hint_that_cannot_be_told(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.bo.alone.starts()
     await group.ada.says("/new")
     await group.bo.alone.blocks()
 
-    # when
     await group.bo.guesses(NEAR)
     await group.bo.says("/hint")
     blocked = group.last
     await group.bo.alone.unblocks()
     await group.bo.says("/hint")
 
-    # then
     assert "haven't used a hint" in blocked
     assert "in the code" in group.bo.alone.last
     await group.bo.says("/giveup")
@@ -162,13 +138,10 @@ async def test_who_blocked_the_bot_is_charged_for_no_hint_that_cannot_be_told(ga
 
 
 async def test_a_player_without_points_is_not_placed(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses("🥝🍑🍋🍉🍈🍐")
 
-    # when
     await ada.says("/hint", "/giveup yes")
 
-    # then
     assert [(each.points, each.rank) for each in await game.finishes(ada.chat.played)] == [(0, None)]

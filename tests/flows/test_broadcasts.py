@@ -7,7 +7,6 @@ from codemojex.upkeep.queries import broadcasts
 
 
 async def test_a_broadcast_reaches_everybody_once_who_wants_news(game):
-    # given
     ada, bo, cy = [
         await game.person(name, language=code) for name, code in (("Ada", "en"), ("Bo", "ru"), ("Cy", "en"))
     ]
@@ -16,14 +15,12 @@ async def test_a_broadcast_reaches_everybody_once_who_wants_news(game):
     await cy.says("/settings news off")
     words = {code: texts_in(code).news(f"<{code}>") for code in ("en", "ru")}
 
-    # when
     reached = await game.app.store.read(broadcasts.reach)
     assert await game.app.store.transact(lambda tx: broadcasts.begin(tx, words, game.clock()))
     assert not await game.app.store.transact(lambda tx: broadcasts.begin(tx, words, game.clock()))
     for _ in range(2):
         await game.sweep()
 
-    # then
     assert reached == {"en": 1, "ru": 1}
     assert [sum("📣" in text for text in each.chat.texts) for each in (ada, bo, cy)] == [1, 1, 0]
     assert "<ru>" in bo.last

@@ -16,7 +16,6 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 async def test_sixty_guesses_at_once_are_all_scored_and_shown_and_a_guess_elsewhere_is_answered_at_once(game):
     """Rate limits apply per chat, so one chat's flood delays no other."""
-    # given
     names = [f"P{n}" for n in range(20)]
     group = await game.group("Storm", *names)
     await group["P0"].says("/new")
@@ -44,18 +43,15 @@ async def test_sixty_guesses_at_once_are_all_scored_and_shown_and_a_guess_elsewh
 
 
 async def test_a_group_gets_its_board_or_results_at_most_once_in_three_seconds(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
-    # when
     async with game.hurry():
         for wrong in WRONG[:6]:
             await group.ada.guesses(wrong)
             await group.bo.guesses(wrong)
             await game.taken()
 
-    # then
     shown = (EventKind.MESSAGE, EventKind.EDITED)
     times = [
         each.at for each in group.events if each.kind in shown and ("🔐" in each.text or "▱" in each.text)
@@ -66,32 +62,26 @@ async def test_a_group_gets_its_board_or_results_at_most_once_in_three_seconds(g
 
 
 async def test_a_flood_wait_of_one_chat_delays_no_other(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     await bo.says("/new")
     game.telegram.fail_next("editMessageText", ada.id, 429, retry_after=15)
 
-    # when
     async with game.hurry():
         await ada.guesses(NEAR)
         await bo.guesses(NEAR)
         await bo.sees("560/600", within_s=60)
         assert not ada.saw("560/600")
 
-    # then
     assert ada.saw("560/600")
 
 
 async def test_an_answer_that_is_lost_is_repeated_once_at_most(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     game.telegram.lose_answer("editMessageText", ada.id)
 
-    # when
     async with game.hurry():
         await ada.guesses(NEAR)
 
-    # then
     assert 1 <= sum("560/600" in text for text in ada.chat.texts) <= 2

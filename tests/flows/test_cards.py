@@ -18,7 +18,6 @@ def cards(chat) -> list[str]:
 
 async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
     """Each game has one card per chat. It is sent again when it has scrolled out of view."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new pegs")
     first = ada.chat.messages[-1].message_id
@@ -29,7 +28,6 @@ async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
         await ada.guesses(guess)
         seen.append(ada.chat.messages[-1].message_id)
 
-    # then
     assert seen[0] == first < seen[1] == seen[2] < seen[3]
     [card] = cards(ada.chat)
     assert f"{NEAR}  🟢4 🔶2\n{FAR}  🟢0 🔶6\n{MISS}  🟢0 🔶0\n{WRONG[5]} " in card
@@ -38,12 +36,10 @@ async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
 
 
 async def test_the_card_comes_back_when_it_is_asked_for(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
 
-    # when
     await ada.says("/help", "/board")
     back = ada.last
     await ada.says("/new")
@@ -55,21 +51,17 @@ async def test_the_card_comes_back_when_it_is_asked_for(game):
     assert "in progress" in refused
     assert cards(ada.chat) == [ada.last] == [back]
 
-    # when
     await ada.says("/daily", "/help", "/daily")
 
-    # then
     assert ada.last.startswith("📅")
     assert len(cards(ada.chat)) == 2
 
 
 async def test_the_end_leaves_the_card_without_keys_and_says_what_comes_next(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new easy")
     await ada.guesses(ada.chat.secret[1] + ada.chat.secret[0] + ada.chat.secret[2:], ada.chat.secret)
 
-    # then
     card, _ = ada.chat.texts
     assert card.startswith("🔐 Easy level · cracked!")
     assert f"{ada.chat.secret} 🎉" in card
@@ -77,10 +69,8 @@ async def test_the_end_leaves_the_card_without_keys_and_says_what_comes_next(gam
     assert ada.last.startswith(f"🏆 You cracked it in 2 guesses!\n🔓 The code: {ada.chat.secret}\n")
     assert "That's the code" not in card
 
-    # when
     await ada.presses("/new normal")
 
-    # then
     assert ada.chat.played.open
     assert ada.chat.played.level == "normal"
 
@@ -94,14 +84,12 @@ async def test_in_a_group_every_guess_is_a_page_away_and_all_are_shown_at_the_en
     await group.ada.says("/board")
     newest = await group.board()
 
-    # when
     await group.ada.presses("◀ Earlier")
     earlier = await group.board()
     await group.bo.guesses(NEAR)
     again = await group.board()
     await group.bo.guesses(group.secret)
 
-    # then
     assert [guess in newest for guess in WRONG[:20]] == [False] * 8 + [True] * 12
     assert [guess in earlier for guess in WRONG[:20]] == [True] * 8 + [False] * 12
     assert NEAR in again
@@ -112,16 +100,13 @@ async def test_in_a_group_every_guess_is_a_page_away_and_all_are_shown_at_the_en
 
 
 async def test_friends_in_a_room_see_each_others_progress_at_once(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
     await bo.says(f"/join {ada.last.split('/join ')[1][:6]}")
     await ada.says("/new pegs")
 
-    # when
     await bo.guesses(NEAR)
 
-    # then
     assert "1. Bo · 🟢4 🔶2 · 1 guess" in ada.last
     assert NEAR not in ada.last
     assert NEAR in bo.last
@@ -137,10 +122,8 @@ async def test_nothing_superseded_stays_with_keys(game, where, boards):
         "deleteMessage", ada.chat.id, 400, description="Bad Request: message can't be deleted for everyone"
     )
 
-    # when
     await ada.says("/board", "/board")
 
-    # then
     assert len(cards(ada.chat)) == 1
     assert sum("🔐" in text for text in ada.chat.texts) == boards
 
@@ -148,18 +131,15 @@ async def test_nothing_superseded_stays_with_keys(game, where, boards):
 @pytest.mark.game(strict=True)
 @pytest.mark.timeout(120)
 async def test_fifty_who_play_at_once_see_each_guess_soon_and_within_telegrams_budget(game):
-    # given
     names = [f"P{n}" for n in range(50)]
     group = await game.group("Storm", *names)
     await group["P0"].says("/new")
     guesses = ["".join(six) for six in itertools.islice(itertools.permutations("🍋🍉🥝🍑🍈🍐"), 50)]
 
-    # when
     async with game.hurry():
         for name, guess in zip(names, guesses, strict=True):
             await group[name].guesses(guess)
 
-    # then
     told = [each for each in group.events if each.message is not None]
     for guess in guesses:
         said = next(each for each in group.group.messages if each.text == guess)

@@ -10,7 +10,6 @@ FAR = "🍋🍉🍎🍌🍇🍓"
 
 async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     """In a game the coach gives the number of possible codes and one deduction. Later it rates each guess."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/coach")
     assert "no finished game" in ada.last
@@ -25,7 +24,6 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     await ada.says("/coach")
     await ada.presses("Get a tip")
 
-    # then
     assert "got this" in declined
     assert "your results." in ada.last
     assert len(ada.chat.messages) == asked + 1
@@ -37,7 +35,6 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     await ada.guesses(ada.chat.secret)
     await ada.says("/coach")
 
-    # then
     assert "your results." in again
     assert "Possible codes before" in ada.last
     assert all(guess in ada.last for guess in (FAR, NEAR, ada.chat.secret))
@@ -53,19 +50,16 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
 
 
 async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_open(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new hard pegs")
     await ada.guesses(FAR)
     await ada.says("/daily")
     await ada.guesses(next(each for each in game.games if each.kind == "daily").secret)
 
-    # when
     await ada.says("/coach")
     asked = ada.last
     await ada.presses("▶️ New game")
 
-    # then
     assert "(level: hard)" in asked
     assert ada.last.startswith("🔐 Hard level · 11 guesses left")
     assert FAR in ada.last
@@ -75,13 +69,11 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
     await ada.presses("🧠 Review my game")
     await ada.presses("🔁 Play again")
 
-    # then
     assert "Possible codes before" in ada.chat.texts[-2]
     assert ada.chat.games[-1].open
 
 
 async def test_whoever_plays_against_others_is_coached_afterwards(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo", admins=["Olga"])
     ada, bo = group.ada.alone, group.bo
     await group.ada.says("/new normal pegs")
@@ -89,11 +81,9 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
     await bo.guesses(NEAR)
     await ada.says("/daily")
 
-    # when
     await group.ada.says("/coach")
     await ada.says("/coach")
 
-    # then
     assert "only coach after the game" in group.last
     assert "No coaching during the daily" in ada.last
 
@@ -113,7 +103,6 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
     private = group.last
     await bo.says("/coach")
 
-    # then
     assert "Possible codes before" in puzzle
     assert daily.secret in puzzle
     assert "privately" in private
@@ -123,16 +112,13 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
 
 
 async def test_a_blind_game_leaves_nothing_to_know(game):
-    # given
     group = await game.group("Fruit", "Ada")
     await group.ada.alone.starts()
     await group.ada.says("/new normal blind")
     await group.ada.guesses(NEAR, group.secret)
 
-    # when
     await group.ada.says("/coach")
 
-    # then
     assert "marks or points" in group.last
 
 
@@ -157,5 +143,4 @@ async def test_a_question_that_the_queue_has_lost_is_answered_and_only_once(game
         await until_none(lacks_the_question)
         await queue.admin.resume()
 
-    # then
     assert [("Possible codes before" in text) for text in ada.chat.texts].count(True) == 1

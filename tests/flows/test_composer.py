@@ -9,26 +9,20 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 async def test_a_guess_is_put_together_with_buttons(game):
     """The composer has six symbols per row, shows the draft and pins, and offers delete, clear and submit."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     answer = await ada.composes(ada.chat.secret)
 
-    # then
     assert ada.chat.secret in answer
     assert ada.chat.winner == "Ada"
 
 
 async def test_the_buttons_are_the_keyboard_in_even_rows_and_three_to_change_and_send(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/new easy")
 
-    # then
     rows = [[button["text"] for button in row] for row in ada.chat.messages[-1].keyboard]
     assert rows == [list("🍎🍌🍇🍓"), list("🍒🍍🍋🍉"), ["⌫", "🗑", "✅"], ["💡 Hint", "⋯ More"]]
     for row in ada.chat.messages[-1].keyboard:
@@ -36,11 +30,9 @@ async def test_the_buttons_are_the_keyboard_in_even_rows_and_three_to_change_and
 
 
 async def test_the_message_shows_the_guess_so_far_and_the_last_symbol_or_all_can_be_taken_back(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     for button in "🍎🍌🍇":
         await ada.presses(button)
     three = ada.last
@@ -48,7 +40,6 @@ async def test_the_message_shows_the_guess_so_far_and_the_last_symbol_or_all_can
     two = ada.last
     await ada.presses("🗑")
 
-    # then
     assert "Your guess: 🍎🍌🍇" in three
     assert "Your guess: 🍎🍌⬜" in two
     assert "Your guess: ⬜" in ada.last
@@ -56,17 +47,14 @@ async def test_the_message_shows_the_guess_so_far_and_the_last_symbol_or_all_can
 
 
 async def test_a_symbol_in_the_guess_already_and_an_unfinished_guess_change_nothing(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     await ada.presses("🍎")
     await ada.presses("🍎")
     shown = ada.last
     answer = await ada.presses("✅")
 
-    # then
     assert "Your guess: 🍎⬜" in shown
     assert answer
     assert await ada.chat.guessed() == []
@@ -74,7 +62,6 @@ async def test_a_symbol_in_the_guess_already_and_an_unfinished_guess_change_noth
 
 async def test_a_second_tap_on_submit_is_answered_and_counts_once(game):
     """A stale draft version never counts twice, and every press is answered."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     for button in NEAR:
@@ -86,42 +73,34 @@ async def test_a_second_tap_on_submit_is_answered_and_counts_once(game):
         await ada.presses("✅", on=seen)
         await ada.presses("✅", on=seen)
 
-    # then
     assert [each.symbols for each in await ada.chat.guessed()] == [NEAR]
     assert sorted(game.answers()) == sorted(game.presses())
 
 
 async def test_buttons_of_an_earlier_guess_are_old(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     old = ada.chat.messages[-1]
     await ada.composes(NEAR)
 
-    # when
     answer = await ada.presses("🍎", on=old)
 
-    # then
     assert "already sent" in answer
     assert "560/600" in "\n".join(ada.chat.texts)
     assert "Your guess: ⬜" in ada.last  # the composer came again below the result
 
 
 async def test_pins_are_shown_and_filled_in(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎", "/pin 6 🍍")
 
-    # when
     await ada.composes("🍌🍇🍓🍒")
 
-    # then
     assert ada.saw("📌 🍎 in spot 1")
     assert ada.chat.winner == "Ada"
 
 
 async def test_in_a_group_everybody_has_a_guess_of_their_own_and_nobody_sees_it(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     board = await group.board()
@@ -134,7 +113,6 @@ async def test_in_a_group_everybody_has_a_guess_of_their_own_and_nobody_sees_it(
     await group.ada.presses("✅")
     await group.bo.presses("✅")
 
-    # then
     assert toast.startswith("🍍🍒🍓🍇🍌🍎")
     assert unchanged == board
     assert {each.player_id: each.symbols for each in await group.guessed()} == {
@@ -144,16 +122,13 @@ async def test_in_a_group_everybody_has_a_guess_of_their_own_and_nobody_sees_it(
 
 
 async def test_buttons_of_a_game_that_is_over_change_nothing(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     old = group.messages[-1]
     await group.ada.says("/giveup", "/new")
 
-    # when
     answer = await group.bo.presses("🍎", on=old)
 
-    # then
     assert answer
     assert await group.guessed() == []
 
@@ -175,15 +150,12 @@ async def test_buttons_of_a_game_that_is_over_change_nothing(game):
     ],
 )
 async def test_data_that_no_button_had_is_answered_and_changes_nothing(game, data):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     before = await ada.chat.guessed(), ada.chat.played
 
-    # when
     await ada.forges(data)
 
-    # then
     assert (await ada.chat.guessed(), ada.chat.played) == before
     assert sorted(game.answers()) == sorted(game.presses())
 
@@ -196,37 +168,29 @@ async def test_nobody_plays_in_a_game_of_others(game):
     await ada.says("/new")
     await cy.says("/new")
 
-    # when
     answers = [await cy.forges(f"g:{played.id}:0:-") for played in (group.played, ada.chat.played)]
     answers += [await cy.forges(f"g:{played.id}:submit:0") for played in (group.played, ada.chat.played)]
 
-    # then
     assert all("not in that game" in answer for answer in answers)
 
 
 async def test_a_press_on_a_message_too_old_to_be_seen_is_answered(game):
     """Telegram omits the text of an old message from a button press."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     answer = await ada.presses("🍎", inaccessible=True)
 
-    # then
     assert "🍎" in answer
 
 
 async def test_an_answer_that_comes_too_late_harms_nobody(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     await ada.presses("🍎", expired=True)
     await ada.presses("🍌")
 
-    # then
     assert "Your guess: 🍎🍌" in ada.last
 
 
@@ -252,19 +216,16 @@ async def test_a_draft_is_its_players_alone(game):
 
 
 async def test_buttons_of_settings_and_privacy_are_not_anybodys_to_forge(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.bo.says("/new")
     await group.bo.guesses(NEAR)
 
-    # when
     answers = [
         await group.bo.forges(data)
         for data in ("/settings mode blind", "/settings language ru", "/settings mode nonsense")
     ]
     await group.bo.forges("/privacy forget yes")
 
-    # then
     assert "Only admins" in answers[0]
     assert "Only admins" in answers[1]
     assert group.saw("don't know that setting")

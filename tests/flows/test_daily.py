@@ -34,10 +34,8 @@ def misses(played, n: int) -> list[str]:
 
 async def test_everybody_has_the_same_secret_ten_guesses_and_pegs(game):
     """The daily is in pegs mode with ten guesses. Its level is easy, or normal at weekends."""
-    # when
     ada, bo = await begins(game, "Ada"), await begins(game, "Bo")
 
-    # then
     (played,) = game.games
     assert (played.kind, played.day) == ("daily", "2026-12-01")
     assert (played.level, played.mode) == (Level.EASY, Mode.PEGS)
@@ -54,29 +52,24 @@ async def test_on_saturdays_and_sundays_it_is_bigger(game):
     # given: from Tuesday on
     levels, big = [], []
 
-    # when
     for _ in range(7):
         ada = await begins(game, "Ada")
         levels.append(game.games[-1].level)
         big.append("· normal ·" in ada.last)
         await game.pass_time(days=1)
 
-    # then
     assert levels == [*[Level.EASY] * 4, *[Level.NORMAL] * 2, Level.EASY]
     assert big == [level == Level.NORMAL for level in levels]
 
 
 async def test_a_crack_does_not_end_it_for_the_others(game):
-    # given
     ada, bo = await begins(game, "Ada"), await begins(game, "Bo")
     secret = game.games[0].secret
 
-    # when
     await ada.guesses(secret)
     still = game.games[0].open
     await bo.guesses(missing(game.games[0]), secret)
 
-    # then
     assert still
     assert ada.saw("Cracked on the first guess")
     assert bo.saw("Cracked in 2 guesses")
@@ -84,32 +77,26 @@ async def test_a_crack_does_not_end_it_for_the_others(game):
 
 
 async def test_who_has_not_finished_is_not_told_the_secret_before_the_day_is_over(game):
-    # given
     ada, bo = await begins(game, "Ada"), await begins(game, "Bo")
     played = game.games[0]
 
-    # when
     await bo.guesses(*misses(played, 10))
 
-    # then
     assert not bo.saw(played.nonce)
     assert not ada.saw(played.secret)
 
 
 async def test_it_closes_ten_minutes_after_its_day_and_who_was_not_through_is_told_the_code(game):
-    # given
     ada, bo, cy = [await begins(game, name) for name in ("Ada", "Bo", "Cy")]
     secret = game.games[0].secret
     await bo.guesses(secret)
     await ada.guesses(secret)
     await cy.guesses(missing(game.games[0]))
 
-    # when
     await game.pass_time(hours=12, minutes=9)
     still = game.games[0].open
     await game.pass_time(minutes=2)
 
-    # then
     assert still
     assert not game.games[0].open
     assert game.name_of(game.games[0].winner_id) == "Bo"
@@ -121,57 +108,45 @@ async def test_it_closes_ten_minutes_after_its_day_and_who_was_not_through_is_to
 
 async def test_a_message_of_yesterday_counts_for_yesterday_while_it_may_be_on_its_way(game):
     """The day is the local date of the message's own timestamp, also on days of 23 or 25 hours."""
-    # given
     ada = await begins(game, "Ada")
     played = game.games[0]
     await game.pass_time(hours=12, minutes=5)
 
-    # when
     await ada.guesses(played.secret, at=NOON + timedelta(hours=11, minutes=59))
 
-    # then
     assert [each.symbols for each in await game.guesses_of(played)] == [played.secret]
     assert ada.saw("Cracked on the first guess")
 
 
 async def test_after_that_it_is_told_that_the_day_is_over(game):
-    # given
     ada = await begins(game, "Ada")
     played = game.games[0]
     await game.pass_time(hours=13)
 
-    # when
     await ada.guesses(played.secret, at=NOON + timedelta(hours=11, minutes=59))
 
-    # then
     assert "The puzzle for December 1 has ended" in ada.last
     assert await game.guesses_of(played) == []
 
 
 async def test_a_message_of_today_is_not_for_the_puzzle_of_yesterday(game):
-    # given
     ada = await begins(game, "Ada")
     played = game.games[0]
     await game.pass_time(hours=12, minutes=1)
 
-    # when
     await ada.guesses(played.secret)
 
-    # then
     assert await game.guesses_of(played) == []
     assert "The puzzle for December 1 has ended" in ada.last
 
 
 async def test_who_was_through_with_it_is_not_told_the_next_day_that_it_is_over(game):
-    # given
     ada = await begins(game, "Ada")
     await ada.guesses(game.games[0].secret)
     await game.pass_time(hours=12, minutes=1)
 
-    # when
     await ada.guesses(game.games[0].secret)
 
-    # then
     assert "No game in progress" in ada.last
 
 
@@ -180,26 +155,21 @@ async def test_a_game_that_is_refused_leaves_guesses_with_the_puzzle(game):
     ada = await game.person("Ada")
     await ada.says("/new hard animals", "/daily")
 
-    # when
     await ada.says("/new")
     refused = ada.last
     await ada.guesses(missing(game.games[1]))
 
-    # then
     assert "in progress" in refused
     own, daily = game.games
     assert (len(await game.guesses_of(own)), len(await game.guesses_of(daily))) == (0, 1)
 
 
 async def test_a_new_game_takes_the_guesses_and_says_so(game):
-    # given
     ada = await begins(game, "Ada")
 
-    # when
     await ada.says("/new")
     await ada.guesses(game.games[-1].secret)
 
-    # then
     assert ada.saw("Daily puzzle paused")
     assert ada.chat.winner == "Ada"
 
@@ -211,14 +181,12 @@ async def test_a_game_that_friends_begin_meanwhile_says_that_guesses_are_for_the
     code = ada.last.split("/join ")[1][:6]
     await bo.says(f"/join {code}", "/daily")
 
-    # when
     await ada.says("/new")
     told = bo.saw("still playing the daily puzzle")
     await bo.guesses(missing(game.games[0]))
     await bo.says("/leave")
     await bo.guesses(game.games[-1].secret)
 
-    # then
     assert told
     assert not ada.saw("still playing the daily puzzle")
     daily, room = game.games
@@ -227,7 +195,6 @@ async def test_a_game_that_friends_begin_meanwhile_says_that_guesses_are_for_the
 
 
 async def test_a_day_after_the_other_makes_a_streak_and_days_left_out_end_it(game):
-    # given
     ada = await game.person("Ada")
     days = []
     for _ in range(3):
@@ -245,38 +212,31 @@ async def test_a_day_after_the_other_makes_a_streak_and_days_left_out_end_it(gam
     shared = ada.last
     await ada.says("/stats")
 
-    # then
     assert [f"🔥 {n} day" in text for n, text in enumerate(days, 1)] == [True] * 3
     assert "🔥 1 day" in shared
     assert "3" in ada.last
 
 
 async def test_a_day_with_all_guesses_used_is_finished_too(game):
-    # given
     ada = await begins(game, "Ada")
 
-    # when
     await ada.guesses(*misses(game.games[0], 10))
     await ada.says("/share")
 
-    # then
     assert "X/10" in ada.last
     assert "🔥 1 day" in ada.last
 
 
 async def test_what_is_shared_has_no_symbol_of_the_keyboard_and_only_once_it_is_finished(game):
-    # given
     ada = await begins(game, "Ada")
     played = game.games[0]
 
-    # when
     await ada.guesses(played.secret[1] + played.secret[0] + played.secret[2:])
     await ada.says("/share")
     before = ada.last
     await ada.guesses(played.secret)
     await ada.says("/share")
 
-    # then
     assert "Nothing to share yet" in before
     assert "#335" in ada.last
     assert "2/10" in ada.last
@@ -284,43 +244,34 @@ async def test_what_is_shared_has_no_symbol_of_the_keyboard_and_only_once_it_is_
 
 
 async def test_in_a_group_there_is_a_link_and_the_link_begins_it(game):
-    # given
     group = await game.group("Fruit", "Ada")
 
-    # when
     await group.ada.says("/daily")
     await group.ada.alone.starts("daily")
 
-    # then
     assert "?start=daily" in group.last
     assert game.games[0].kind == "daily"
     assert group.ada.alone.saw("📅 December 1")
 
 
 async def test_it_cannot_be_given_up(game):
-    # given
     ada = await begins(game, "Ada")
 
-    # when
     await ada.says("/giveup")
 
-    # then
     assert game.games[0].open
 
 
 async def test_who_has_finished_it_plays_on_alone(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.says("/daily")
     await ada.guesses(game.games[-1].secret)
 
-    # when
     await ada.says("/daily")
     again = ada.last
     await ada.guesses(ada.chat.secret)
 
-    # then
     assert "Cracked on the first guess" in again
     assert ada.chat.winner == "Ada"
 
@@ -334,19 +285,16 @@ async def test_who_has_finished_it_plays_on_alone(game):
 )
 @pytest.mark.game(daily_tz="Europe/Berlin", at=datetime(2026, 3, 1, tzinfo=UTC))
 async def test_a_day_of_23_or_25_hours_is_a_day(game, begins_at, hours):
-    # given
     midnight = datetime.fromisoformat(begins_at)
     await game.pass_time(seconds=(midnight - game.clock()).total_seconds() + 1)
     ada = await begins(game, "Ada")
 
-    # when
     await game.pass_time(hours=hours, seconds=-60)
     await ada.says("/daily")
     still = len(game.games)
     await game.pass_time(seconds=120)
     await ada.says("/daily")
 
-    # then
     assert still == 1
     first, second = [datetime.fromisoformat(played.day) for played in game.games]
     assert second - first == timedelta(days=1)

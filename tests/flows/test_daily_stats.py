@@ -18,7 +18,6 @@ async def _stats(game, seat):
 
 @pytest.mark.parametrize("cracks", [True, False])
 async def test_stats_count_a_finished_daily_before_and_after_settlement(game, cracks):
-    # given
     first, ada = await begins(game, "Bo"), await begins(game, "Ada")
     played = game.games[0]
     await first.guesses(played.secret)
@@ -26,13 +25,11 @@ async def test_stats_count_a_finished_daily_before_and_after_settlement(game, cr
     await ada.guesses(*misses(played, 9))
     unfinished = await _stats(game, ada)
 
-    # when
     await ada.guesses(played.secret if cracks else misses(played, 10)[-1])
     before = await _stats(game, ada)
     await game.pass_time(hours=13)
     after = await _stats(game, ada)
 
-    # then
     assert (unfinished.games, unfinished.pending_rating) == (0, None)
     assert (before.games, before.cracked) == (1, cracks)
     assert (before.levels, before.totals) == (after.levels, after.totals)
@@ -40,18 +37,15 @@ async def test_stats_count_a_finished_daily_before_and_after_settlement(game, cr
 
 
 async def test_history_shows_an_open_daily_only_in_private(game):
-    # given
     group = await game.group("Fruit", "Ada")
     ada = group.ada.alone
     await ada.says("/daily")
     played = game.games[0]
     await ada.guesses(played.secret)
 
-    # when
     await ada.says("/stats games")
     await ada.presses("▶ 1")
     await group.ada.says("/stats games", f"/stats game {played.id}")
 
-    # then
     assert played.secret in ada.last
     assert not any(played.secret in text for text in group.texts)

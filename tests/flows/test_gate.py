@@ -20,19 +20,16 @@ async def _change(game, change):
 
 
 async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
-    # given
     fruit = await game.group("Fruit", "Ada", "Bo")
     ada, bo = fruit["Ada"], fruit["Bo"]
     await ada.says("/new hard")
     mark = mark_of(ada.id, game.app.settings.token().encode())
 
-    # when
     await _change(game, lambda tx, now: access.ban(tx, ada.id, mark, now))
     await ada.guesses(NEAR)
     await ada.alone.says("/new", "/new", "/help")
     await bo.guesses(FAR)
 
-    # then
     [played] = await game.played()
     assert [guess.player_id for guess in await game.guesses_of(played)] == [bo.id]
     [told] = ada.alone.chat.texts
@@ -49,11 +46,9 @@ async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
 
 
 async def test_what_is_sent_during_maintenance_is_dealt_with_afterwards(game):
-    # given
     ada = await game.person("Ada", language="ru")
     await ada.says("/new hard")
 
-    # when
     await _change(game, set_maintenance)
     async with game.hurry():
         await ada.guesses(NEAR, FAR)
@@ -62,6 +57,5 @@ async def test_what_is_sent_during_maintenance_is_dealt_with_afterwards(game):
         assert await game.guesses_of(played) == []
         await _change(game, lambda tx, _: set_maintenance(tx, None))
 
-    # then
     assert [guess.symbols for guess in await game.guesses_of(played)] == [NEAR, FAR]
     assert sum("техработы" in text for text in ada.chat.texts) == 1

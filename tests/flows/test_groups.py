@@ -15,14 +15,11 @@ MISS = "🥝🍑🍋🍉🍈🍐"  # 0
 
 
 async def test_bo_cracks_it(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new classic 15")
 
-    # when
     await group.bo.guesses(group.secret)
 
-    # then
     assert group.winner == "Bo"
     assert "Bo cracked the code" in group.last
     assert "Bo" in await group.board()
@@ -30,10 +27,8 @@ async def test_bo_cracks_it(game):
 
 async def test_the_bot_greets_a_group_and_says_how_to_guess(game):
     """With privacy mode on, /guess and replies to the board work. The greeting explains how to turn it off."""
-    # when
     group = await game.group("Fruit", "Ada")
 
-    # then
     assert "or just send emojis" in group.last
     assert group.last.count("\n") == 1
     assert group.buttons == ["▶️ Play", "⚙️ Settings", "❓ How to play"]
@@ -41,26 +36,21 @@ async def test_the_bot_greets_a_group_and_says_how_to_guess(game):
 
 @pytest.mark.game(privacy=True)
 async def test_with_privacy_mode_on_the_greeting_says_how_to_switch_it_off(game):
-    # when
     group = await game.group("Fruit", "Ada")
 
-    # then
     assert "/guess" in group.last
     assert "Make me an admin" in group.last
 
 
 async def test_the_board_shows_every_guess_and_a_reply_is_sent_only_once_it_is_out_of_sight(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new")
     shown = len(group.messages)
 
-    # when
     await group.ada.guesses(NEAR)
     await group.bo.guesses(FAR)
     await group.cy.guesses(MISS)
 
-    # then
     board = await group.board()
     assert [MISS in message.text for message in group.messages[shown:]] == [True]
     for words in ("Ada", "Bo", "Cy", NEAR, FAR, MISS, "560", "240"):
@@ -68,17 +58,14 @@ async def test_the_board_shows_every_guess_and_a_reply_is_sent_only_once_it_is_o
 
 
 async def test_a_group_has_fifteen_minutes_and_thirty_guesses_each(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
 
-    # when
     await group.ada.says("/new")
     async with game.hurry():
         await group.ada.guesses(*WRONG[:31])
     async with game.hurry():
         await group.bo.guesses(FAR)
 
-    # then
     played = group.played
     assert (played.closes_at - played.opened_at).total_seconds() == 15 * 60
     assert [each.player_id for each in await group.guessed()].count(group.ada.id) == 30
@@ -87,16 +74,13 @@ async def test_a_group_has_fifteen_minutes_and_thirty_guesses_each(game):
 
 
 async def test_the_clock_ends_a_game_and_its_buttons_go(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 5")
     await group.bo.guesses(NEAR)
     assert "✅" in group.buttons
 
-    # when
     await game.pass_time(minutes=6)
 
-    # then
     assert group.played.closed_reason == "clock"
     assert group.winner is None
     assert "Time's up" in group.last
@@ -105,7 +89,6 @@ async def test_the_clock_ends_a_game_and_its_buttons_go(game):
 
 
 async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new")
 
@@ -115,7 +98,6 @@ async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
             group.bo.guesses(group.secret), group.ada.guesses(group.secret), group.cy.guesses(NEAR)
         )
 
-    # then
     first, *others = await group.guessed()
     assert (group.winner, first.late) == ("Bo", False)
     assert all(guess.late for guess in others)
@@ -124,7 +106,6 @@ async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
 
 async def test_ranks_go_by_best_then_by_who_was_first(game):
     """Players rank by best total, then earlier guess, then id. A player without points is unranked."""
-    # given
     group = await game.group("Fruit", "Ada", "Bo", "Cy", "Di")
     await group.ada.says("/new")
 
@@ -137,7 +118,6 @@ async def test_ranks_go_by_best_then_by_who_was_first(game):
     await group.di.guesses(MISS)
     await game.pass_time(minutes=15)
 
-    # then
     board = group.last if "Ada" in group.last else await group.board()
     placed = [board.index(name) for name in ("Ada", "Bo", "Cy")]
     assert placed == sorted(placed)
@@ -152,7 +132,6 @@ async def test_a_majority_gives_up(game):
     for seat in (group.ada, group.bo, group.cy):
         await seat.guesses(FAR)
 
-    # when
     await group.ada.says("/giveup")
     one = group.last
     await group.ada.says("/giveup")
@@ -162,7 +141,6 @@ async def test_a_majority_gives_up(game):
     watched = group.played.open
     await group.bo.presses("🏳️ Give up 1/2", on=vote)
 
-    # then
     assert "1 of 2 votes" in one
     assert still
     assert watched
@@ -176,13 +154,11 @@ async def test_a_majority_gives_up(game):
 
 
 async def test_an_admin_has_one_vote_and_ends_alone_what_nobody_else_plays(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo", "Di", admins=["Cy"])
     await group.ada.says("/new")
     for seat in (group.ada, group.bo, group.di):
         await seat.guesses(FAR)
 
-    # when
     await group.cy.says("/giveup")
     voted, still = group.last, group.played.open
     await group.ada.says("/giveup")
@@ -192,7 +168,6 @@ async def test_an_admin_has_one_vote_and_ends_alone_what_nobody_else_plays(game)
     given_up = group.games[0].closed_reason
     await group.cy.says("/giveup")
 
-    # then
     assert "1 of 3 votes" in voted
     assert still
     assert len(votes) == 1
@@ -201,23 +176,19 @@ async def test_an_admin_has_one_vote_and_ends_alone_what_nobody_else_plays(game)
 
 
 async def test_without_guesses_who_opened_it_ends_it_and_nobody_else(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
-    # when
     await group.bo.says("/giveup")
     still = group.played.open
     await group.ada.says("/giveup")
 
-    # then
     assert still
     assert group.played.closed_reason == "gave_up"
 
 
 @pytest.mark.game(privacy=True)
 async def test_with_privacy_mode_on_the_command_and_replies_to_the_board_count(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
@@ -226,7 +197,6 @@ async def test_with_privacy_mode_on_the_command_and_replies_to_the_board_count(g
     await group.bo.says(f"/guess {NEAR}")
     await group.ada.replies(FAR)
 
-    # then
     assert [each.symbols for each in await group.guessed()] == [NEAR, FAR]
 
 
@@ -234,22 +204,18 @@ async def test_the_board_says_what_works_here(game):
     # given: privacy mode is off
     group = await game.group("Fruit", "Ada")
 
-    # when
     await group.ada.says("/new")
 
-    # then
     assert "tap the buttons or send 6 different emojis" in await group.board()
     assert "/guess" not in await group.board()
 
 
 @pytest.mark.game(privacy=True)
 async def test_a_bot_that_was_made_an_admin_says_that_six_emojis_are_enough(game):
-    # given
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     assert "/guess" in await group.board()
 
-    # when
     group.group.promote_bot()
     await group.ada.guesses(FAR)
     board = await group.board()
@@ -258,56 +224,45 @@ async def test_a_bot_that_was_made_an_admin_says_that_six_emojis_are_enough(game
     assert "tap the buttons or send 6 different emojis" in board
     assert FAR in board
 
-    # when
     await group.ada.says("/start")
 
-    # then
     assert "just send emojis" in group.last
 
 
 async def test_the_same_guess_again_is_refused_to_whoever_made_it_alone(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(NEAR)
 
-    # when
     await group.ada.guesses(NEAR)
     told = group.last
     await group.bo.guesses(NEAR)
 
-    # then
     assert told == "You already tried that and got 560 points. That didn't use up a guess."
     assert [each.number for each in await group.guessed()] == [1, 1]
 
 
 async def test_what_people_say_to_each_other_is_none_of_the_bots_business(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     said = len(group.messages)
 
-    # when
     await group.bo.says("hello", "😂😂😂😂😂😂", "🎉", "/new@another_bot", "/fold")
     await group.bo.says("I think 🍎🍌 are in", "🍎!", "ask @codemojex_bot", "123456")
 
-    # then
     assert len(group.messages) == said
     assert await group.guessed() == []
 
 
 async def test_what_is_plainly_a_guess_counts_but_a_remark_about_one_does_not(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
-    # when
     await group.ada.says(f"maybe {NEAR} then", f"@codemojex_bot {FAR}")
     await group.bo.says(f"nice try with {NEAR}")
     await group.bo.replies(f"what about {MISS}?")
     await group.bo.says(f"{group.secret}?")
 
-    # then
     assert [each.symbols for each in await group.guessed()] == [NEAR, FAR, MISS, group.secret]
     assert group.played.winner_id == group.bo.id
 
@@ -315,55 +270,43 @@ async def test_what_is_plainly_a_guess_counts_but_a_remark_about_one_does_not(ga
 @pytest.mark.game(privacy=True)
 async def test_a_command_may_name_the_bot(game):
     """A command may be addressed to this bot or to another one."""
-    # given
     group = await game.group("Fruit", "Ada")
 
-    # when
     await group.ada.says("/new@codemojex_bot pegs")
 
-    # then
     assert group.played.mode == "pegs"
 
 
 async def test_two_groups_play_side_by_side(game):
-    # given
     fruit = await game.group("Fruit", "Ada", "Bo")
     animals = await game.group("Animals", "Ada", "Cy")
 
-    # when
     await fruit.ada.says("/new")
     await animals.ada.says("/new animals")
     await animals.cy.guesses(animals.secret)
 
-    # then
     assert animals.winner == "Cy"
     assert fruit.played.open
 
 
 async def test_a_guess_gets_a_reaction(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
-    # when
     await group.ada.guesses(FAR)
     await group.bo.guesses(group.secret)
     await group.until_reacted("🎉")
 
-    # then
     assert group.reactions()[FAR][0] in "👍🔥"
 
 
 @pytest.mark.parametrize("mode", ["pegs", "blind"])
 async def test_the_board_shows_what_the_mode_shows(game, mode):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says(f"/new {mode}")
 
-    # when
     await group.bo.guesses(NEAR)
 
-    # then
     board = await group.board()
     assert NEAR in board
     assert f"{NEAR} 560" not in board
@@ -377,12 +320,10 @@ async def test_a_long_board_stays_one_message(game):
     group = await game.group("Crowd", *names)
     await group[names[0]].says("/new")
 
-    # when
     async with game.hurry():
         for name in names:
             await group[name].guesses(NEAR)
 
-    # then
     shown = await group.board()
     board = next(each for each in group.messages if each.text == shown)
     assert len(await group.guessed()) == 60
@@ -391,43 +332,34 @@ async def test_a_long_board_stays_one_message(game):
 
 
 async def test_who_was_typing_when_the_game_ended_is_told_that_it_came_too_late(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
 
-    # when
     await group.bo.guesses(NEAR)
 
-    # then
     assert "That game is over" in group.last
 
 
 @pytest.mark.parametrize("words", ["🍌🍎🍇", "😂😂😂😂😂😂", "well played"])
 async def test_after_a_game_other_words_are_nobodys_business(game, words):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
     said = len(group.messages)
 
-    # when
     await group.bo.says(words)
 
-    # then
     assert len(group.messages) == said
 
 
 async def test_six_emojis_long_after_a_game_are_nobodys_business(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
     said = len(group.messages)
     await game.pass_time(seconds=30)
 
-    # when
     await group.bo.guesses(NEAR)
 
-    # then
     assert len(group.messages) == said

@@ -21,12 +21,10 @@ STEPS = 120
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.game(secret=None, dice=3)
 async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed):
-    # given
     scan = LeakScan(game)
     roamers = Roamers(game, random.Random(seed))
     await roamers.gather()
 
-    # when
     leaks = await scan.look()
     for n in range(STEPS):
         if n % 10 == 9:
@@ -39,7 +37,6 @@ async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed)
         await roamers.step()
         leaks += await scan.look()
 
-    # then
     assert leaks == []
     assert {each.kind for each in game.games} == {"private", "group", "topic", "link", "daily"}
     assert {each.mode for each in game.games} == set(Mode)
@@ -70,14 +67,12 @@ def planted(form, played) -> str:
 
 @pytest.mark.parametrize("form", PLANTED)
 async def test_a_leak_that_is_planted_is_found_wherever_it_is(game, form):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new hard animals")
     scan = LeakScan(game)
     assert await scan.look() == []
     text = planted(form, ada.chat.played)
 
-    # when
     api = f"{game.telegram.url}/bot{game.telegram.token}"
     button = {"inline_keyboard": [[{"text": text, "callback_data": "x"}]]}
     async with httpx.AsyncClient() as http:
@@ -95,22 +90,18 @@ async def test_a_leak_that_is_planted_is_found_wherever_it_is(game, form):
     found = await scan.look()
     await conn.close()
 
-    # then
     places = {leak.where.partition(" ")[0] for leak in found}
     assert places >= {"sendMessage", "answerCallbackQuery", "log", "queue"}
     assert {leak.game_id for leak in found} == {ada.chat.played.id}
 
 
 async def test_what_is_told_after_the_end_is_no_leak(game):
-    # given
     ada = await game.person("Ada")
     scan = LeakScan(game)
     await ada.says("/new hard animals")
 
-    # when
     await ada.guesses(ada.chat.secret)
 
-    # then
     assert ada.saw(ada.chat.secret)
     assert await scan.look() == []
 

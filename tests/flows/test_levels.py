@@ -17,10 +17,8 @@ def kind(played) -> tuple[str, str, int]:
 
 async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_played_last(game):
     """/new starts in pegs mode at the first level, and later at the level played last."""
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/new")
     first = ada.chat.played
     await ada.guesses(first.secret[1] + first.secret[0] + first.secret[2:], first.secret)
@@ -29,7 +27,6 @@ async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_
     await ada.guesses(lost.secret[1:] + lost.secret[0])
     await ada.says("/giveup yes", "/new")
 
-    # then
     assert kind(first) == ("first", "pegs", 4)
     assert ada.saw("🟢2 🔶2")
     assert ada.saw("You cracked it in 2 guesses")
@@ -41,10 +38,8 @@ async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_
 
 
 async def test_a_group_begins_at_the_first_level_too_and_what_somebody_plays_there_is_not_their_own(game):
-    # given
     group = await game.group("Fruit", "Ada")
 
-    # when
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
     await group.ada.presses("⬆️ Easy level")
@@ -52,24 +47,20 @@ async def test_a_group_begins_at_the_first_level_too_and_what_somebody_plays_the
     await group.ada.says("/again")
     await group.ada.alone.says("/new")
 
-    # then
     assert [played.level for played in group.games] == ["first", "easy", "easy"]
     assert kind(group.ada.alone.chat.played) == ("first", "pegs", 4)
 
 
 async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
     """A solo player has no clock and one game at a time, which they may replace."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(ada.chat.secret[1:] + ada.chat.secret[0])
 
-    # when
     await ada.says("/new easy animals")
     refused = ada.last
     await ada.presses("Give up and start over")
 
-    # then
     assert "in progress" in refused
     assert refused not in ada.chat.texts
     before, now = ada.chat.games
@@ -87,11 +78,9 @@ async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
 
 
 async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
-    # when
     await group.bo.says("/new hard")
     offered = group.buttons
     await group.bo.says("/new instead hard")
@@ -100,7 +89,6 @@ async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(gam
     await group.ada.guesses(group.secret)
     await game.pass_time(seconds=61)
 
-    # then
     assert offered == ["📋 Show board", "⏭ Play it next"]
     assert during == ["first"]
     assert group.saw("Next level: hard")
@@ -109,16 +97,13 @@ async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(gam
 
 async def test_levels_and_modes_are_chosen_with_buttons(game):
     """Level and mode are chosen with buttons, or with words in the player's language."""
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/new ?")
     levels, offered = ada.last, "".join(ada.chat.buttons)
     await ada.presses("Mode: points")
     await ada.presses("hard")
 
-    # then
     assert "first: pick 4 out of 6 emojis" in levels
     assert "blind" in offered
     assert ada.saw("Each guess earns points")
@@ -127,18 +112,15 @@ async def test_levels_and_modes_are_chosen_with_buttons(game):
 
 @pytest.mark.parametrize("commands", [["/settings mode blind", "/new hard"], ["/new hard blind"]])
 async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
-    # given
     ada = await game.person("Ada")
     await ada.says(*commands)
     first, second, *rest = secret = ada.chat.played.secret
 
-    # when
     await ada.guesses("".join([second, first, *rest]))
     before = "\n".join(ada.chat.texts)
     await ada.guesses("".join(secret))
     await ada.says("/stats")
 
-    # then
     assert not any(word in before for word in ("560", "4 in the right spot", "🟢4"))
     assert ada.saw("560")
     assert "Games: 1 · Codes cracked: 1\nPoints: 600" in ada.last
@@ -146,15 +128,12 @@ async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
 
 
 async def test_the_words_are_those_of_the_players_language_too(game):
-    # given
     ira = await game.person("Ира", language="ru")
 
-    # when
     await ira.says("/new легкий очки звери 15")
     played = ira.chat.played
     await ira.says("/giveup yes", "/new шахматы")
 
-    # then
     assert (kind(played), played.theme) == (("easy", "classic", 5), "animals")
     assert played.closes_at is not None
     assert "первый, лёгкий, обычный, сложный или эксперт" in ira.last
@@ -162,11 +141,8 @@ async def test_the_words_are_those_of_the_players_language_too(game):
 
 @pytest.mark.game(secret="🍎🍌🍇🍓🍒")
 async def test_a_fixed_secret_decides_the_level(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/new")
 
-    # then
     assert (ada.chat.secret, ada.chat.played.level) == ("🍎🍌🍇🍓🍒", "easy")

@@ -24,16 +24,13 @@ async def friends(game, *names):
 
 async def test_friends_play_one_secret_in_their_own_chats(game):
     """Friends join by code or link. They see each other's names and best results, but not guesses."""
-    # given
     await friends(game, "Bo", "Cy")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
 
-    # when
     await ada.says("/new")
     await bo.guesses(NEAR)
     await cy.guesses(game.games[-1].secret)
 
-    # then
     assert game.games[-1].kind == "link"
     assert len(game.games) == 1
     assert game.name_of(game.games[-1].winner_id) == "Cy"
@@ -44,17 +41,14 @@ async def test_friends_play_one_secret_in_their_own_chats(game):
 
 
 async def test_members_see_names_and_bests_and_never_a_guess_of_another(game):
-    # given
     await friends(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
 
-    # when
     await bo.guesses(NEAR)
     await ada.guesses(FAR)
     await ada.says("/board")
 
-    # then
     assert "Bo" in ada.last
     assert "560/600" in ada.last
     assert not ada.saw(NEAR)
@@ -69,46 +63,37 @@ LINK = "https://t.me/codemojex_bot?start=r_{code}"
     ["/join {code}", "/join {lower}", "/start r_{code}", "{code}", f"come! {LINK}", f"/join {LINK}"],
 )
 async def test_a_code_is_typed_or_followed(game, written):
-    # given
     code = await friends(game)
     bo = await game.person("Bo")
 
-    # when
     await bo.says(written.format(code=code, lower=code.lower()))
 
-    # then
     assert f"room {code}" in bo.last
     assert (await game.person("Ada")).saw("Bo joined your room")
 
 
 async def test_a_wrong_code_is_refused(game):
-    # given
     bo = await game.person("Bo")
 
-    # when
     await bo.says("/join")
     asked = bo.last
     await bo.says("/join ZZZZZZ")
 
-    # then
     assert "Which room?" in asked
     assert "ZZZZZZ" in bo.last
     assert game.games == []
 
 
 async def test_who_leaves_plays_alone_again(game):
-    # given
     await friends(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
 
-    # when
     await bo.says("/leave")
     left = bo.last
     await bo.says("/new animals")
     await bo.guesses(bo.chat.secret)
 
-    # then
     assert "You left room" in left
     assert ada.saw("Bo left your room")
     assert bo.chat.winner == "Bo"
@@ -116,35 +101,29 @@ async def test_who_leaves_plays_alone_again(game):
 
 
 async def test_a_room_has_twelve_guesses_each_and_fifteen_minutes(game):
-    # given
     await friends(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     played = game.games[-1]
 
-    # when
     await bo.guesses(*WRONG[:13])
 
-    # then
     assert len(await game.guesses_of(played)) == 12
     assert "all 12 guesses" in bo.last
     assert (played.closes_at - played.opened_at).total_seconds() == 15 * 60
 
 
 async def test_a_room_gives_up_by_majority_and_everybody_is_told(game):
-    # given
     await friends(game, "Bo", "Cy")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await ada.says("/new")
     for seat in (ada, bo, cy):
         await seat.guesses(FAR)
 
-    # when
     await ada.says("/giveup")
     still = game.games[-1].open
     await bo.says("/giveup")
 
-    # then
     assert still
     assert game.games[-1].closed_reason == "gave_up"
     assert all(seat.saw("gave up") and seat.saw(game.games[-1].secret) for seat in (ada, bo, cy))
@@ -166,37 +145,30 @@ async def test_a_room_gives_up_by_majority_and_everybody_is_told(game):
     ],
 )
 async def test_a_link_that_nobody_made_leads_nowhere(game, payload):
-    # given
     code = await friends(game)
     mallory = await game.person("Mallory")
 
-    # when
     await mallory.starts(payload.format(code=code))
 
-    # then
     assert mallory.chat.texts
     assert not (await game.person("Ada")).saw("joined your room")
     assert game.games == []
 
 
 async def test_who_has_left_a_room_plays_in_it_no_more(game):
-    # given
     await friends(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     played = game.games[-1]
     await bo.says("/leave")
 
-    # when
     answers = [await bo.forges(f"g:{played.id}:{key}:0") for key in ("0", "submit", "clear")]
 
-    # then
     assert all("not in that game" in answer for answer in answers)
     assert await game.guesses_of(played) == []
 
 
 async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
-    # given
     code = await friends(game, "Bo")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await bo.says("/daily")
@@ -210,7 +182,6 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     before = len([each for each in game.games if each.kind == "link"])
     await cy.starts(f"r_{code}")
 
-    # then
     assert "Players: Ada, Bo (playing the daily puzzle)" in here
     assert "once 3 players have joined" in waits
     assert "✓ 👥 3" in chosen
@@ -228,18 +199,15 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
 
 
 async def test_who_has_been_there_the_longest_puts_somebody_out_and_the_old_code_is_dead(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
     old = ada.last.split("/join ")[1][:6]
     await bo.says(f"/join {old}")
     await ada.says("/invite")
 
-    # when
     refused = await bo.forges(f"/invite out {ada.id}")
     await ada.presses(f"/invite out {bo.id}")
 
-    # then
     assert "longest-standing" in refused
     assert "You were removed" in bo.last
     assert old not in ada.last

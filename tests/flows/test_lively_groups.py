@@ -98,7 +98,6 @@ def most_per_minute(times: list[datetime]) -> int:
     ],
 )
 async def test_five_lively_minutes_lose_no_guess_and_stay_within_the_limits(table, game, admin, supergroup):
-    # given
     group, dice = await table.start(game, admin=admin, supergroup=supergroup), random.Random(1)
     guesses, board = {}, table.boards()[-1]
 
@@ -113,7 +112,6 @@ async def test_five_lively_minutes_lose_no_guess_and_stay_within_the_limits(tabl
         await table.tick(5)
     await table.finish()
 
-    # then
     assert [each.symbols for each in await group.guessed()] == list(guesses)
     place = {message.message_id: n for n, message in enumerate(group.group.messages)}
     writes = [each for each in group.events if each.kind in (EventKind.MESSAGE, EventKind.EDITED)]
@@ -131,20 +129,17 @@ async def test_five_lively_minutes_lose_no_guess_and_stay_within_the_limits(tabl
 
 @pytest.mark.game(strict=True, privacy=True)
 async def test_an_old_board_takes_replies_until_it_is_deleted(table, game):
-    # given
     group = await table.start(game)
     old = table.boards()[0]
     await table.chatter(40)
     await table.tick(30)
     await table.say("A", f"/guess {CODES[0]}")
 
-    # when
     await table.tick(OLD_BOARD_KEPT_S - 5)
     await table.say("B", CODES[1], reply_to=old)
     shrunk = next(message for message in group.messages if message.message_id == old.message_id)
     await table.finish()
 
-    # then
     assert len(await group.guessed()) == 2
     assert not shrunk.keyboard
     assert old.message_id not in [message.message_id for message in group.messages]
@@ -152,16 +147,13 @@ async def test_an_old_board_takes_replies_until_it_is_deleted(table, game):
 
 @pytest.mark.game(strict=True)
 async def test_a_result_beside_a_resting_board_is_one_reply_and_the_board_catches_up(table, game):
-    # given
     group = await table.start(game, admin=True)
     await table.chatter(5)
     await table.tick(10)
     before = table.calls("sendMessage", "editMessageText")
 
-    # when
     guess = await table.say("A", CODES[0])
 
-    # then
     assert table.calls("sendMessage", "editMessageText") == before + 1
     assert group.messages[-1].raw["reply_to_message"]["message_id"] == guess.message_id
     assert CODES[0] in group.messages[-1].text
@@ -203,18 +195,15 @@ async def test_a_board_that_was_posted_while_the_clock_was_ahead_still_moves(tab
 @pytest.mark.game(strict=True)
 @pytest.mark.parametrize("ended", [False, True])
 async def test_a_flood_wait_on_the_pin_delays_only_the_pin(table, game, ended):
-    # given
     game.telegram.fail_next("pinChatMessage", status=429, retry_after=300)
     group = await table.start(game, admin=True)
 
-    # when
     await table.tick(5)
     await table.say("A", SECRET if ended else CODES[0])
     answered = group.saw(SECRET if ended else CODES[0])
     await table.tick(300)
     await table.finish()
 
-    # then
     assert answered
     assert sum("call=pin" in line and "send.optional_call_failed" in line for line in game.log.lines) == 1
     assert len(group.group.pinned) == (0 if ended else 1)
@@ -222,7 +211,6 @@ async def test_a_flood_wait_on_the_pin_delays_only_the_pin(table, game, ended):
 
 @pytest.mark.game(strict=True)
 async def test_the_pin_survives_a_move_and_goes_when_the_game_ends(table, game):
-    # given
     group = await table.start(game, admin=True)
     first = table.boards()[0].message_id
     await table.tick(5)
@@ -231,19 +219,16 @@ async def test_the_pin_survives_a_move_and_goes_when_the_game_ends(table, game):
     await table.finish()
     during = [message.message_id for message in group.group.pinned]
 
-    # when
     await table.say("A", SECRET)
     await table.finish()
     await table.tick(OLD_BOARD_KEPT_S)
 
-    # then
     assert (during, group.group.pinned) == ([first], [])
     assert first not in [message.message_id for message in group.messages]
 
 
 @pytest.mark.parametrize("nested", [False, True])
 async def test_a_game_started_in_a_channels_comments_stays_in_the_thread(game, nested):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"], supergroup=True)
     ada, bo = group.ada.person, group.bo.person
     channel = game.telegram.channel("News", [ada])
@@ -254,7 +239,6 @@ async def test_a_game_started_in_a_channels_comments_stays_in_the_thread(game, n
         parent = await ada.say(group.group, "Go on", reply_to=parent)
     before = len(group.group.messages)
 
-    # when
     async with game.hurry():
         await bo.say(group.group, "/new", reply_to=parent)
     board = group.group.messages[-1]
@@ -262,7 +246,6 @@ async def test_a_game_started_in_a_channels_comments_stays_in_the_thread(game, n
         await bo.say(group.group, text, reply_to=board)
         await game.rest()
 
-    # then
     assert group.played.winner_id == bo.id
     in_thread = {message.message_id for message in channel.comments(post)}
     assert [each.text for each in group.group.messages[before:] if each.message_id not in in_thread] == []
@@ -280,15 +263,12 @@ async def test_a_bot_promoted_in_a_group_it_has_not_seen_before_pins_the_board(g
 
 
 async def test_a_picture_is_sent_as_text_where_media_is_forbidden(game):
-    # given
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
     group.group.forbid_media()
     before = len(group.messages)
 
-    # when
     await group.ada.says("/share picture")
 
-    # then
     assert ["photo" in message.raw for message in group.messages[before:]] == [False]

@@ -13,41 +13,32 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # four in place, two elsewhere; 560
 
 
 async def test_classic_tells_points_and_never_a_mark_for_a_position(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new classic")
 
-    # when
     await ada.guesses(NEAR)
 
-    # then
     assert "560/600" in ada.last
     assert not any(word in ada.last for word in ("in place", "elsewhere", "✅", "❌", "🟩", "🟨"))
 
 
 async def test_pegs_counts_what_is_right_and_what_is_misplaced(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new pegs")
 
-    # when
     await ada.guesses(NEAR)
 
-    # then
     assert "🟢4 🔶2" in ada.last
     assert not re.search(r"\b560\b", ada.last)  # the seal has any digits
 
 
 async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new pegs")
 
-    # when
     await ada.guesses(NEAR)
     await ada.says("/giveup yes")
 
-    # then
     assert "Your best: 🟢4 🔶2." in ada.last
     assert not ada.saw("560/600")
 
@@ -62,73 +53,58 @@ async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
 )
 async def test_the_same_guess_again_costs_nothing_and_tells_what_its_mode_tells(game, mode, told):
     """A repeated guess is refused at no cost, with the feedback that it received the first time."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/invite", f"/new {mode}")
     await ada.guesses(NEAR)
 
-    # when
     await ada.guesses(NEAR)
 
-    # then
     assert ada.last.startswith("You already tried that")
     assert told in ada.last
     assert len(await game.guesses_of(game.games[-1])) == 1
 
 
 async def test_the_same_guess_again_before_its_score_is_known_is_refused_too(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     async with game.paused():
         await ada.guesses(NEAR, NEAR)
 
-    # then
     assert ada.saw("You already tried that on guess 1.")
     assert len(await ada.chat.guessed()) == 1
 
 
 async def test_blind_says_nothing_until_the_end(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/invite", "/new blind")
 
-    # when
     await ada.guesses(NEAR)
     await ada.says("/board")
     before = "\n".join(ada.chat.texts)
     await ada.says("/giveup yes")
 
-    # then
     assert not any(word in before for word in ("560", "in place", "elsewhere", "best"))
     assert "560/600" in ada.last
 
 
 @pytest.mark.parametrize("mode", list(Mode))
 async def test_a_crack_wins_in_every_mode(game, mode):
-    # given
     ada = await game.person("Ada")
     await ada.says("/invite", f"/new {mode}")
 
-    # when
     await ada.guesses(game.games[-1].secret)
 
-    # then
     assert game.games[-1].winner_id == ada.id
 
 
 @pytest.mark.parametrize("level", list(Level))
 async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
     """The levels have 4 positions of 6 symbols, 5 of 8, 6 of 8, 6 of 12 and 6 of 18."""
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says(f"/new {level}")
 
-    # then
     assert ada.chat.played.keyboard == "".join(keyboard("fruit", level).chars)
     assert (len(ada.chat.secret), len(ada.chat.played.keyboard)) == (level.places, level.size)
     assert all(symbol in ada.last for symbol in ada.chat.played.keyboard)
@@ -140,28 +116,22 @@ async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
 @pytest.mark.parametrize("theme", THEMES)
 async def test_every_theme_can_be_played(game, theme):
     """The secret consists of distinct random symbols, one for each position of the level."""
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says(f"/new hard {theme}")
     await ada.guesses(ada.chat.secret)
 
-    # then
     assert ada.chat.winner == "Ada"
     assert len(set(ada.chat.secret)) == 6
 
 
 async def test_options_come_in_any_order_and_what_is_none_is_explained(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/new 15 animals pegs hard")
     played = ada.chat.played
     await ada.says("/giveup yes", "/new chess")
 
-    # then
     assert (played.level, played.mode, played.theme) == ("hard", "pegs", "animals")
     assert played.closes_at is not None
     assert "I don't know the option “chess”" in ada.last
@@ -170,11 +140,8 @@ async def test_options_come_in_any_order_and_what_is_none_is_explained(game):
 
 @pytest.mark.game(secret=None, dice=7)
 async def test_known_dice_draw_the_same_secret_again(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/new")
 
-    # then
     assert ada.chat.secret == "🍍🍇🍋🍎🍌🍑"  # random.Random(7)

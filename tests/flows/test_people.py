@@ -9,7 +9,6 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
 async def test_who_blocks_the_bot_is_left_alone_until_they_write_again(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new 5")
     await bo.says("/new")
@@ -22,7 +21,6 @@ async def test_who_blocks_the_bot_is_left_alone_until_they_write_again(game):
     await ada.unblocks()
     await ada.says("/new")
 
-    # then
     assert len(tried) <= 1
     assert "560/600" in bo.last
     assert ada.chat.played.open
@@ -30,17 +28,14 @@ async def test_who_blocks_the_bot_is_left_alone_until_they_write_again(game):
 
 
 async def test_a_block_in_the_middle_of_a_room_delays_nobody(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
     await bo.starts(ada.last.partition("start=")[2].split()[0])
     await ada.says("/new")
     await bo.blocks()
 
-    # when
     await ada.guesses(game.games[-1].secret)
 
-    # then
     assert ada.saw("on your first guess")
 
 
@@ -59,11 +54,9 @@ async def test_a_block_in_the_middle_of_a_room_delays_nobody(game):
 )
 async def test_a_name_is_shown_literally(game, name, shown):
     """A name may contain markup or bidi controls, or be blank."""
-    # given
     group = await game.group("Fruit", "Ada", name)
     await group.ada.says("/new")
 
-    # when
     await group[name].guesses(NEAR)
     await group[name].guesses(group.secret)
 
@@ -74,40 +67,32 @@ async def test_a_name_is_shown_literally(game, name, shown):
 
 
 async def test_a_blank_name_is_told_apart_by_its_last_four_digits(game):
-    # given
     group = await game.group("Fruit", "Ada", "\u200b")
     blank = group["\u200b"]
     await group.ada.says("/new")
 
-    # when
     await blank.guesses(NEAR)
 
-    # then
     assert f"Player {str(blank.id)[-4:]}" in await group.board()
 
 
 async def test_ids_beyond_32_bits_go_all_the_way(game):
-    # given
     large = 2**52 - 1
     ada = await game.person("Ada", id=large)
 
-    # when
     await ada.says("/new")
     await ada.guesses(ada.chat.secret)
 
-    # then
     assert ada.chat.played.winner_id == large
     assert ada.saw("on your first guess")
 
 
 @pytest.mark.parametrize("new_first", [False, True], ids=["old chat first", "new chat first"])
 async def test_a_group_that_becomes_a_supergroup_keeps_its_game_and_its_settings(game, new_first):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings mode pegs", "/new classic")
     await group.bo.guesses(FAR)
 
-    # when
     became = await group.upgrades(new_first=new_first)
     await became.bo.guesses(NEAR)
     await game.pass_time(minutes=15)
@@ -115,7 +100,6 @@ async def test_a_group_that_becomes_a_supergroup_keeps_its_game_and_its_settings
     top = became.last
     await became.ada.says("/new")
 
-    # then
     first, second = became.games
     assert [each.symbols for each in await game.guesses_of(first)] == [FAR, NEAR]
     assert second.mode == "pegs"
@@ -124,20 +108,16 @@ async def test_a_group_that_becomes_a_supergroup_keeps_its_game_and_its_settings
 
 
 async def test_a_group_that_becomes_a_supergroup_is_not_greeted_again(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/new")
 
-    # when
     became = await group.upgrades()
 
-    # then
     assert group.saw("Hi, everyone!")
     assert not became.saw("Hi, everyone!")
 
 
 async def test_a_migration_that_is_learnt_of_while_sending_keeps_the_game_too(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 5")
     await group.bo.guesses(FAR)
@@ -146,30 +126,24 @@ async def test_a_migration_that_is_learnt_of_while_sending_keeps_the_game_too(ga
     became = await group.upgrades(told=False)
     await game.pass_time(minutes=6)
 
-    # then
     assert "Time's up" in became.last
     assert became.games[-1].closed_reason == "clock"
 
 
 async def test_somebody_who_joins_later_plays_along(game):
-    # given
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
 
-    # when
     cy = await group.joins("Cy")
     await cy.guesses(group.secret)
 
-    # then
     assert group.winner == "Cy"
 
 
 async def test_a_bot_thrown_out_leaves_the_game_and_comes_back_to_it(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 30")
 
-    # when
     group.group.remove_bot()
     await game.rest()
     await game.pass_time(minutes=5)
@@ -177,5 +151,4 @@ async def test_a_bot_thrown_out_leaves_the_game_and_comes_back_to_it(game):
     await game.rest()
     await group.bo.guesses(group.secret)
 
-    # then
     assert group.winner == "Bo"

@@ -16,26 +16,20 @@ LEFT = {"notices.chat_id", "updates.chat_id"}
 
 
 async def test_it_is_said_what_is_stored(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/privacy")
 
-    # then
     assert "What I store about you" in ada.last
 
 
 async def test_everything_is_handed_over_as_a_file(game):
-    # given
     ada = await game.person("Ada", username="lovelace")
     await ada.says("/new")
     await ada.guesses(NEAR)
 
-    # when
     await ada.says("/privacy export")
 
-    # then
     assert ada.saw("I'm preparing your data")
     stored = json.loads(game.document(ada.chat.messages[-1]))
     text = json.dumps(stored, ensure_ascii=False)
@@ -46,32 +40,26 @@ async def test_everything_is_handed_over_as_a_file(game):
 
 
 async def test_forgetting_asks_first(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     await ada.says("/privacy forget")
     asked = ada.last
     await ada.presses("Keep my data")
 
-    # then
     assert "Delete your data?" in asked
     assert ada.chat.played.open
 
 
 async def test_who_is_forgotten_leaves_their_guesses_behind_without_a_name(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.guesses(NEAR)
     await group.ada.guesses(FAR)
     bo = group.bo.alone
 
-    # when
     await bo.says("/privacy forget yes")
 
-    # then
     assert "has been deleted" in bo.last
     assert [each.symbols for each in await group.guessed()] == [NEAR, FAR]
     assert bo.id not in {each.player_id for each in await group.guessed()}
@@ -82,51 +70,42 @@ async def test_who_is_forgotten_leaves_their_guesses_behind_without_a_name(game)
 
 
 async def test_a_game_alone_is_given_up_and_the_button_does_it(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
     await ada.says("/privacy forget")
 
-    # when
     await ada.presses("Delete my data")
 
-    # then
     assert not game.games[0].open
     assert set(await game.mentions(ada.id)) <= LEFT
 
 
 async def test_who_comes_back_begins_anew(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(ada.chat.secret)
     await ada.says("/privacy forget yes")
 
-    # when
     await ada.says("/stats")
     stats = ada.last
     await ada.says("/new")
     await ada.guesses(NEAR)
 
-    # then
     assert "No finished games yet" in stats
     assert "560/600" in ada.last
 
 
 @pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 async def test_being_forgotten_brings_no_new_guesses_and_no_new_hints(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/daily", "/hint", "/hint")
     [played] = game.games
     wrong = itertools.islice(itertools.permutations(played.keyboard[:5]), 11)
     await ada.guesses(*[guess for guess in wrong if "".join(guess) != played.secret][:10])
 
-    # when
     await ada.says("/privacy forget yes", "/daily")
 
-    # then
     assert "Out of guesses" in ada.last
     assert "👥" not in ada.last  # her deleted day has no rank
     await ada.guesses(played.secret)
@@ -136,17 +115,14 @@ async def test_being_forgotten_brings_no_new_guesses_and_no_new_hints(game):
 
 
 async def test_who_is_forgotten_in_a_group_goes_on_with_the_guesses_they_had_left(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.guesses(FAR, NEAR)
     await group.bo.says("/hint")
 
-    # when
     await group.bo.alone.says("/privacy forget yes")
     await group.bo.guesses(group.secret)
 
-    # then
     assert "Bo" in group.last
     assert [each.number for each in await group.guessed()] == [1, 2, 3]
     assert len({each.player_id for each in await group.guessed()}) == 1

@@ -77,11 +77,9 @@ async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only
     await press(ada, "/new")
     await crack(ada, 2, by_buttons=True)
 
-    # when
     await bo.starts(await challenge_link(ada))
     await crack(bo, 1, by_buttons=True)
 
-    # then
     assert bo.last.splitlines()[-1] == said("duel-score", won=1, lost=0, name="Ada")
     assert ada.last.splitlines()[-1] == said("duel-score", won=0, lost=1, name="Bo")
     assert buttons(ada) == buttons(bo) == [f"/rematch {bo.chat.played.id}"]
@@ -93,7 +91,6 @@ async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only
     assert not any(said("rematch-offered", name="Ada") in text for text in bo.chat.texts)
     await crack(bo, 2, by_buttons=True)
 
-    # then
     assert ada.chat.games[0].commitment != ada.chat.played.commitment == bo.chat.played.commitment
     assert ada.last.splitlines()[-1] == said("duel-score", won=1, lost=1, name="Bo")
     assert any(text.startswith(said("duel-lost", name="Bo")) for text in ada.chat.texts)
@@ -117,12 +114,10 @@ async def test_challenges_count_in_both_players_stats_and_in_the_history(game):
 
 
 async def test_a_hint_counts_as_a_guess_and_giving_up_unplayed_loses(game):
-    # given
     ada, bo = await duel(game, 1, 1)
     await press(ada, "/rematch")
     await crack(ada, 2)
 
-    # when
     await press(bo, "/rematch")
     await bo.says("/hint")
     await crack(bo, 1)
@@ -131,13 +126,11 @@ async def test_a_hint_counts_as_a_guess_and_giving_up_unplayed_loses(game):
     await press(bo, "/rematch")
     await bo.says("/giveup yes")
 
-    # then
     assert (await stats_of(game, ada)).duels == DuelScore(won=1, drawn=2)
     assert (await stats_of(game, bo)).duels == DuelScore(lost=1, drawn=2)
 
 
 async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
-    # given
     ada, bo = await duel(game)
     command, scan = buttons(ada)[0], LeakScan(game)
 
@@ -149,7 +142,6 @@ async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
     await crack(ada)
     await ada.presses(command)
 
-    # then
     assert refused == said("refused-not-coached-link")
     assert len(ada.chat.games) == 2
     assert ada.last == said("rematch-pending", name="Bo")
@@ -157,7 +149,6 @@ async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
     # when: Bo's button from the first round
     await bo.presses(command)
 
-    # then
     assert bo.chat.played.commitment == ada.chat.played.commitment
     assert await scan.look() == []
 
@@ -177,19 +168,16 @@ async def test_rematches_started_at_the_same_time_are_both_played(game):
 
 
 async def test_a_rematch_waits_for_the_open_game_and_is_not_sent_unplayed(game):
-    # given
     ada, bo = await duel(game)
     await ada.says("/new")
     messages = len(bo.chat.messages)
 
-    # when
     await press(ada, "/rematch")
     waiting = len(ada.chat.games)
     await crack(ada)
     await ada.presses(said("challenge-again"))
     await ada.says("/giveup yes")
 
-    # then
     assert (waiting, len(ada.chat.games)) == (2, 3)
     assert len(bo.chat.messages) == messages
 
@@ -206,17 +194,14 @@ async def test_only_the_two_rivals_can_ask_for_a_rematch(game):
 
 
 async def test_a_forgotten_rival_leaves_the_score_but_no_name_and_gets_no_rematch(game):
-    # given
     ada, bo = await duel(game)
     await press(ada, "/rematch")
 
-    # when
     await bo.says("/privacy forget", "/privacy forget yes")
     messages = len(bo.chat.messages)
     await crack(ada)
     await ada.says("/rivals")
 
-    # then
     assert len(bo.chat.messages) == messages
     assert set(await game.mentions(bo.id)) <= LEFT
     assert said("rivals-none") in ada.last
@@ -234,11 +219,9 @@ async def test_a_rematch_is_exported_and_retention_keeps_the_score(game):
     exported = json.loads(game.document(ada.chat.messages[-1]))
     before = await stats_of(game, ada)
 
-    # when
     cutoff = ada.chat.played.opened_at + timedelta(days=100)
     folded = await game.app.store.transact(lambda tx: retention.fold_games(tx, cutoff, 10))
 
-    # then
     assert [each["rematch_of"] for each in exported["games"]] == [None, bo.chat.played.id, None]
     assert folded.gone == 1
     assert await stats_of(game, ada) == before

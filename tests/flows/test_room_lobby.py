@@ -56,19 +56,16 @@ async def test_room_commands_outside_a_room_say_so(game, command):
 
 
 async def test_play_means_solo_in_a_dormant_room_and_disturbs_nobody(game):
-    # given
     ada, bo = await room(game)
     await ada.says("/new")
     await race(game, ada, bo)
     await game.pass_time(days=30)
     events = len(bo.chat.events)
 
-    # when
     for _ in range(2):
         await ada.presses("/new")
         await crack(ada)
 
-    # then
     assert kinds(game) == ["link", "private", "private"]
     assert [each.winner_id for each in ada.chat.games] == [ada.id, ada.id]
     assert len(bo.chat.events) == events
@@ -83,7 +80,6 @@ async def test_a_room_stays_awake_only_for_those_who_use_it(game):
     await race(game, ada)
     await game.pass_time(hours=20)
 
-    # when
     await bo.says("/new")
     await crack(bo)
     await ada.says("/new")
@@ -95,16 +91,13 @@ async def test_a_room_stays_awake_only_for_those_who_use_it(game):
 
 
 async def test_opening_a_dormant_room_wakes_it_without_interrupting_a_solo_game(game):
-    # given
     ada, bo = await room(game)
     await game.pass_time(days=30)
     await bo.says("/new")
 
-    # when
     await ada.says("/invite")
     await crack(bo)
     await ada.says("/new")
 
-    # then
     assert bo.chat.winner == "Bo"
     assert kinds(game) == ["private", "link"]

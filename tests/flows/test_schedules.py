@@ -11,7 +11,6 @@ MORNING = datetime(2026, 12, 1, 9, tzinfo=UTC)
 
 
 async def test_the_next_round_begins_by_itself_until_nobody_plays_one(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings next on", "/settings clock 5", "/new")
 
@@ -34,51 +33,41 @@ async def test_the_next_round_begins_by_itself_until_nobody_plays_one(game):
     await game.pass_time(minutes=6)
     await game.pass_time(minutes=6)
 
-    # then
     assert len(group.games) == 2
     assert "next round" not in group.last
 
 
 async def test_a_round_that_somebody_began_meanwhile_is_the_next_one(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings next on", "/new")
     await group.bo.guesses(group.secret)
 
-    # when
     await group.bo.says("/new hard")
     await game.pass_time(seconds=61)
 
-    # then
     assert [each.level for each in group.games][1:] == ["hard"]
 
 
 async def test_anybody_may_end_a_round_that_began_by_itself_and_nobody_plays(game):
-    # given
     group = await game.group("Fruit", "Bo", "Cy", admins=["Ada"])
     await group.ada.says("/settings next on", "/new")
     await group.bo.guesses(group.secret)
     await game.pass_time(seconds=61)
 
-    # when
     await group.cy.says("/giveup")
 
-    # then
     assert group.played.closed_reason == "gave_up"
     assert len(group.games) == 2
 
 
 async def test_a_group_that_the_bot_was_put_out_of_is_due_for_nothing(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings next on", "/new")
     await group.bo.guesses(group.secret)
 
-    # when
     group.group.remove_bot()
     await game.pass_time(seconds=61)
 
-    # then
     assert len(group.games) == 1
 
 
@@ -86,7 +75,6 @@ async def test_a_group_that_the_bot_was_put_out_of_is_due_for_nothing(game):
 async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished_and_the_day_after_its_code(
     game,
 ):
-    # given
     forum = await game.group("Fruit", "Bo", "Cy", admins=["Ada"], forum=True)
     topic = await forum.opens_topic("Puzzles")
     await topic.ada.says("/settings daily 12:00")
@@ -122,7 +110,6 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
     over = next(text for text in topic.texts if "December 1" in text)
     await game.pass_time(hours=12)
 
-    # then
     assert f"has ended. The code was {secret}" in over
     assert "🎉 Bo · 2/10" in over
     assert f"Yesterday's code: {secret} (1 of 1 cracked it)" in topic.last
@@ -131,7 +118,6 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
 
 @pytest.mark.game(at=MORNING)
 async def test_the_daily_of_a_group_outlives_a_closed_topic_a_removed_bot_and_a_supergroup(game):
-    # given
     forum = await game.group("Fruit", "Bo", admins=["Ada"], forum=True)
     topic = await forum.opens_topic("Puzzles")
     small = await game.group("Small", "Cy", admins=["Ada"])
@@ -150,7 +136,6 @@ async def test_the_daily_of_a_group_outlives_a_closed_topic_a_removed_bot_and_a_
     moved = await small.upgrades()
     await game.pass_time(hours=23)
 
-    # then
     assert silent
     assert "December 2" in topic.last
     assert sum("December 2" in text for text in moved.texts) == 1

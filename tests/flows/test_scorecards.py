@@ -17,7 +17,6 @@ pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 
 
 async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
-    # given
     ada = await begins(game, "Ada")
     secret = game.games[0].secret
     await ada.says("/hint")
@@ -27,11 +26,9 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
     await ada.says("/daily")
     await ada.guesses(game.games[-1].secret)
 
-    # when
     await ada.says(share)
     url = ada.chat.messages[-1].keyboard[0][0]["url"]
 
-    # then
     result = "Codemojex #335 · 2/10 (1 hint) · 🔥 1 day\n🟢3 🔶2\n🟢🟢🟢🟢🟢\n"
     assert ada.last.startswith(result)
     assert result in unquote(url)
@@ -39,7 +36,6 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
 
 
 async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new normal")
     played = game.games[0]
@@ -47,13 +43,11 @@ async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
         await group.ada.says(f"/guess {guess}")
     await group.bo.says(f"/guess {played.secret}")
 
-    # when
     shared = []
     for member in (group.bo, group.ada, group.cy):
         await member.says(f"/share {played.id}")
         shared.append(group.last.splitlines())
 
-    # then
     winner, helper, onlooker = shared
     assert "#15" in winner[1]
     assert "#15" in helper[1]
@@ -63,19 +57,16 @@ async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
 
 
 async def test_a_game_cannot_be_shared_before_it_ends_or_from_another_chat(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new normal")
     played = game.games[0]
     await group.ada.says(f"/guess {misses(played, 2)[1]}")
 
-    # when
     await group.bo.says(f"/share {played.id}")
     early = group.last
     await group.ada.says(f"/guess {played.secret}")
     await group.bo.alone.says(f"/share {played.id}", "/share 2026-13-45")
 
-    # then
     assert "Codemojex" not in early
     assert group.bo.alone.chat.texts[-2:] == [early] * 2
 

@@ -16,15 +16,12 @@ ROWS = sorted(VECTORS["rows"], key=lambda row: row["total"])
 @pytest.mark.game(secret=VECTORS["secret"])
 async def test_a_guess_earns_what_the_vectors_say(game):
     """A symbol earns 100 points, minus 20 for each position that it is off."""
-    # given
     ada = await game.person("Ada")
     await ada.says("/new hard")
 
     for row in ROWS:
-        # when
         await ada.guesses(row["guess"])
 
-        # then
         told = "🎉" if row["total"] == 600 else f"{row['total']}/600 · {row['percent']}%"
         assert any(f"\n{row['guess']} " in text and told in text for text in ada.chat.texts)
 
@@ -34,18 +31,15 @@ async def test_540_and_580_never_come_about(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     for one, other in list(itertools.combinations(range(6), 2))[:11]:
         six = list(ada.chat.secret)
         six[one], six[other] = six[other], six[one]
         await ada.guesses(six)
 
-    # then
     assert {each.points for each in await ada.chat.guessed()} == {560, 520, 480, 440, 400}
 
 
 async def test_results_that_wait_for_one_chat_are_told_at_once(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     said = len(ada.chat.messages)
@@ -54,7 +48,6 @@ async def test_results_that_wait_for_one_chat_are_told_at_once(game):
     async with game.paused():
         await ada.guesses("🍌🍎🍇🍓🍒🍍", "🍍🍒🍓🍇🍌🍎", "🥝🍑🍋🍉🍈🍐")
 
-    # then
     assert len(ada.chat.messages) == said
     assert all(
         row in ada.last

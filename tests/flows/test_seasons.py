@@ -27,7 +27,6 @@ def rating(text):
 
 async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whether_to_be_named(game):
     """The global leaderboard names only players who consented. Each player is asked once."""
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     for _ in range(9):
         await cracks(ada, "easy", "pegs")
@@ -36,23 +35,19 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
     await ada.says("/top")
     assert "Finish ten games" in ada.last
 
-    # when
     await cracks(ada, "easy", "pegs")
     await bo.says("/top")
     unnamed = bo.last
 
-    # then
     assert "1 more game to get ranked" in before
     assert "Anonymous" in unnamed
     assert "Ada" not in unnamed
     assert "You're ranked" in ada.last
 
-    # when
     await ada.presses("Yes, show my name")
     await bo.says("/top")
     await cracks(ada, "easy", "pegs")
 
-    # then
     assert "1. Ada" in bo.last
     assert ada.saw("1. Ada")
     assert "You're ranked" not in ada.last
@@ -60,12 +55,10 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
 
 async def test_fewer_guesses_and_harder_codes_are_worth_more_and_giving_up_alone_is_a_loss(game):
     """A rating depends on the level and the guesses used, and is provisional for ten games."""
-    # given
     found = {}
     for name, level, before in (("Ada", "easy", 1), ("Bo", "easy", 4), ("Cy", "hard", 4)):
         seat = await game.person(name)
 
-        # when
         await cracks(seat, level, "pegs", before=before)
         await seat.says("/stats")
         found[name] = rating(seat.last)
@@ -75,13 +68,11 @@ async def test_fewer_guesses_and_harder_codes_are_worth_more_and_giving_up_alone
     await dot.says("/giveup yes")
     await dot.says("/stats")
 
-    # then
     assert found["Ada"] > found["Bo"] > rating(dot.last)
     assert found["Cy"] > found["Bo"]
 
 
 async def test_in_a_group_nobodys_rating_moves_and_the_board_counts_who_was_first(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await cracks(group.bo.alone)
     await group.bo.alone.says("/stats")
@@ -99,7 +90,6 @@ async def test_in_a_group_nobodys_rating_moves_and_the_board_counts_who_was_firs
     await group.bo.alone.says("/stats")
     await group.ada.says("/top")
 
-    # then
     assert rating(group.bo.alone.last) == before
     assert "won 0 of 2" in group.bo.alone.last
     assert f"1. Bo · {before}?" in group.last
@@ -107,20 +97,17 @@ async def test_in_a_group_nobodys_rating_moves_and_the_board_counts_who_was_firs
 
 
 async def test_boards_go_by_months_and_change_in_place(game):
-    # given
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
     await game.pass_time(days=1)
 
-    # when
     await group.ada.says("/top")
     december, messages = group.last, len(group.messages)
     await group.ada.presses("Last month")
     november = group.last
     await group.ada.presses("All players")
 
-    # then
     assert "Fruit · this month" in december
     assert "Ada" not in december
     assert "Fruit · last month" in november
@@ -131,12 +118,10 @@ async def test_boards_go_by_months_and_change_in_place(game):
     # when: the week began in November
     await group.ada.says("/top week")
 
-    # then
     assert group.last == "🏆 Fruit · this week\n1. Ada · 600 points · 1 win"
 
 
 async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
-    # given
     ada = await game.person("Ada")
     await cracks(ada, "first", "pegs", before=1)
     for before in (0, 2, 2):
@@ -146,7 +131,6 @@ async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
     await ada.guesses(code[1:] + code[0])
     await ada.says("/giveup yes")
 
-    # when
     await ada.says("/stats")
     easy, messages = ada.last, len(ada.chat.messages)
     await ada.presses("first")
@@ -155,7 +139,6 @@ async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
     games = ada.last
     await ada.presses("▶ 1")
 
-    # then
     assert "Cracked 4 of 5 (80%)" in easy
     assert "Fastest win: 1 guess (easy)" in easy
     assert easy.split("\n\n")[1].splitlines()[1:] == [
@@ -178,13 +161,11 @@ async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
 
 
 async def test_nobody_sees_an_open_game_or_one_of_others_by_its_number(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await cracks(ada)
     await bo.says("/new")
     await bo.guesses(NEAR if bo.chat.secret != NEAR else FAR)
 
-    # when, then
     for played in (ada.chat.played, bo.chat.played):
         await bo.says(f"/stats game {played.id}")
         assert "only show games you've finished" in bo.last
@@ -192,17 +173,14 @@ async def test_nobody_sees_an_open_game_or_one_of_others_by_its_number(game):
 
 
 async def test_points_and_totals_are_shown_in_russian(game):
-    # given
     ada = await game.person("Ada")
     await cracks(ada, "first", "pegs", before=1)
 
-    # when
     await ada.says("/settings language ru", "/top")
     await ada.presses("Сегодня")
     today = ada.last
     await ada.says("/stats")
 
-    # then
     assert today == "🏆 Таблица лидеров · сегодня\n1. Ada · 400 очков · 1 победа"
     assert (
         "Игр: 1 · Разгадано кодов: 1\nОчков: 400 · Лучшая игра: 400 · В среднем: 400\nПопыток: 2" in ada.last

@@ -10,37 +10,29 @@ FAR = "🍍🍒🍓🍇🍌🍎"
 
 
 async def test_a_person_chooses_their_language_whatever_telegram_says(game):
-    # given
     ada = await game.person("Ada", language="en")
 
-    # when
     await ada.says("/settings language ru", "/new")
     russian = "\n".join(ada.chat.texts)
     await ada.says("/settings language auto", "/giveup yes")
 
-    # then
     assert "Разгадай код" in russian
     assert "You gave up" in ada.last
 
 
 async def test_a_person_chooses_the_mode_of_games_without_one(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/settings mode pegs", "/new")
 
-    # then
     assert ada.chat.played.mode == "pegs"
 
 
 async def test_a_menu_shows_what_is_set_and_each_button_leads_to_what_it_can_be(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/settings")
     messages = len(ada.chat.messages)
 
-    # when
     await ada.presses("Language: same as Telegram")
     choices = ada.chat.buttons
     await ada.presses("Русский")
@@ -60,15 +52,12 @@ async def test_a_menu_shows_what_is_set_and_each_button_leads_to_what_it_can_be(
 
 
 async def test_in_a_group_admins_choose_and_nobody_else(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
 
-    # when
     await group.bo.says("/settings mode pegs")
     refused = group.last
     await group.ada.says("/settings mode blind", "/settings language ru", "/new")
 
-    # then
     assert "admins" in refused
     assert group.played.mode == "blind"
     assert "Разгадай код" in await group.board()
@@ -97,17 +86,14 @@ async def test_a_group_sees_four_settings_and_reaches_the_others_through_more(ga
 
 
 async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game):
-    # given
     forum = await game.group("Fruit", "Bo", admins=["Ada"], forum=True)
     topic = await forum.opens_topic("Hard ones")
     await forum.ada.says("/settings level easy", "/settings clock 45", "/settings theme food")
     await topic.ada.says("/settings level hard")
 
-    # when
     await forum.bo.says("/new")
     await topic.bo.says("/new")
 
-    # then
     here, there = forum.played, topic.played
     assert [(each.level, each.theme) for each in (here, there)] == [("easy", "food"), ("hard", "food")]
     assert (there.closes_at - there.opened_at).total_seconds() == 45 * 60
@@ -115,22 +101,18 @@ async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game
     # when: somebody who may only read them
     await topic.bo.says("/settings")
 
-    # then
     assert "Level: hard\n" in topic.last
     assert "Time limit: 45 min\n" in topic.last
 
 
 async def test_a_group_may_leave_it_to_its_admins_to_begin_games(game):
-    # given
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings start admins")
 
-    # when
     await group.bo.says("/new")
     refused, games = group.last, len(group.games)
     await group.ada.says("/new")
 
-    # then
     assert "Only admins can start games" in refused
     assert (games, len(group.games)) == (0, 1)
 
@@ -142,7 +124,6 @@ async def test_the_card_is_pinned_and_guesses_go_where_the_bot_may_and_the_group
     group.group.promote_bot()
     await group.ada.says("/settings clean on", "/settings quiet on", "/new normal")
 
-    # when
     await group.until(lambda event: event.kind is EventKind.DELETED, "take away the word of a pin")
     during = [message.text for message in group.group.pinned]
     await group.bo.guesses(FAR)
@@ -152,7 +133,6 @@ async def test_the_card_is_pinned_and_guesses_go_where_the_bot_may_and_the_group
     await group.bo.guesses(group.secret)
     await group.until(lambda event: event.kind is EventKind.UNPINNED, "unpin")
 
-    # then
     assert len(during) == 1
     assert FAR not in left
     assert any(FAR in text for text in left)
@@ -165,30 +145,24 @@ def _says(event: Event, text: str) -> bool:
 
 
 async def test_what_cannot_be_set_is_said(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/settings mode chess")
 
-    # then
     assert ada.last
     await ada.says("/new")
     assert ada.chat.played.mode == "classic"
 
 
 async def test_ping_rules_and_help_answer(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new animals")
 
-    # when
     said = []
     for command in ("/ping", "/rules", "/help", "/nonsense"):
         await ada.says(command)
         said.append(ada.last)
 
-    # then
     assert "🏓" in said[0]
     assert "🐶 dog" in said[1]  # the names of the symbols that are played with
     assert "How to play" in said[2]
@@ -196,12 +170,10 @@ async def test_ping_rules_and_help_answer(game):
 
 
 async def test_rules_without_a_game_name_the_symbols_of_every_theme_at_a_press(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/rules")
     said = [ada.last]
 
-    # when
     for theme in ("Animals", "Food", "Nature", "Travel", "Things"):
         await ada.presses(theme)
         said.append(ada.last)

@@ -23,7 +23,6 @@ def link_in(text: str) -> str:
 async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went(game):
     """The friend learns nothing of it before: not from the challenge, not from /verify, /board or an export."""
 
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo", language="ru")
     scan = LeakScan(game)
     await ada.says("/new pegs")
@@ -31,7 +30,6 @@ async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went
     one, other, *rest = first.secret
     await ada.guesses([other, one, *rest], first.secret)
 
-    # when
     await ada.says("/share")
     challenge = ada.last
     await bo.starts(link_in(challenge))
@@ -42,7 +40,6 @@ async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went
     assert await scan.look() == []
     await bo.guesses(second.secret)
 
-    # then
     assert not set(challenge) & set(first.keyboard)
     assert f"🟢{len(rest)} 🔶2" in challenge
     for same in ("secret", "nonce", "commitment", "level", "mode", "theme", "keyboard"):
@@ -54,14 +51,12 @@ async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went
 
 
 async def test_nobody_gets_a_code_twice_and_a_challenge_waits_for_the_game_that_is_on(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     await ada.guesses(game.games[-1].secret)
     await ada.says("/share")
     payload = link_in(ada.last)
 
-    # when / then
     await ada.starts(payload)
     assert "already played this code" in ada.last
     await bo.says("/new")
@@ -79,7 +74,6 @@ async def test_nobody_gets_a_code_twice_and_a_challenge_waits_for_the_game_that_
 
 
 async def test_who_was_forgotten_challenges_nobody(game):
-    # given
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await ada.says("/new")
     await ada.guesses(game.games[-1].secret)
@@ -87,10 +81,8 @@ async def test_who_was_forgotten_challenges_nobody(game):
     payload = link_in(ada.last)
     await bo.starts(payload)
 
-    # when
     await ada.says("/privacy forget", "/privacy forget yes")
 
-    # then
     await cy.starts(payload)
     assert "no longer available" in cy.last
     await bo.guesses(bo.chat.secret)
@@ -99,13 +91,11 @@ async def test_who_was_forgotten_challenges_nobody(game):
 
 async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(game):
     """A result is shared as marks, as words, or as a picture captioned with the words."""
-    # given
     pytest.importorskip("PIL")
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR, game.games[-1].secret)
 
-    # when
     await ada.says("/share")
     (send, *_), _ = ada.chat.messages[-1].keyboard
     await ada.presses("📝 Words")
@@ -113,7 +103,6 @@ async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(ga
     await ada.presses("🖼 Picture")
     await ada.says("/share picture")
 
-    # then
     asked = parse_qs(urlsplit(send["url"]).query)
     assert "🟢" in asked["text"][0]
     assert "start=c_" in asked["url"][0]
@@ -129,7 +118,6 @@ async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(ga
 
 async def test_in_any_chat_the_bot_offers_ones_last_code_ones_day_and_todays_puzzle(game):
     """Inline mode offers the player's last code, their daily result and today's puzzle."""
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     group = await game.group("Fruit", "Ada", "Bo")
     assert [each.id for each in await bo.asks_inline()] == ["puzzle"]
@@ -137,7 +125,6 @@ async def test_in_any_chat_the_bot_offers_ones_last_code_ones_day_and_todays_puz
     await ada.guesses(game.games[-1].secret)
     await ada.says("/daily")
 
-    # when
     before = [each.id for each in await group.ada.asks_inline()]
     puzzle = next(each for each in game.games if each.kind == "daily")
     await ada.guesses(puzzle.secret)
@@ -145,7 +132,6 @@ async def test_in_any_chat_the_bot_offers_ones_last_code_ones_day_and_todays_puz
     offers = {each.id: each for each in await group.ada.asks_inline()}
     sent = [await group.ada.sends_inline(offer) for offer in offers.values()]
 
-    # then
     assert before == ["game", "puzzle"]
     assert list(offers) == ["game", "daily", "puzzle"]
     symbols = set(puzzle.keyboard + game.games[0].keyboard) - {"🔥"}  # that is the streak's

@@ -51,18 +51,15 @@ async def runs(seat, command: str) -> None:
 
 
 async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzle(game):
-    # given
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
     await plays(ira)
     await ada.says("/daily", "/hint")
     secret = game.games[0].secret
 
-    # when
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
     result = ada.chat.messages[-1]
     await runs(ada, f"/coach {game.games[0].id}")
 
-    # then
     assert ada.saw("Possible codes before")
     assert "Cracked in 2 guesses! (1 hint)\n🏅 You're #2 of 2" in result.text
     assert "\n⬜⬜✅⬜⬜⬜⬜" in result.text
@@ -72,52 +69,43 @@ async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzl
 
 
 async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calendar(game):
-    # given
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/daily")
     await bo.says("/daily")
     played = game.games[0]
 
-    # when
     await bo.guesses(*misses(played, 10))
 
-    # then
     assert hidden(bo.chat.messages[-1]) == played.secret
     assert "\n⬜⬜❌⬜⬜⬜⬜" in bo.last
     assert not ada.saw(played.secret)
 
 
 async def test_a_player_from_a_daily_link_reaches_stats_and_a_local_reminder_by_buttons(game):
-    # given
     ada = await game.person("Ada")
     await ada.starts("daily")
     await ada.composes(game.games[0].secret)
     result, buttons = ada.chat.messages[-1], commands(ada)
     text = result.text
 
-    # when
     await ada.presses(buttons["/stats"])
     await ada.presses(buttons["/daily remind usual"])
     for command in ("/daily remind 20:00", "/daily zone Europe/Berlin", "/daily zone Africa/Lagos"):
         await runs(ada, command)
 
-    # then
     chosen = await game.app.store.read(lambda tx: reminder_of(tx, ada.id, NOON, "UTC"))
     assert (chosen.at, chosen.zone) == (NOON.replace(hour=19), "Africa/Lagos")
     assert text in [message.text for message in ada.chat.messages]
 
 
 async def test_daily_shows_it_again_with_the_calendar(game):
-    # given
     ada = await game.person("Ada")
     await plays(ada)
     first = ada.last
 
-    # when
     await game.pass_time(hours=2)
     await ada.says("/daily")
 
-    # then
     assert "in 10 h" in ada.last
     assert ada.last.split("⏳")[0] in first
 
@@ -131,10 +119,8 @@ async def test_a_missed_day_is_forgiven_once_in_seven(game):
         told.append(next(text for text in reversed(ada.chat.texts) if "Cracked" in text))
         await game.pass_time(days=days)
 
-    # when
     await plays(ada)
 
-    # then
     assert "2-day streak!\n🧊 " in told[1]
     assert "⬜⬜✅🧊✅⬜⬜" in told[1]
     assert "2-day streak!" in told[2]
@@ -164,23 +150,19 @@ async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
     await plays(ada)
     await game.pass_time(hours=3)
 
-    # then
     assert "13:00 UTC" in chosen
     assert (first, streak, reminders(ada), reminders(bo)) == (1, True, 1, 0)
     assert "/daily remind" in commands(ada)
 
 
 async def test_reminders_end_after_three_that_nobody_answers(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/daily remind 20:00")
 
-    # when
     for _ in range(5):
         await game.pass_time(hours=9)
         await game.pass_time(hours=15)
 
-    # then
     assert reminders(ada) == 3
     assert "I'll stop reminding you" in ada.last
 
@@ -194,29 +176,24 @@ async def test_a_reminder_comes_at_the_players_own_hour_or_not_at_all(game):
     await ira.says("/daily clock 15:00")
     earlier = ira.last
 
-    # when
     await game.pass_time(hours=5, minutes=5)
     reminded = ira.saw("Загадка дня ждёт тебя")
     await ira.presses("🔕 Не напоминать")
     await game.pass_time(days=1)
 
-    # then
     assert "в 20:00 (Москва)" in earlier
     assert reminded
     assert sum("Загадка дня ждёт тебя" in event.text for event in ira.chat.events) == 1
 
 
 async def test_who_has_blocked_the_bot_is_not_reminded(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/daily remind 20:00")
     await ada.blocks()
     before = asked_for(game, ada)
 
-    # when
     await game.pass_time(hours=9)
 
-    # then
     assert asked_for(game, ada) == before
 
 

@@ -61,17 +61,14 @@ def example() -> str:
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("database", ["sqlite", POSTGRES], ids=["sqlite", "postgres"])
 def test_the_flows_on_the_page_pass_on_each_database(tmp_path, database):
-    # given
     if database == POSTGRES:
         try:
             psycopg.connect(POSTGRES, connect_timeout=3).close()
         except psycopg.OperationalError:
             pytest.skip("no PostgreSQL answers")
 
-    # when
     done = run(tmp_path, example(), "--codemojex-database", database)
 
-    # then
     assert "4 passed" in done.stdout, done.stdout
 
 
@@ -104,7 +101,6 @@ def test_disabling_the_plugin_removes_the_game_fixture(tmp_path):
 
 @pytest.mark.usefixtures("starts_processes")
 def test_a_flow_that_fails_shows_what_was_said(tmp_path):
-    # given
     flow = """
     async def test_it(game):
         ada = await game.person("Ada")
@@ -113,10 +109,8 @@ def test_a_flow_that_fails_shows_what_was_said(tmp_path):
         assert "something else" in ada.last
     """
 
-    # when
     done = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
 
-    # then
     assert done.returncode == 1
     said = done.stdout.partition("what was said")[2]
     for words in ("Ada #1: /new", "Crack the code", "[🍎] [🍌]", "Ada presses [🍎]", "toast"):
@@ -136,10 +130,8 @@ def test_what_goes_wrong_unseen_fails_the_flow(tmp_path):
         game.telegram.inject({"message": {"message_id": 1, "date": 0, "chat": {"id": 5, "type": "private"}, "from": 7}})
     """
 
-    # when
     done = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
 
-    # then
     assert "2 errors" in done.stdout, done.stdout
     assert "the log has errors" in done.stdout
     assert "an update could not be handled" in done.stdout
@@ -147,7 +139,6 @@ def test_what_goes_wrong_unseen_fails_the_flow(tmp_path):
 
 @pytest.mark.usefixtures("starts_processes")
 def test_a_keyword_the_marker_does_not_know_is_refused(tmp_path):
-    # given
     flow = """
     import pytest
 
@@ -156,31 +147,25 @@ def test_a_keyword_the_marker_does_not_know_is_refused(tmp_path):
         pass
     """
 
-    # when
     done = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
 
-    # then
     assert "@pytest.mark.game got unknown keywords: secrets" in done.stdout
 
 
 async def test_the_words_of_the_page_are_those_there_are(game):
-    # given
     group = await game.group("Fruit", "Ada")
     ada = await game.person("Ada")
     words = set(re.findall(r"`(?:await )?(?:(?:ada|app|group|game)\.)?([a-z_]+)\(", PAGE.read_text("utf-8")))
 
-    # then
     known = {name for thing in (game, group, ada, ada.chat, game.telegram, MiniApp) for name in dir(thing)}
     assert len(words) > 20
     assert sorted(words - known) == []
 
 
 async def test_a_transcript_names_people_and_groups_from_its_first_line_on(game):
-    # when
     group = await game.group("Fruit", "Ada", admins=["Bo"])
     await group.joins("Cy")
 
-    # then
     lines = str(game.transcript).splitlines()
     assert lines[0] == "Fruit | Bo #1: (codemojex joined)"
     assert lines[-1] == "Fruit | Cy #3: (Cy joined)"

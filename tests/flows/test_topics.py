@@ -6,17 +6,14 @@ import pytest
 
 
 async def test_each_topic_has_a_game_of_its_own(game):
-    # given
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
     fruit = await forum.opens_topic("Fruit")
     animals = await forum.opens_topic("Animals")
 
-    # when
     await fruit.ada.says("/new")
     await animals.ada.says("/new animals")
     await animals.bo.guesses(animals.secret)
 
-    # then
     assert animals.winner == "Bo"
     assert fruit.played.open
     assert animals.saw("Bo cracked the code")
@@ -25,15 +22,12 @@ async def test_each_topic_has_a_game_of_its_own(game):
 
 async def test_general_is_a_room_too_and_is_answered_without_a_thread(game):
     """A reply in a forum's General topic has no usable thread id."""
-    # given
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
     topic = await forum.opens_topic("Fruit")
 
-    # when
     await forum.ada.says("/new")
     await forum.bo.guesses(forum.secret)
 
-    # then
     assert forum.winner == "Bo"
     assert not topic.messages
     sends = [each for each in game.telegram.requests if each.method == "sendMessage"]
@@ -47,15 +41,12 @@ async def test_a_reply_in_general_is_played_in_general(game):
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
     await forum.ada.says("/new")
 
-    # when
     await forum.bo.replies(forum.secret)
 
-    # then
     assert forum.winner == "Bo"
 
 
 async def test_the_topics_of_a_private_chat_are_one_room_and_each_answers_what_was_asked_there(game):
-    # given
     game.telegram.allow_topics()
     ada = await game.person("Ada")
     one, other = ada.person.topic("One"), ada.person.topic("Other")
@@ -64,7 +55,6 @@ async def test_the_topics_of_a_private_chat_are_one_room_and_each_answers_what_w
         await ada.person.say(None, text, topic=topic)
         await game.rest()
 
-    # when
     await says(one, "/new")
     await says(other, "🍌🍎🍇🍓🍒🍍")
     await says(one, "/hint")

@@ -7,12 +7,10 @@ from tests.play.makers import NEAR
 
 
 async def test_bot_and_worker_in_one_process_put_no_wake_up_into_the_queue(game: Game) -> None:
-    # when
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
 
-    # then
     assert "560/600" in ada.last
     counts = await game.app.queue.queue(game.app.settings.notify_queue).admin.counts()
     assert (counts.waiting, counts.completed) == (0, 0)

@@ -9,15 +9,12 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 
 
 async def test_the_greeting_is_short_and_its_buttons_lead_on(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.starts()
     hello, buttons, last = ada.last, ada.chat.buttons, ada.chat.messages[-1]
     await ada.presses("▶️ Play")
 
-    # then
     assert "Hi, Ada" in hello
     assert hello.count("\n") < 3
     assert buttons == ["▶️ Play", "📅 Daily", "❓ How to play", "👥 Add to a group"]
@@ -26,10 +23,8 @@ async def test_the_greeting_is_short_and_its_buttons_lead_on(game):
 
 
 async def test_help_is_one_message_with_a_page_for_each_button(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("/help")
     first = ada.last
     pages = {}
@@ -38,7 +33,6 @@ async def test_help_is_one_message_with_a_page_for_each_button(game):
         pages[tab] = ada.last
     await ada.presses("How to play")
 
-    # then
     assert len(ada.chat.messages) == 1
     assert "🟢2 🔶1" in first
     assert ada.last == first
@@ -50,16 +44,13 @@ async def test_help_is_one_message_with_a_page_for_each_button(game):
 
 
 async def test_who_is_refused_is_shown_the_next_step(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.guesses(SECRET)
     idle = ada.chat.buttons
     await ada.presses("▶️ Play")
     await ada.says("/new")
 
-    # then
     assert idle == ["▶️ Play", "📅 Daily"]
     assert "📋 Show board" in ada.chat.buttons
 
@@ -79,80 +70,64 @@ async def test_who_is_refused_is_shown_the_next_step(game):
 )
 async def test_a_guess_in_words_counts_in_private(game, language, text):
     """A guess may use names, prefixes, letters or numbers, and may be surrounded by other words."""
-    # given
     ada = await game.person("Ada", language=language)
     await ada.says("/new")
 
-    # when
     await ada.says(text)
 
-    # then
     assert [each.symbols for each in await ada.chat.guessed()] == [NEAR]
 
 
 async def test_talk_costs_nothing_and_a_guess_within_it_is_asked_about(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     for text in ("hello", "I had an apple and a banana", "what is the code?", f"why not {NEAR}, my friend"):
         await ada.says(text)
     before, asked = await ada.chat.guessed(), ada.last
     await ada.presses(NEAR)
     await game.rest()
 
-    # then
     assert before == []
     assert "Is that a guess?" in asked
     assert [each.symbols for each in await ada.chat.guessed()] == [NEAR]
 
 
 async def test_an_unknown_name_is_told_and_costs_nothing(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
 
-    # when
     await ada.says("apple banana orange grapes cherries pineapple")
 
-    # then
     assert "orange" in ada.last
     assert await ada.chat.guessed() == []
 
     # when: one that other games have
     await ada.says("cat")
 
-    # then
     assert "This game doesn't use 🐱" in ada.last
 
 
 async def test_in_a_group_words_are_guesses_only_where_they_are_meant_for_the_game(game):
-    # given
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     before = len(group.messages)
 
-    # when
     await group.bo.says("I had a banana and an apple for lunch", "bacdef")
     talk, silent = await group.guessed(), len(group.messages) == before
     await group.bo.says("/guess banana apple grapes strawberry cherries pineapple")
     await group.ada.replies("2 1 3 4 5 6")
 
-    # then
     assert talk == []
     assert silent
     assert [each.symbols for each in await group.guessed()] == [NEAR, NEAR]
 
 
 async def test_a_pasted_link_is_followed_whatever_it_opens(game):
-    # given
     ada = await game.person("Ada")
 
-    # when
     await ada.says("look: https://t.me/codemojex_bot?start=daily")
 
-    # then
     assert game.games[-1].kind == "daily"
 
 
@@ -162,15 +137,12 @@ async def test_a_pasted_link_is_followed_whatever_it_opens(game):
 )
 async def test_for_a_screen_reader_everything_is_in_words(game, language, apple, told):
     """Screen reader mode has no bars, reports results in words and labels buttons with names."""
-    # given
     ada = await game.person("Ada", language=language)
     await ada.says("/settings reader on", "/new pegs")
 
-    # when
     toast = await ada.presses(apple)
     await ada.guesses(NEAR)
 
-    # then
     assert toast.startswith(apple)
     assert ada.saw(told)
     shown = "".join(ada.chat.texts) + "".join(ada.chat.buttons)
@@ -181,11 +153,9 @@ async def test_for_a_screen_reader_everything_is_in_words(game, language, apple,
 @pytest.mark.game(usual="", secret="🍌🍎🍇🍓")
 async def test_the_first_game_is_led_by_the_hand_and_then_let_go(game):
     """The tutorial covers the first three guesses. It can be skipped and is shown only once."""
-    # given
     ada = await game.person("Ada")
     await ada.starts()
 
-    # when
     await ada.presses("▶️ Play")
     said = [ada.last]
     for guess in ("🍎🍌🍒🍍", "🍌🍎🍒🍇", "🍌🍎🍍🍓", "🍌🍇🍎🍓"):
@@ -194,7 +164,6 @@ async def test_the_first_game_is_led_by_the_hand_and_then_let_go(game):
     await ada.guesses(ada.chat.secret)
     await ada.says("/new first")
 
-    # then
     assert "Tap any 4" in said[0]
     assert "must also include 🍇🍓" in said[1]
     assert all("👉" in each for each in said[:4])
@@ -203,16 +172,13 @@ async def test_the_first_game_is_led_by_the_hand_and_then_let_go(game):
 
 @pytest.mark.game(usual="", secret="🍌🍎🍇🍓")
 async def test_who_knows_the_game_skips_the_tips(game):
-    # given
     ada = await game.person("Ada")
     await ada.says("/new")
     before = ada.last
 
-    # when
     await ada.presses("⋯ More")
     await ada.presses("Turn off tips")
 
-    # then
     assert "👉" in before
     assert "👉" not in ada.last
     assert "✅" in ada.chat.buttons

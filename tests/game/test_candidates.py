@@ -34,18 +34,15 @@ def played(draw: st.DrawFn):
 @settings(max_examples=150, deadline=None)
 @given(played())
 def test_what_is_possible_is_what_would_have_answered_the_same(given):
-    # given
     symbols, places, secret, guesses, kind = given
     left = everything(symbols, places)
     codes = list(permutations(range(symbols), places))
 
-    # when
     for guess in guesses:
         told = answer(secret, guess, kind)
         left = left.after(guess, told)
         codes = [code for code in codes if answer(code, guess, kind) == told]
 
-    # then
     assert len(left) == len(codes)
     assert left.sample(len(codes), random.Random(1)) == codes
     for symbol in range(symbols):
@@ -64,13 +61,10 @@ def test_an_answer_that_no_code_gives_leaves_none(told):
 
 @pytest.mark.parametrize(("symbols", "count"), [(8, 20_160), (12, 665_280), (18, 13_366_080)])
 def test_every_keyboard_is_counted(symbols, count):
-    # given
     codes = everything(symbols, 6)
 
-    # when
     drawn = codes.sample(500, random.Random(1))
 
-    # then
     assert len(codes) == count
     assert len(drawn) == 500
     assert all(len(set(code)) == 6 and set(code) <= set(range(symbols)) for code in drawn)

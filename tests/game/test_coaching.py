@@ -24,7 +24,6 @@ def holds(fact, code) -> bool:
 @settings(max_examples=150, deadline=None)
 @given(played(), st.integers(0, 99))
 def test_what_is_said_leaves_the_codes_that_the_answers_leave(given, seed):
-    # given
     symbols, places, secret, guesses, kind = given
     turns = [Turn(guess, answer(secret, guess, kind)) for guess in guesses]
     possible = [
@@ -36,10 +35,8 @@ def test_what_is_said_leaves_the_codes_that_the_answers_leave(given, seed):
     for turn in turns:
         before, left = left, left.after(turn.guess, turn.answer)
 
-    # when
     fact = consequence(left, before, turns, random.Random(seed))
 
-    # then
     assert len(left) == len(possible)
     assert fact is None or all(holds(fact, code) for code in possible)
 
@@ -55,24 +52,19 @@ def test_what_is_said_leaves_the_codes_that_the_answers_leave(given, seed):
     ],
 )
 def test_rather_what_no_answer_says_by_itself(turns, fact):
-    # given
     before = left = everything(6, 4)
     for turn in turns:
         before, left = left, left.after(turn.guess, turn.answer)
 
-    # when
     said = consequence(left, before, turns, random.Random(1))
 
-    # then
     assert said == fact
 
 
 def test_a_guess_is_judged_by_what_was_known_before_it():
-    # given
     secret = (0, 1, 2, 3)
     guesses = [(4, 1, 0, 5), (4, 1, 0, 5), (0, 1, 2, 3)]
 
-    # when
     first, again, last = review(6, [Turn(g, answer(secret, g, Pegs)) for g in guesses], random.Random(1))
 
     # then: the same guess once more tells nothing, and could not be the code
@@ -95,8 +87,6 @@ def test_symbols_that_were_ruled_out_are_named():
     )
     turns[2] = Turn(turns[2].guess, answer(secret, turns[2].guess, Total))
 
-    # when
     verdicts = review(7, turns, random.Random(1))
 
-    # then
     assert [each.ruled_out for each in verdicts] == [(), (0,), (1,)]

@@ -113,9 +113,7 @@ def test_an_unknown_theme_is_refused_by_name():
 
 
 def test_a_game_keeps_the_symbols_it_was_opened_with_and_their_names():
-    # when
     kept = keyboard_of("gone", Level.EASY, "🍎🐶\U0001f9ff")
 
-    # then
     assert kept.chars == ("🍎", "🐶", "\U0001f9ff")
     assert [symbol.name for symbol in kept.symbols] == ["apple", "dog", "\U0001f9ff"]

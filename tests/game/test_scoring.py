@@ -26,11 +26,9 @@ PAIRS = st.sampled_from(Level).flatmap(lambda level: st.tuples(_codes(level), _c
 
 @pytest.mark.parametrize("row", VECTORS["rows"], ids=lambda row: f"{row['total']}")
 def test_a_vector_scores_as_recorded(row):
-    # when
     off = distances(VECTORS["secret"], row["guess"])
     result = score(VECTORS["secret"], row["guess"])
 
-    # then
     assert list(off) == row["distances"]
     assert [points(distance) for distance in off] == row["points"]
     assert (result.total, result.percent) == (row["total"], row["percent"])

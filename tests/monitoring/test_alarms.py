@@ -321,10 +321,8 @@ async def test_every_alarm_rings_when_it_should_and_every_figure_is_provoked(
             for name, provoke in PROVOKED.items():
                 with monkeypatch.context() as patch:
                     scene = Scene(game, patch, told=told)
-                    # when
                     if (done := provoke(scene)) is not None:
                         await done
-                    # then
                     assert evaluate(known[name], well, await scene.scrape()), name
 
             # and: every other figure is told as well

@@ -22,10 +22,8 @@ async def test_what_waits_is_counted_and_the_oldest_of_it_dated(store):
     await store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id, second.id], table.at(5)))
     await table.score(second)
 
-    # when
     found = await store.read(backlog)
 
-    # then
     admitted = {row.id: row.admitted_at for row in await rows(store, sweep.guesses)}
     waiting = [row for row in await rows(store, notices) if row.sent_at is None]
     assert (found.games_open, found.unqueued, found.unscored) == (1, 1, 2)
@@ -36,18 +34,15 @@ async def test_what_waits_is_counted_and_the_oldest_of_it_dated(store):
 
 async def test_no_query_of_it_walks_the_history(own_postgres_url):
     """A planner that knows of many told guesses and few that wait takes the index of those that wait."""
-    # given
     store = open_store(own_postgres_url)
     table = await seat(store)
     [receipt] = await table.admit((NEAR, ADA))
     await table.score(receipt)
     await store.transact(_with_history, long=True)
 
-    # when
     with sent_by(store) as sent:
         await store.read(backlog)
 
-    # then
     def explain(tx):
         return [
             "\n".join(tx.exec_driver_sql(f"EXPLAIN {statement}", parameters).scalars())

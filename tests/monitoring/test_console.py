@@ -39,12 +39,10 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
         site = console.Site(conn, [queue])
         site.add(*GamePages(site.known, store, settings).sections())
 
-        # when
         number = str(table.game.id)
         health, games, guesses = [await get(site, path) for path in ("health", "games", "guesses")]
         one_game, trace = await get(site, "games", id=number), await get(site, "guesses", id=scored.id)
 
-        # then
         assert "A guess has waited for its score" in health.body
         assert "codemojex maintenance off" in health.body
         assert "ValueError" in health.body
@@ -55,7 +53,6 @@ async def test_an_operator_sees_who_waits_follows_a_guess_and_puts_single_things
         shown = "".join(page.body for page in (health, games, guesses, one_game, trace))
         assert not {*SECRET, *NEAR} & {*shown}
 
-        # when, then
         assert "is paused" in await press(site, "players", "pause", player=str(ADA.id))
         assert str(ADA.id) in (await get(site, "players")).body
         assert "Resumed player" in await press(site, "players", "resume", player=str(ADA.id))
@@ -90,7 +87,6 @@ def test_charts_say_how_long_nine_of_ten_take() -> None:
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_the_command_serves_it_while_the_database_is_away(valkey_url, short_folder) -> None:
-    # given
     away = "postgresql://nobody@127.0.0.1:1/nothing"
     settings = {"DATABASE_URL": away, "REDIS_URL": valkey_url, "CODEMOJEX_HOME": str(short_folder)}
     systemd = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -104,10 +100,8 @@ async def test_the_command_serves_it_while_the_database_is_away(valkey_url, shor
                 await asyncio.sleep(0.02)
         (line,) = [line for line in program.said.splitlines() if '"url"' in line]
 
-        # when
         page = await asyncio.to_thread(ask, json.loads(line)["url"])
 
-        # then
         assert (page.status, "The database is unavailable" in page.read().decode()) == (503, True)
         assert systemd.recv(99) == b"READY=1"
     finally:

@@ -16,7 +16,6 @@ from tests.system.deployment import until
 
 
 async def test_a_guess_leaves_a_line_and_its_time_at_every_stage(game: Game) -> None:
-    # when
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
@@ -62,15 +61,12 @@ async def test_a_flow_step_waits_for_the_notifier_to_finish_after_its_commit(gam
 
 
 def test_a_duration_is_counted_in_the_bucket_that_it_just_fits_into():
-    # given
     histogram = Histogram()
 
-    # when
     histogram.add(BOUNDS_S[0])
     histogram.add(BOUNDS_S[0] * 1.01, times=2)
     histogram.add(BOUNDS_S[-1] * 2)
     histogram.add(-3)  # two machines' clocks
 
-    # then
     assert histogram.counts[:2] == [2, 2]
     assert (histogram.counts[-1], sum(histogram.counts)) == (1, 5)

@@ -41,38 +41,30 @@ async def test_whoever_asks_faster_than_is_answered_is_turned_away(listener, cli
     asking = [asyncio.create_task(client.get("/ready")) for _ in range(100)]
     await asyncio.wait(asking, return_when=asyncio.FIRST_COMPLETED)
 
-    # when
     slow.free.set()
     answers = await asyncio.gather(*asking)
 
-    # then
     statuses = sorted(answer.status for answer in answers)
     assert (statuses.count(200), statuses.count(503)) == (32, 68)
     assert (await client.get("/ready")).status == 200
 
 
 async def test_a_secret_that_an_error_quotes_is_blotted_out(listener, client):
-    # given
     listener._prober = slow = Slow(PartState("database", False, "does not answer", "no login with aSecret"))
     slow.free.set()
 
-    # when
     told = await (await client.get("/ready")).json()
 
-    # then
     assert told["parts"]["database"]["reason"] == "no login with [secret]"
 
 
 async def test_a_process_that_is_leaving_is_not_ready(client, listener):
-    # given
     listener._prober = slow = Slow(PartState("database", True, "answers"))
     slow.free.set()
 
-    # when
     listener._stopping.set()
     answer = await client.get("/ready")
 
-    # then
     assert answer.status == 503
     assert (await answer.json())["state"] == "stopping"
     assert (await client.get("/live")).status == 200

@@ -41,37 +41,30 @@ async def test_many_askers_are_one_question(monkeypatch):
     server = Server()
     look = Probe(server.ask, str)
 
-    # when
     await asyncio.gather(*(look.refresh() for _ in range(100)))
     await look.refresh()
 
-    # then
     assert (look.found, look.trouble, server.asked) == (1, "", 1)
 
 
 async def test_an_answer_that_is_not_fresh_any_more_is_asked_for_again():
-    # given
     server = Server()
     look = Probe(server.ask, str)
     await look.refresh()
 
-    # when
     await asyncio.sleep(0.25)
     await look.refresh()
 
-    # then
     assert (look.found, server.asked) == (2, 2)
 
 
 async def test_a_server_that_hangs_is_asked_once_however_many_want_to_know():
-    # given
     server = Server()
     look = Probe(server.ask, str)
     await look.refresh()
     server.free.clear()
     await asyncio.sleep(0.25)
 
-    # when
     began = time.monotonic()
     await asyncio.gather(*(look.refresh() for _ in range(50)))
     for _ in range(50):
@@ -88,18 +81,15 @@ async def test_a_server_that_hangs_is_asked_once_however_many_want_to_know():
     server.free.set()
     await asyncio.sleep(0.01)
 
-    # then
     assert (look.found, look.trouble) == (2, "")
     await look.close()
 
 
 async def test_an_error_is_explained_until_there_is_an_answer():
-    # given
     server = Server()
     look = Probe(server.ask, lambda error: f"explained: {error}")
     server.broken = True
 
-    # when, then
     await look.refresh()
     assert (look.found, look.trouble, look.good_at) == (None, "explained: it is away", None)
     server.broken = False
@@ -109,16 +99,13 @@ async def test_an_error_is_explained_until_there_is_an_answer():
 
 
 async def test_closing_gives_up_the_question_on_its_way():
-    # given
     server = Server()
     server.free.clear()
     look = Probe(server.ask, str)
     asking = asyncio.create_task(look.refresh())
     await asyncio.sleep(0.01)
 
-    # when
     await look.close()
 
-    # then
     await asking
     assert look.found is None

@@ -32,7 +32,6 @@ async def test_a_database_that_can_only_be_read_is_not_ready(postgres_url, write
         url = url.update_query_dict({"options": "-c default_transaction_read_only=on"})
     store = open_store(url.render_as_string(hide_password=False))
 
-    # then
     state = await database(store)
     assert state.ready is writes, state
     assert ("read-only" in state.reason) is not writes

@@ -61,10 +61,8 @@ def test_a_poller_is_ready_while_telegram_answers_it_and_nobody_else_polls(case)
 
 
 def test_a_webhook_is_ready_once_telegram_has_taken_it():
-    # given
     webhook = Webhook(None, None, WebhookAddress("https://example.org/x", "127.0.0.1", 0, "s"))  # type: ignore[arg-type]
 
-    # then
     assert of_updates(webhook, NOW).state == "starting"
     webhook.trouble = "bad webhook: port"
     assert "bad webhook: port" in of_updates(webhook, NOW).reason
@@ -123,11 +121,9 @@ def test_a_database_without_an_index_is_ready_only_where_statements_still_work()
 
 
 def test_a_state_is_written_with_the_time_when_it_was_good_last():
-    # when
     good = of_server("database", "", NOW - 1.5).as_dict(NOW)
     never = of_server("database", "away", None).as_dict(NOW)
 
-    # then
     assert good["last_good_s"] == 1.5
     assert good["last_good_at"].endswith("+00:00")
     assert never == {

@@ -37,15 +37,12 @@ async def bot_at(url: str, token: str = TOKEN, **how: float) -> AsyncIterator[Bo
 
 
 async def test_texts_and_files_arrive(telegram):
-    # given
     ada = telegram.person("Ada", known=True)
 
-    # when
     async with bot_at(telegram.url) as bot:
         await bot.send_message(ada.id, "<b>🍎 & +%20</b>", parse_mode="HTML")
         await bot.send_document(ada.id, b"{}", filename="ada.json", caption="all of it")
 
-    # then
     text, file = ada.messages
     assert (text.text, text.entities[0]["type"]) == ("🍎 & +%20", "bold")
     assert file.text == "all of it"
@@ -68,11 +65,9 @@ async def test_a_connection_that_is_cut_is_no_reason_to_send_again(telegram):
         await bot.send_message(ada.id, "first")
         telegram.faults.add(Fault(FaultKind.LOSE, method="sendMessage"))
 
-        # when
         with pytest.raises(NetworkError) as cut:
             await bot.send_message(ada.id, "second")
 
-    # then
     assert not isinstance(cut.value.__cause__, NO_CONNECTION)
     assert [message.text for message in ada.messages] == ["first", "second"]
 
@@ -105,12 +100,10 @@ async def test_a_server_that_cannot_be_reached_proves_that_nothing_was_sent_and_
     server.close()
     await server.wait_closed()
 
-    # when
     with pytest.raises(NetworkError) as refused:
         async with bot_at(f"http://127.0.0.1:{port}"):
             pass
 
-    # then
     assert isinstance(refused.value.__cause__, NO_CONNECTION)
     assert TOKEN not in f"{refused.value} {refused.value.__cause__}"
     assert telegram_http.trouble(refused.value) == f"NetworkError: Connection refused at 127.0.0.1:{port}"
@@ -154,11 +147,9 @@ async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely
     monkeypatch.setattr(bot, "_FIRST_WAIT_S", 0.0)
     monkeypatch.setattr(bot, "_LONGEST_WAIT_S", 0.0)
 
-    # when
     with structlog.testing.capture_logs() as lines:
         await bot._introduced(Away())
 
-    # then
     assert [line["tries"] for line in events(lines, "startup.telegram_unreachable")] == [1, 2, 4, 8, 16]
     assert lines[0]["error"] == "NetworkError: Connection refused at 127.0.0.1:1"
     assert lines[-1]["event_key"] == "startup.telegram_reached"
@@ -178,10 +169,8 @@ async def test_a_server_that_stays_away_at_the_start_is_told_of_ever_more_rarely
 )
 async def test_whoever_answers_in_telegrams_place_says_nothing_of_chats_and_tokens(telegram, status, body):
     async with bot_at(telegram.url) as bot:
-        # given
         telegram.intercept(body, status=status)
 
-        # when, then
         with pytest.raises(NotTelegram, match=f"HTTP {status} from 127.0.0.1"):
             await bot.send_message(1, "hello")
 

@@ -16,7 +16,6 @@ from tests.play.makers import FAR, NEAR, WRONG
 
 
 async def test_a_board_rests_three_seconds_and_holds_up_nothing_else(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
 
@@ -24,13 +23,11 @@ async def test_a_board_rests_three_seconds_and_holds_up_nothing_else(desk: Desk)
         await told(desk, notifier, *await match.guess(NEAR, ada))
         second = await match.guess(FAR, ada)
 
-        # when
         desk.clock.advance(2.9)
         other = await desk.tell(group.id, "something else")
         notifier.wake([group.id])
         await desk.settled(other)
 
-        # then
         assert len(match.requests(EDIT)) == 1
         assert await match.told() == [True, False]
         desk.clock.advance(0.2)
@@ -39,7 +36,6 @@ async def test_a_board_rests_three_seconds_and_holds_up_nothing_else(desk: Desk)
 
 
 async def test_more_results_than_one_edit_tells_do_not_hide_another_message(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada], limits=MANY)
 
@@ -48,10 +44,8 @@ async def test_more_results_than_one_edit_tells_do_not_hide_another_message(desk
         refs = [ref for six in WRONG[: HEAD + 10] for ref in await match.submit(six, ada)]
         other = await desk.tell(group.id, "something else")
 
-        # when
         notifier.wake([group.id])
 
-        # then
         await desk.settled(other)
         desk.clock.advance(3.0)
         await desk.settled(*refs[:HEAD])
@@ -64,7 +58,6 @@ async def test_more_results_than_one_edit_tells_do_not_hide_another_message(desk
 async def test_sixty_guesses_in_a_group_are_told_by_a_handful_of_edits_while_another_chat_is_answered(
     desk: Desk,
 ) -> None:
-    # given
     people = [await desk.person(f"Player {n}") for n in range(12)]
     group, match = await shown_match(desk, people, limits=MANY)
     zoe = await desk.person("Zoe")
@@ -93,7 +86,6 @@ async def test_sixty_guesses_in_a_group_are_told_by_a_handful_of_edits_while_ano
 
         await until(all_told)
 
-    # then
     assert desk.clock.at_s - clock_start < 15.0
     assert len(match.requests(EDIT)) <= 5
     assert all(later - earlier >= 2.5 for earlier, later in pairwise(edited_at))
@@ -108,29 +100,24 @@ async def _at_rest(desk: Desk, chat_id: int) -> bool:
 
 
 async def test_a_lone_guess_in_a_quiet_group_gets_a_reaction(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     guess = await ada.say(group, "/guess " + NEAR)
 
-    # when
     async with desk.running() as notifier:
         await told(desk, notifier, *await match.guess(NEAR, ada, message_id=guess.message_id))
         await group.heard(lambda event: event.kind is EventKind.REACTION)
 
-        # then
         await until(lambda: notifier.counts.reactions == 1)
     assert group.reactions(guess) == {desk.bot.id: ["🔥"]}
 
 
 async def test_reactions_are_left_out_where_they_would_cost_an_edit(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     options = NotifierOptions(budgets=Budgets())
     guesses = [await ada.say(group, "/guess") for _ in range(4)]
 
-    # when
     async with desk.running(options) as notifier:
         for guess, six in zip(guesses, WRONG, strict=False):
             refs = await match.guess(six, ada, message_id=guess.message_id)
@@ -138,19 +125,16 @@ async def test_reactions_are_left_out_where_they_would_cost_an_edit(desk: Desk) 
             await desk.settled(*refs)
             desk.clock.advance(3.0)
 
-    # then
     reacted = [request for request in desk.tg.requests if request.method == "setMessageReaction"]
     assert len(reacted) == 1
 
 
 async def test_a_reaction_telegram_refuses_costs_nobody_anything(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada], mode=Mode.PEGS)
     desk.tg.fail_next("setMessageReaction", group.id, 400, description="Bad Request: REACTION_INVALID")
     guess = await ada.say(group, "/guess")
 
-    # when
     async with desk.running() as notifier:
         await told(desk, notifier, *await match.guess(NEAR, ada, message_id=guess.message_id))
         await until(lambda: notifier.counts.reactions == 1)
@@ -158,5 +142,4 @@ async def test_a_reaction_telegram_refuses_costs_nobody_anything(desk: Desk) -> 
         refs = await match.guess(FAR, ada)
         notifier.wake([group.id])
 
-        # then
         await desk.settled(*refs)

@@ -24,19 +24,16 @@ from tests.play.makers import NEAR, WRONG
 
 
 async def test_a_board_that_was_deleted_is_sent_anew_and_its_results_are_told_once(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     before = (await match.card()).message_id
     desk.tg.fail_next(EDIT, group.id, 400, description="Bad Request: message to edit not found")
     refs = await match.guess(NEAR, ada)
 
-    # when
     async with desk.running() as notifier:
         await desk.settled(*refs)
         await until(lambda: notifier.counts.vanished == 1)
 
-    # then
     assert (match.requests(EDIT), len(match.requests(SEND))) == ([], 2)
     card, row = await match.card(), await desk.row(refs[0])
     assert card.message_id == row.message_id
@@ -45,17 +42,14 @@ async def test_a_board_that_was_deleted_is_sent_anew_and_its_results_are_told_on
 
 
 async def test_an_edit_that_changes_nothing_tells_all_the_same(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     _, match = await shown_match(desk, [ada])
     ref = await match.refresh()
     assert ref is not None
 
-    # when
     async with desk.running():
         await desk.settled(ref)
 
-    # then
     refused = [request for request in desk.tg.requests if request.method == EDIT]
     assert [(request.reply or {}).get("description") for request in refused]
     assert (await desk.row(ref)).failure is None
@@ -63,20 +57,17 @@ async def test_an_edit_that_changes_nothing_tells_all_the_same(desk: Desk) -> No
 
 
 async def test_an_edit_whose_answer_was_lost_is_repeated_and_tells_once(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     desk.tg.lose_answer(EDIT, group.id)
     refs = await match.guess(NEAR, ada)
 
-    # when
     async with desk.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
         assert await match.told() == [False]
         desk.clock.advance(REPEAT_AFTER_S)
         await desk.settled(*refs)
 
-    # then
     row = await desk.row(refs[0])
     assert (row.sends, row.failure) == (2, None)
     assert row.message_id == (await match.card()).message_id
@@ -84,7 +75,6 @@ async def test_an_edit_whose_answer_was_lost_is_repeated_and_tells_once(desk: De
 
 
 async def test_a_refresh_that_is_given_back_gives_way_to_a_newer_one(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     ledger = desk.ledger()
@@ -95,10 +85,8 @@ async def test_a_refresh_that_is_given_back_gives_way_to_a_newer_one(desk: Desk)
     newer = await match.refresh()
     assert newer is not None
 
-    # when
     await ledger.settle(taken, Unsent(5.0, unreachable=False, reason="flood wait"))
 
-    # then
     assert {notice.id for notice in await desk.waiting(group.id)} == {newer.id, carried[0].id}
     assert {notice.sends for notice in await desk.waiting(group.id)} == {0}
     desk.clock.advance(5.0)
@@ -108,7 +96,6 @@ async def test_a_refresh_that_is_given_back_gives_way_to_a_newer_one(desk: Desk)
 
 
 async def test_a_refresh_that_is_given_back_waits_as_before(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     desk.tg.fail_next(EDIT, group.id, 429, retry_after=5)
@@ -116,18 +103,15 @@ async def test_a_refresh_that_is_given_back_waits_as_before(desk: Desk) -> None:
     assert ref is not None
     carried = await match.guess(NEAR, ada)
 
-    # when
     async with desk.running() as notifier:
         await until(lambda: notifier.counts.flood_waits == 1)
         desk.clock.advance(5.0)
         await desk.settled(ref, *carried)
 
-    # then
     assert [(await desk.row(each)).sends for each in (ref, *carried)] == [1, 1]
 
 
 async def test_two_notifiers_share_a_board_without_crossing(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     url = desk.store.url.render_as_string(hide_password=False)
@@ -135,7 +119,6 @@ async def test_two_notifiers_share_a_board_without_crossing(desk: Desk) -> None:
     notifiers = [desk.notifier(store=store) for store in stores]
     refs = []
 
-    # when
     async with at_work(*notifiers):
         for symbols in WRONG[:9]:
             refs += await match.submit(symbols, ada)
@@ -150,7 +133,6 @@ async def test_two_notifiers_share_a_board_without_crossing(desk: Desk) -> None:
 
         await until(all_told)
 
-    # then
     assert {(await desk.row(ref)).sends for ref in refs} == {1}
     assert len([message for message in group.messages if message.sender_id == desk.bot.id]) == 1
     assert len(match.requests(EDIT)) < len(refs)
@@ -159,7 +141,6 @@ async def test_two_notifiers_share_a_board_without_crossing(desk: Desk) -> None:
 
 
 async def test_a_refresh_asked_for_while_the_board_is_taken_is_shown_afterwards(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     first = await match.refresh()
@@ -179,7 +160,6 @@ async def test_a_refresh_asked_for_while_the_board_is_taken_is_shown_afterwards(
     changing = asyncio.create_task(desk.looking.transact(rename))
     await asked.wait()
 
-    # when
     async with desk.running() as notifier:
         await asyncio.sleep(0.05)
         go_on.set()
@@ -187,7 +167,6 @@ async def test_a_refresh_asked_for_while_the_board_is_taken_is_shown_afterwards(
         notifier.wake([group.id])
         await until(lambda: _all_shown(desk, group.id))
 
-    # then
     board = next(message for message in group.messages if message.sender_id == desk.bot.id)
     assert "Grace" in board.text
 
@@ -200,7 +179,6 @@ async def _all_shown(desk: Desk, chat_id: int) -> bool:
 async def test_a_sender_killed_after_its_edit_was_accepted_repeats_it_and_nobody_sees_that(
     desk: Desk,
 ) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada])
     refs = await match.guess(NEAR, ada)
@@ -208,12 +186,10 @@ async def test_a_sender_killed_after_its_edit_was_accepted_repeats_it_and_nobody
     assert taken.message is not None
     await deliver(desk.bot, taken.message, 5.0)
 
-    # when
     async with desk.running():
         desk.clock.advance(OPTIONS.abandoned_s)
         await desk.settled(*refs)
 
-    # then
     assert len([message for message in group.messages if message.sender_id == desk.bot.id]) == 1
     assert (await desk.row(refs[0])).sends == 2
     assert await match.told() == [True]
@@ -222,7 +198,6 @@ async def test_a_sender_killed_after_its_edit_was_accepted_repeats_it_and_nobody
 async def test_results_on_a_board_that_cannot_be_shown_are_told_by_themselves(
     desk: Desk, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given
     ada = await desk.person()
     _, match = await shown_match(desk, [ada])
     ref = await match.refresh()
@@ -234,12 +209,10 @@ async def test_results_on_a_board_that_cannot_be_shown_are_told_by_themselves(
 
     monkeypatch.setattr(Texts, "card", broken)
 
-    # when
     with capture_logs() as logs:
         async with desk.running():
             await desk.settled(*refs)
 
-    # then
     assert await desk.is_skipped(ref)
     assert any(NEAR in text for text in match.requests(SEND))
     assert await match.told() == [True]

@@ -64,14 +64,11 @@ async def compose(match: Match, symbols: str, version: int) -> list[NoticeRef]:
 
 
 async def test_a_composer_is_the_games_first_message_with_its_buttons(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
 
-    # when
     await shown(desk, await match.refresh())
 
-    # then
     [message] = [event.message for event in ada.inbox]
     assert message is not None
     assert match.table.game.commitment[:16] in message.text
@@ -81,35 +78,29 @@ async def test_a_composer_is_the_games_first_message_with_its_buttons(desk: Desk
 
 
 async def test_taps_and_pins_are_shown_by_editing_the_same_message(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
     table = match.table
     player = table.people[ada.id]
 
-    # when
     await tap(match, table.game.keyboard.chars.index(BANANA))
     await desk.store.transact(lambda tx: drafts.pin(tx, table.game, player, 1, APPLE, table.at(1)))
     await shown(desk, await match.refresh())
 
-    # then
     [message] = [message for message in ada.messages if message.sender_id == desk.bot.id]
     assert f"{APPLE}{BANANA}" in message.text
     assert table.game.commitment[:16] in message.text
 
 
 async def test_a_guess_is_told_by_an_edit_of_the_card_and_its_old_buttons_are_gone(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
 
-    # when
     refs = await compose(match, NEAR, 0)
     await shown(desk, *refs)
 
-    # then
     [card] = _said(desk, ada)
     assert NEAR in card.text
     assert "560/600" in card.text
@@ -119,7 +110,6 @@ async def test_a_guess_is_told_by_an_edit_of_the_card_and_its_old_buttons_are_go
 
 
 async def test_a_card_out_of_sight_is_sent_anew_and_the_old_one_is_deleted(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
@@ -132,7 +122,6 @@ async def test_a_card_out_of_sight_is_sent_anew_and_the_old_one_is_deleted(desk:
     await shown(desk, await desk.tell(ada.id, "one more"))
     await shown(desk, *await match.guess(FAR_OFF, ada))
 
-    # then
     [card] = [each for each in _said(desk, ada) if NEAR in each.text]
     assert near == [first.message_id]
     assert card is ada.messages[-1]
@@ -142,23 +131,19 @@ async def test_a_card_out_of_sight_is_sent_anew_and_the_old_one_is_deleted(desk:
 
 @pytest.mark.parametrize("trouble", ["message can't be deleted for everyone", "message to delete not found"])
 async def test_a_card_that_cannot_be_deleted_loses_its_buttons_at_least(desk: Desk, trouble: str) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
     desk.tg.fail_next("deleteMessage", ada.id, 400, description=f"Bad Request: {trouble}")
 
-    # when
     await shown(desk, await match.repost())
 
-    # then
     old, new = _said(desk, ada)
     assert new.keyboard
     assert (old.keyboard == []) == ("can't" in trouble)  # one that is not there has none
 
 
 async def test_what_takes_the_place_of_a_card_waits_until_that_is_gone(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
@@ -166,14 +151,12 @@ async def test_what_takes_the_place_of_a_card_waits_until_that_is_gone(desk: Des
     ref = await match.repost()
     assert ref is not None
 
-    # when
     async with desk.running() as notifier:
         await until(lambda: notifier.counts.flood_waits == 1)
         before = _said(desk, ada)
         desk.clock.advance(5.0)
         await desk.settled(ref)
 
-    # then
     assert len(before) == 1
     [card] = _said(desk, ada)
     assert card.message_id != before[0].message_id
@@ -186,13 +169,11 @@ async def test_a_game_that_was_dealt_keeps_its_rules_and_seal_through_taps_and_t
     match = await solo_match(desk, ada)
     await shown(desk, await match.repost())
 
-    # when
     await tap(match, match.table.game.keyboard.chars.index(APPLE))
     await shown(desk, await match.refresh())
     tapped = ada.messages[-1].text
     await shown(desk, *await match.end())
 
-    # then
     first, _ending = [message for message in ada.messages if message.sender_id == desk.bot.id]
     assert match.table.game.commitment[:16] in tapped
     assert APPLE in tapped
@@ -201,7 +182,6 @@ async def test_a_game_that_was_dealt_keeps_its_rules_and_seal_through_taps_and_t
 
 
 async def test_a_card_that_is_asked_for_comes_again_with_all_there_is_to_it(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.repost())
@@ -211,7 +191,6 @@ async def test_a_card_that_is_asked_for_comes_again_with_all_there_is_to_it(desk
     # when: /board, /daily or /join once more
     await shown(desk, await match.repost())
 
-    # then
     [again] = _said(desk, ada)
     assert again.message_id != first.message_id
     assert (again.text, again.keyboard) == (first.text, first.keyboard)
@@ -220,7 +199,6 @@ async def test_a_card_that_is_asked_for_comes_again_with_all_there_is_to_it(desk
 async def test_a_game_that_ends_with_a_composed_guess_keeps_its_seal_and_loses_its_buttons(
     desk: Desk,
 ) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
@@ -228,10 +206,8 @@ async def test_a_game_that_ends_with_a_composed_guess_keeps_its_seal_and_loses_i
     settled = await match.table.settle()
     assert settled is not None
 
-    # when
     await shown(desk, *settled.notices)
 
-    # then
     card, ending = _said(desk, ada)
     assert match.table.game.commitment[:16] in card.text
     assert SECRET in card.text
@@ -240,17 +216,14 @@ async def test_a_game_that_ends_with_a_composed_guess_keeps_its_seal_and_loses_i
 
 
 async def test_a_composer_that_was_to_come_again_when_the_game_ended_does_not(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
     await compose(match, NEAR, 0)
     refs = await match.end()
 
-    # when
     await shown(desk, *refs)
 
-    # then
     async with desk.running() as notifier:
         await until(lambda: notifier.waiting() == 0)
     card, _ending = _said(desk, ada)
@@ -264,10 +237,8 @@ async def test_a_game_that_is_over_before_anybody_saw_it_still_shows_its_seal(de
     match = await solo_match(desk, ada)
     dealt = await match.repost()
 
-    # when
     await shown(desk, dealt, *await match.end())
 
-    # then
     [game] = [message for message in _said(desk, ada) if match.table.game.commitment[:16] in message.text]
     assert game.keyboard == []
 
@@ -281,65 +252,53 @@ async def test_a_seal_that_could_not_be_sent_at_first_is_sent_when_the_game_is_o
     assert taken.message is not None
     await desk.ledger().settle(taken.message, Unsent(None, unreachable=True, reason="ConnectError"))
 
-    # when
     await match.end()
     async with desk.running():
         await until(lambda: _nothing_waits(desk, ada.id))
 
-    # then
     assert any(match.table.game.commitment[:16] in message.text for message in ada.messages)
 
 
 async def test_a_player_who_has_used_every_guess_has_no_buttons(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
     for number in range(match.table.game.guess_limit):
         await match.table.guess(WRONG[number], Person(id=ada.id, first_name=ada.name))
 
-    # when
     await shown(desk, await match.refresh())
 
-    # then
     [message] = [message for message in ada.messages if message.sender_id == desk.bot.id]
     assert message.keyboard == []
 
 
 async def test_a_chat_is_told_in_the_language_it_has_when_it_is_told(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     refs = await match.guess(NEAR, ada)
     card = await match.refresh()
     await desk.store.transact(lambda tx: preferences.choose(tx, ada.id, PERSONAL["language"], "ru"))
 
-    # when
     await shown(desk, *refs, card)
 
-    # then
     texts = match.requests(SEND)
     assert any("Твоя попытка" in text for text in texts)
     assert not any("guess" in text for text in texts)
 
 
 async def test_two_notifiers_never_send_a_composer_twice(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await match.refresh()
     other = open_store(desk.store.url.render_as_string(hide_password=False))
 
-    # when
     taken = [await desk.ledger().claim(ada.id), await desk.ledger(other).claim(ada.id)]
 
-    # then
     assert [each.message is not None for each in taken] == [True, False]
     await other.aclose()
 
 
 async def test_a_repost_in_flight_is_followed_by_the_next_one(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.refresh())
@@ -348,17 +307,14 @@ async def test_a_repost_in_flight_is_followed_by_the_next_one(desk: Desk) -> Non
     assert first is not None
     assert taken.message is not None
 
-    # when
     second = await match.repost()
 
-    # then
     assert second is not None
     assert second.id > first.id
     assert {notice.id for notice in await desk.waiting(ada.id)} == {first.id, second.id}
 
 
 async def test_a_composer_that_cannot_be_read_leaves_those_taken_with_it_alone(desk: Desk) -> None:
-    # given
     ada, bo = await desk.person(), await desk.person("Bo")
     broken, whole = await solo_match(desk, ada), await solo_match(desk, bo)
     ref, other = await broken.refresh(), await whole.refresh()
@@ -372,7 +328,6 @@ async def test_a_composer_that_cannot_be_read_leaves_those_taken_with_it_alone(d
     before = desk.store.transactions
     hers, his = await asyncio.gather(ledger.claim(ada.id), ledger.claim(bo.id))
 
-    # then
     assert desk.store.transactions == before + 1
     assert hers.message is None
     assert await desk.is_skipped(ref)

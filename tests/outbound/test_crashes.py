@@ -29,42 +29,35 @@ async def send_and_die(desk: Desk, chat_id: int) -> None:
 
 
 async def test_a_sender_killed_after_its_message_was_accepted_repeats_it_once(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     await send_and_die(desk, ada.id)
 
-    # when
     async with desk.running():
         desk.clock.advance(OPTIONS.abandoned_s)
         await desk.settled(ref)
 
-    # then
     assert desk.sent_to(ada.id) == ["hello", "hello"]
     assert (await desk.row(ref)).sends == 2
 
 
 async def test_two_senders_killed_one_after_the_other_repeat_it_no_more_than_once(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     await send_and_die(desk, ada.id)
     desk.clock.advance(OPTIONS.abandoned_s)
     await send_and_die(desk, ada.id)
 
-    # when
     async with desk.running():
         desk.clock.advance(OPTIONS.abandoned_s)
         await desk.settled(ref)
 
-    # then
     assert desk.sent_to(ada.id) == ["hello", "hello"]
     row = await desk.row(ref)
     assert (row.sends, row.failure) == (2, ANSWER_LOST)
 
 
 async def test_a_task_killed_in_mid_send_leaves_its_message_to_the_next_notifier(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     hanging = desk.tg.hang("sendMessage")
@@ -82,30 +75,25 @@ async def test_a_task_killed_in_mid_send_leaves_its_message_to_the_next_notifier
         await desk.settled(sign)
         assert desk.sent_to(ada.id) == []
 
-        # then
         desk.clock.advance(OPTIONS.abandoned_s)
         await desk.settled(ref)
     assert desk.sent_to(ada.id) == ["hello"]
 
 
 async def test_what_comes_after_a_message_in_doubt_waits_for_it(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     first = await desk.tell(ada.id, "first")
     await send_and_die(desk, ada.id)
     second = await desk.tell(ada.id, "second")
 
-    # when
     async with desk.running():
         desk.clock.advance(OPTIONS.abandoned_s)
         await desk.settled(first, second)
 
-    # then
     assert desk.sent_to(ada.id) == ["first", "first", "second"]
 
 
 async def test_a_process_that_stood_still_does_not_send_what_another_may_be_sending(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     slow = desk.ledger()
@@ -122,10 +110,8 @@ async def test_a_process_that_stood_still_does_not_send_what_another_may_be_send
         desk.bot, slow, Outage("Telegram"), Outage("the database"), desk.clock, OPTIONS.send_limit_s, throttle
     )
 
-    # when
     told = await teller.send_next(ada.id, Priority.REPLY)
 
-    # then
     assert isinstance(told.outcome, Expired)
     assert desk.sent_to(ada.id) == []
     assert (await desk.row(ref)).sends == 0
@@ -151,7 +137,6 @@ async def test_a_process_that_is_slow_again_and_again_makes_no_chat_wait_for_it(
 
     notifier._outbox.claim = take  # type: ignore[method-assign]
 
-    # when
     async with at_work(notifier):
         notifier.wake([ada.id])
 
@@ -173,18 +158,15 @@ async def test_letters_may_be_sent_for_as_long_after_a_slow_look_as_after_a_quic
         really(look, found)
         desk.clock.advance(OPTIONS.abandoned_s - 1)
 
-    # when
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ChatSelection, "choose", take)
         taken = await ledger.claim(ada.id)
 
-    # then
     assert taken.send_by - desk.clock.monotonic() == OPTIONS.abandoned_s - OPTIONS.send_limit_s
     assert (await desk.row(ref)).sending_at == desk.clock.now()
 
 
 async def test_an_answer_that_comes_after_another_took_over_changes_nothing_of_the_others(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     slow, fast = desk.ledger(), desk.ledger()
@@ -195,16 +177,13 @@ async def test_an_answer_that_comes_after_another_took_over_changes_nothing_of_t
     assert theirs is not None
     desk.tg.fail_next("sendMessage", ada.id, 429, retry_after=1)
 
-    # when
     await slow.settle(mine, await deliver(desk.bot, mine, 5.0))
 
-    # then
     row = await desk.row(ref)
     assert (row.sends, row.sending_at) == (2, desk.clock.now())
 
 
 async def test_several_notifiers_on_one_database_tell_everything_once_and_in_order(desk: Desk) -> None:
-    # given
     people = [await desk.person(f"P{n}") for n in range(12)]
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # a message each
     refs = await desk.tell_all(
@@ -214,7 +193,6 @@ async def test_several_notifiers_on_one_database_tell_everything_once_and_in_ord
     stores = [open_store(url), open_store(url)]
     notifiers = [desk.notifier(store=store) for store in stores]
 
-    # when
     async with at_work(*notifiers):
         for notifier in notifiers:
             notifier.wake([person.id for person in people])
@@ -225,7 +203,6 @@ async def test_several_notifiers_on_one_database_tell_everything_once_and_in_ord
 
         await until(all_told)
 
-    # then
     assert all(desk.sent_to(person.id) == [f"line {n}" for n in range(4)] for person in people)
     assert {(await desk.row(ref)).sends for ref in refs} == {1}
     assert sum(notifier.counts.messages for notifier in notifiers) == 48
@@ -234,16 +211,13 @@ async def test_several_notifiers_on_one_database_tell_everything_once_and_in_ord
 
 
 async def test_two_takers_at_the_same_moment_get_a_message_once(desk: Desk) -> None:
-    # given
     people = [await desk.person(f"P{n}") for n in range(10)]
     await desk.tell_all([(person.id, f"line {n}") for n in range(3) for person in people])
     other = open_store(desk.store.url.render_as_string(hide_password=False))
     both = [desk.ledger(), desk.ledger(other)]
 
-    # when
     taken = await asyncio.gather(*(each.claim(person.id) for person in people for each in both))
 
-    # then
     ids = [id for each in taken if each.message is not None for id in each.message.ids]
     assert len(ids) == len(set(ids)) == 30
     await other.aclose()

@@ -86,13 +86,10 @@ def caused(error: TelegramError, cause: Exception) -> TelegramError:
 async def test_only_what_proves_that_nothing_was_sent_counts_as_unsent(
     error: TelegramError, kind: type[Outcome]
 ) -> None:
-    # given
     message = Outgoing(1, 0, ("JOB00000000001",), 1, NOON, Html("hello"))
 
-    # when
     outcome = await deliver(FakeBot(error), message, 1.0)  # type: ignore[arg-type]
 
-    # then
     assert type(outcome) is kind
     if isinstance(error, RetryAfter):
         assert outcome == Unsent(5.0, unreachable=False, reason="flood wait")
@@ -111,8 +108,6 @@ async def test_only_what_proves_that_nothing_was_sent_counts_as_unsent(
 async def test_an_edit_that_cannot_be_made_says_whether_a_new_message_helps(
     description: str, outcome: Outcome
 ) -> None:
-    # given
     message = Outgoing(1, 0, ("JOB00000000001",), 1, NOON, Html("hello"), card_id=3, edits=9)
 
-    # when / then
     assert await deliver(FakeBot(BadRequest(description)), message, 1.0) == outcome  # type: ignore[arg-type]

@@ -8,7 +8,6 @@ from tests.outbound.desk import Desk
 
 
 async def test_a_document_is_sent_in_its_place_with_its_name_and_content(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     content = json.dumps({"name": "Ada", "guesses": ["🍎🍌🍇🍓🍒🍍"] * 500}, ensure_ascii=False)
     refs = [
@@ -17,11 +16,9 @@ async def test_a_document_is_sent_in_its_place_with_its_name_and_content(desk: D
         await desk.tell(ada.id, "That was it."),
     ]
 
-    # when
     async with desk.running():
         await desk.settled(*refs)
 
-    # then
     before, file, after = [event.message for event in ada.inbox]
     assert before is not None
     assert file is not None
@@ -33,15 +30,12 @@ async def test_a_document_is_sent_in_its_place_with_its_name_and_content(desk: D
 
 
 async def test_a_document_that_lacks_its_content_does_not_silence_its_chat(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     broken = await desk.write(ada.id, "document", {"name": "codemojex.json"})
     good = await desk.tell(ada.id, "hello")
 
-    # when
     async with desk.running():
         await desk.settled(good)
 
-    # then
     assert await desk.is_skipped(broken)
     assert desk.sent_to(ada.id) == ["hello"]

@@ -28,30 +28,24 @@ def notice(n: int, text: str = "hello", **changes: Any) -> Notice:
 
 
 def test_notices_of_different_topics_do_not_share_a_message() -> None:
-    # when
     letter = compose([notice(1), notice(2, thread_id=5)], TEXTS)
 
-    # then
     assert letter.message is not None
     assert letter.message.ids == (notice(1).id,)
 
 
 def test_a_repeated_message_takes_nothing_new_along() -> None:
-    # when
     letter = compose([notice(1, sends=1), notice(2, sends=1), notice(3)], TEXTS)
 
-    # then
     assert letter.message is not None
     assert letter.message.ids == (notice(1).id, notice(2).id)
     assert letter.message.attempt == 2
 
 
 def test_only_a_lone_notice_is_a_reply() -> None:
-    # when
     alone = compose([notice(1, reply_to=9)], TEXTS).message
     merged = compose([notice(1, reply_to=9), notice(2, reply_to=10)], TEXTS).message
 
-    # then
     assert alone is not None
     assert merged is not None
     assert (alone.reply_to, merged.reply_to) == (9, None)
@@ -59,33 +53,26 @@ def test_only_a_lone_notice_is_a_reply() -> None:
 
 def test_the_same_words_again_are_said_once_and_told_to_all() -> None:
     """A flood of guesses that are refused alike, or ten people who start a game at once."""
-    # when
     letter = compose([notice(1), notice(2, "other"), notice(3), notice(4, "other")], TEXTS)
 
-    # then
     assert letter.message is not None
     assert letter.message.text == "hello\n\nother"
     assert len(letter.message.ids) == 4
 
 
 def test_a_guess_is_told_though_the_one_before_reads_the_same() -> None:
-    # given
     told = [notice(n, data=makers.blind())._replace(kind="result", guess_id=f"g{n}") for n in (1, 2)]
 
-    # when
     letter = compose(told, TEXTS)
 
-    # then
     assert letter.message is not None
     first, second = letter.message.text.split("\n\n")
     assert first == second
 
 
 def test_a_notice_longer_than_a_message_may_be_goes_alone() -> None:
-    # when
     letter = compose([notice(1, "x" * 4_000), notice(2)], TEXTS)
 
-    # then
     assert letter.message is not None
     assert letter.message.ids == (notice(1).id,)
 
@@ -95,14 +82,11 @@ def test_nothing_makes_no_message() -> None:
 
 
 def test_a_document_is_a_message_of_its_own() -> None:
-    # given
     file = Notice("JOB00000000002", 7, 0, "document", {"name": "me.json", "content": "{}"}, NOON)
 
-    # when
     before = compose([notice(1), file], TEXTS).message
     itself = compose([file, notice(3)], TEXTS).message
 
-    # then
     assert before is not None
     assert itself is not None
     assert (before.ids, itself.ids) == ((notice(1).id,), (file.id,))

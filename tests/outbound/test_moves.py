@@ -33,18 +33,15 @@ async def reachable(desk: Desk, chat_id: int) -> bool:
 
 
 async def test_a_group_that_became_a_supergroup_is_told_there_and_keeps_its_board(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada], supergroup=False)
     large = group.upgrade()
     refs = await match.guess(NEAR, ada)
 
-    # when
     async with desk.running() as notifier:
         await desk.settled(*refs)
         await until(lambda: notifier.counts.moved == 1)
 
-    # then
     [board] = [message for message in large.messages if message.sender_id == desk.bot.id]
     assert NEAR in board.text
     assert len(board.keyboard) == 3
@@ -55,24 +52,20 @@ async def test_a_group_that_became_a_supergroup_is_told_there_and_keeps_its_boar
 
 
 async def test_a_message_for_a_group_that_moved_goes_once_under_the_new_id(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, _ = await group_match(desk, [ada], supergroup=False)
     large = group.upgrade()
     ref = await desk.tell(group.id, "hello", markup=None)
 
-    # when
     async with desk.running():
         await desk.settled(ref)
 
-    # then
     assert [message.text for message in large.messages].count("hello") == 1
     row = await desk.row(ref)
     assert (row.chat_id, row.sends, row.failure) == (large.id, 1, None)
 
 
 async def test_news_of_a_move_that_comes_while_a_message_is_on_its_way_changes_nothing(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada], supergroup=False)
     refs = await match.guess(NEAR, ada)
@@ -81,19 +74,16 @@ async def test_news_of_a_move_that_comes_while_a_message_is_on_its_way_changes_n
     large = group.upgrade()
     assert taken is not None
 
-    # when
     await desk.store.transact(lambda tx: migration.move_chat(tx, group.id, large.id, desk.clock.now(), mint))
     desk.clock.advance(OPTIONS.abandoned_s)
     async with desk.running():
         await desk.settled(*refs)
 
-    # then
     assert len([message for message in large.messages if message.sender_id == desk.bot.id]) >= 1
     assert await match.told() == [True]
 
 
 async def test_what_a_group_was_sent_counts_after_it_moved(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, _ = await group_match(desk, [ada], supergroup=False)
     options = NotifierOptions(budgets=Budgets())
@@ -110,7 +100,6 @@ async def test_what_a_group_was_sent_counts_after_it_moved(desk: Desk) -> None:
         notifier.wake([group.id])
         await until(lambda: notifier.counts.moved == 1)
 
-        # then
         zoe = await desk.person("Zoe")
         sign = await desk.tell(zoe.id, "a sign that everything possible was done")
         notifier.wake([zoe.id])
@@ -121,14 +110,12 @@ async def test_what_a_group_was_sent_counts_after_it_moved(desk: Desk) -> None:
 
 
 async def test_a_group_that_removed_the_bot_is_unreachable_until_the_bot_is_back(desk: Desk) -> None:
-    # given
     ada, bo = await desk.person("Ada"), await desk.person("Bo")
     group, match = await shown_match(desk, [ada, bo])
     desk.clock.advance(86_400 * 3)  # the makers' clock runs ahead of the desk's
     group.remove_bot()
     refs = [*await match.guess(NEAR, ada), await desk.tell(group.id, "hello")]
 
-    # when
     async with desk.running() as notifier:
         await desk.settled(*refs)
         await until(lambda: notifier.counts.blocked == 1)
@@ -152,7 +139,6 @@ async def test_a_group_that_removed_the_bot_is_unreachable_until_the_bot_is_back
 
 
 async def test_a_block_drops_only_what_was_there_when_the_message_left(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ledger = desk.ledger()
     older = await desk.tell(ada.id, "before the block", markup={"inline_keyboard": [[]]})
@@ -166,7 +152,6 @@ async def test_a_block_drops_only_what_was_there_when_the_message_left(desk: Des
     newer = await desk.tell(ada.id, "welcome back")
     await ledger.settle(taken, Blocked("Forbidden: bot was blocked by the user"))
 
-    # then
     failures = [(await desk.row(ref)).failure is not None for ref in (older, waiting, newer)]
     assert failures == [True, True, False]
     [player] = await rows(desk.looking, schema.players, id=ada.id)
@@ -178,7 +163,6 @@ async def test_a_block_drops_only_what_was_there_when_the_message_left(desk: Des
 
 @pytest.mark.parametrize("heard", [True, False])
 async def test_a_group_heard_of_after_a_message_left_stays_reachable(desk: Desk, heard: bool) -> None:
-    # given
     ada = await desk.person()
     group, _ = await group_match(desk, [ada])
     await met(desk, group)
@@ -188,12 +172,10 @@ async def test_a_group_heard_of_after_a_message_left_stays_reachable(desk: Desk,
     assert taken is not None
     desk.clock.advance(1.0)
 
-    # when
     if heard:
         await _hear(desk, group)
     await ledger.settle(taken, Blocked("Forbidden: bot was kicked from the supergroup chat"))
 
-    # then
     assert await reachable(desk, group.id) is heard
 
 
@@ -207,18 +189,15 @@ async def _hear(desk: Desk, group: Group) -> None:
 
 
 async def test_an_edit_of_a_board_in_a_group_that_moved_is_no_edit_there(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     group, match = await shown_match(desk, [ada], supergroup=False)
     large = group.upgrade()
     ref = await match.refresh()
     assert ref is not None
 
-    # when
     async with desk.running():
         await until(lambda: _told_nothing_waits(desk, large.id))
 
-    # then
     edits = [request for request in desk.tg.requests if request.method == EDIT]
     assert [request.chat_id for request in edits] == [group.id]
     assert len([message for message in large.messages if message.sender_id == desk.bot.id]) == 1

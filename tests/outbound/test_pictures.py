@@ -14,17 +14,14 @@ CARD = {"rows": [[1, 2], [5, 0]], "places": 5, "limit": 10, "cracked": True, "no
 
 
 async def test_a_picture_is_uploaded_once_and_then_named_by_its_id(desk: Desk) -> None:
-    # given
     pytest.importorskip("PIL")
     ada, bo = await desk.person(), await desk.person("Bo")
     told = {"text": "<b>Cracked</b> with 2 guesses", "card": CARD}
     refs = [await desk.write(each.id, "picture", told) for each in (ada, bo, ada)]
 
-    # when
     async with desk.running():
         await desk.settled(*refs)
 
-    # then
     sent = [request for request in desk.tg.requests if request.method == "sendPhoto"]
     uploads = [request for request in sent if "<file" in str(request.params["photo"])]
     assert len(sent) == 3
@@ -34,16 +31,13 @@ async def test_a_picture_is_uploaded_once_and_then_named_by_its_id(desk: Desk) -
 
 
 async def test_without_pillow_the_words_are_sent_alone(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
-    # given
     monkeypatch.setattr(messages, "can_draw", lambda: False)
     ada = await desk.person()
     ref = await desk.write(ada.id, "picture", {"text": "Cracked", "card": CARD})
 
-    # when
     async with desk.running():
         await desk.settled(ref)
 
-    # then
     assert desk.sent_to(ada.id) == ["Cracked"]
 
 

@@ -29,19 +29,16 @@ from tests.ports import held
 
 
 async def test_a_flood_wait_holds_its_chat_for_that_long_and_no_other(desk: Desk) -> None:
-    # given
     ada, bo = await desk.person("Ada"), await desk.person("Bo")
     desk.tg.fail_next("sendMessage", ada.id, 429, retry_after=30)
 
     async with desk.running() as notifier:
-        # when
         late = await desk.tell(ada.id, "hello Ada")
         notifier.wake([ada.id])
         await until(lambda: notifier.counts.flood_waits == 1)
         prompt = await desk.tell(bo.id, "hello Bo")
         notifier.wake([bo.id])
 
-        # then
         await desk.settled(prompt)
         desk.clock.advance(29.9)
         again = await desk.tell(bo.id, "hello again")
@@ -55,13 +52,11 @@ async def test_a_flood_wait_holds_its_chat_for_that_long_and_no_other(desk: Desk
 
 
 async def test_a_player_who_blocked_the_bot_is_unreachable_and_their_notices_are_dropped(desk: Desk) -> None:
-    # given
     ada, bo = await desk.person("Ada"), await desk.person("Bo")
     await ada.block()
     refs = await desk.tell_all([(ada.id, "x" * 900)] * 10)
     prompt = await desk.tell(bo.id, "hello Bo")
 
-    # when
     async with desk.running() as notifier:
         await desk.settled(*refs, prompt)
         assert desk.tries(ada.id) == 1
@@ -172,15 +167,12 @@ def test_timeouts_outlast_a_send_that_telegram_holds() -> None:
 
 
 async def test_markup_telegram_cannot_parse_goes_once_as_plain_text(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "<b>Hello</b> <i>&amp; welcome")
 
-    # when
     async with desk.running():
         await desk.settled(ref)
 
-    # then
     assert [event.text for event in ada.inbox] == ["Hello & welcome"]
     assert desk.tries(ada.id) == 2
     assert (await desk.row(ref)).failure is None
@@ -193,16 +185,13 @@ async def test_markup_telegram_cannot_parse_goes_once_as_plain_text(desk: Desk) 
 async def test_what_telegram_will_never_take_is_dropped_with_its_reason(
     desk: Desk, description: str, tries: int
 ) -> None:
-    # given
     ada = await desk.person()
     desk.tg.fail_next("sendMessage", ada.id, 400, description=description, times=tries)
     ref = await desk.write(ada.id, "text", {"text": "hello"}, player_id=ada.id)
 
     async with desk.running() as notifier:
-        # when
         await desk.settled(ref)
 
-        # then
         row = await desk.row(ref)
         assert row.sent_at is None
         assert row.failure.lower() in description.lower()
@@ -219,61 +208,50 @@ async def test_what_telegram_will_never_take_is_dropped_with_its_reason(
         await desk.store.transact(lambda tx: sweep.retry(tx, [], [ref.id]))
         notifier.wake([ada.id])
 
-        # then
         await desk.settled(ref)
         assert desk.sent_to(ada.id) == ["hello again", "hello"]
 
 
 @pytest.mark.parametrize("gone", [False, True], ids=["closed", "deleted"])
 async def test_what_is_for_a_topic_that_is_shut_is_told_in_the_group_itself(desk: Desk, gone: bool) -> None:
-    # given
     forum = desk.tg.group("Forum", forum=True, known=True)
     topic = forum.topic("Fruit")
     topic.close()
     ref = await desk.write(forum.id, "text", {"text": "hello"}, thread_id=404 if gone else topic.id)
 
-    # when
     with capture_logs() as logs:
         async with desk.running():
             await desk.settled(ref)
 
-    # then
     assert desk.sent_to(forum.id) == ["hello"]
     assert (await desk.row(ref)).failure is None
     assert [line for line in logs if line["log_level"] == "error"] == []
 
 
 async def test_a_message_that_is_not_modified_counts_as_told(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     desk.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is not modified")
     ref = await desk.tell(ada.id, "hello")
 
-    # when
     async with desk.running():
         await desk.settled(ref)
 
-    # then
     assert (await desk.row(ref)).failure is None
 
 
 async def test_a_group_that_moved_gets_its_message_under_the_new_id(desk: Desk) -> None:
-    # given
     ada, new = await desk.person("Ada"), await desk.person("New")
     desk.tg.fail_next("sendMessage", ada.id, 400, migrate_to_chat_id=new.id)
     ref = await desk.tell(ada.id, "hello")
 
-    # when
     async with desk.running():
         await desk.settled(ref)
 
-    # then
     assert desk.sent_to(new.id) == ["hello"]
     assert desk.tries(ada.id) == 1
 
 
 async def test_a_lost_answer_repeats_the_message_once_and_nothing_else_with_it(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     desk.tg.lose_answer("sendMessage", ada.id)
     ref = await desk.tell(ada.id, "hello")
@@ -281,13 +259,11 @@ async def test_a_lost_answer_repeats_the_message_once_and_nothing_else_with_it(d
     async with desk.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
 
-        # when
         after = await desk.tell(ada.id, "news")
         notifier.wake([ada.id])
         desk.clock.advance(REPEAT_AFTER_S)
         await desk.settled(ref, after)
 
-    # then
     assert desk.sent_to(ada.id) == ["hello", "hello", "news"]
     row = await desk.row(ref)
     assert (row.sends, row.failure) == (2, None)
@@ -295,13 +271,11 @@ async def test_a_lost_answer_repeats_the_message_once_and_nothing_else_with_it(d
 
 
 async def test_a_message_whose_answers_are_all_lost_is_sent_twice_and_never_again(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     desk.tg.lose_answer("sendMessage", ada.id, times=5)
     ref = await desk.tell(ada.id, "hello")
 
     async with desk.running() as notifier:
-        # when
         await until(lambda: notifier.counts.unknown == 1)
         desk.clock.advance(REPEAT_AFTER_S)
         await desk.settled(ref)
@@ -311,42 +285,35 @@ async def test_a_message_whose_answers_are_all_lost_is_sent_twice_and_never_agai
         desk.clock.advance(100.0)
         await desk.settled(after)
 
-    # then
     assert desk.sent_to(ada.id) == ["hello", "hello", "news"]
     row = await desk.row(ref)
     assert (row.sends, row.message_id, row.failure) == (2, None, ANSWER_LOST)
 
 
 async def test_a_connection_that_breaks_before_the_answer_counts_as_one_send(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     desk.tg.drop_next("sendMessage", ada.id)
     ref = await desk.tell(ada.id, "hello")
 
-    # when
     async with desk.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
         desk.clock.advance(REPEAT_AFTER_S)
         await desk.settled(ref)
 
-    # then
     assert desk.sent_to(ada.id) == ["hello"]
     assert (await desk.row(ref)).sends == 2
 
 
 async def test_an_answer_that_does_not_come_in_time_counts_as_lost(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     desk.tg.hang("sendMessage", ada.id)
     ref = await desk.tell(ada.id, "hello")
 
-    # when
     async with desk.running(dataclasses.replace(OPTIONS, send_limit_s=2)) as notifier:
         await until(lambda: notifier.counts.unknown == 1)
         desk.clock.advance(REPEAT_AFTER_S)
         await desk.settled(ref)
 
-    # then
     assert desk.sent_to(ada.id) == ["hello"]
     assert (await desk.row(ref)).sends == 2
 
@@ -371,7 +338,6 @@ PAGE = "<html><body>Please log in</body></html>"
 async def test_whoever_answers_in_telegrams_place_uses_up_nothing_and_drops_nothing(
     desk: Desk, status: int, body: str
 ) -> None:
-    # given
     people = [await desk.person(f"P{n}") for n in range(5)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
     desk.tg.intercept(body, status=status, times=1_000)
@@ -385,7 +351,6 @@ async def test_whoever_answers_in_telegrams_place_uses_up_nothing_and_drops_noth
         assert [desk.sent_to(person.id) for person in people] == [[]] * 5
         assert not any([await _unreachable(desk, person.id) for person in people])
 
-        # then
         desk.tg.faults.heal()
         desk.clock.advance(60.0)
         await desk.settled(*refs)
@@ -404,7 +369,6 @@ async def test_while_telegram_says_nothing_to_anybody_no_message_is_repeated_or_
     silence("sendMessage", times=1_000)
 
     async with desk.running() as notifier:
-        # when
         await until(lambda: notifier.counts.unknown == 5)
         for n in range(1, 9):
             desk.clock.advance(60.0)
@@ -427,7 +391,6 @@ async def test_a_bot_that_starts_while_telegram_is_silent_uses_up_no_repeat(desk
     async with desk.running() as before:
         await until(lambda: before.counts.unknown == 1)
 
-    # when
     desk.clock.advance(60.0)
     async with desk.running() as notifier:
         await until(lambda: notifier.counts.unsent == 1)
@@ -435,12 +398,10 @@ async def test_a_bot_that_starts_while_telegram_is_silent_uses_up_no_repeat(desk
         desk.clock.advance(60.0)
         await desk.settled(ref)
 
-    # then
     assert desk.sent_to(ada.id) == ["hello"]
 
 
 async def test_a_chat_whose_answers_are_lost_makes_no_other_wait(desk: Desk) -> None:
-    # given
     ada, bo = await desk.person("Ada"), await desk.person("Bo")
     desk.tg.intercept(PAGE, "sendMessage", ada.id, times=1_000)
     await desk.tell(ada.id, "hello")
@@ -457,7 +418,6 @@ async def test_a_chat_whose_answers_are_lost_makes_no_other_wait(desk: Desk) -> 
 
 
 async def test_while_telegram_cannot_be_reached_nothing_counts_as_sent(desk: Desk) -> None:
-    # given
     people = [await desk.person(f"P{n}") for n in range(5)]
     port = int(desk.tg.url.rsplit(":", 1)[1])
     await desk.tg.stop()
@@ -467,11 +427,9 @@ async def test_while_telegram_cannot_be_reached_nothing_counts_as_sent(desk: Des
         async with desk.running() as notifier:
             await until(lambda: notifier.counts.unsent == 5)
 
-            # when
             await desk.tg.start(port=port)
             desk.clock.advance(1.0)
 
-            # then
             await desk.settled(*refs)
             assert {(await desk.row(ref)).sends for ref in refs} == {1}
             assert notifier.counts.unknown == 0
@@ -479,7 +437,6 @@ async def test_while_telegram_cannot_be_reached_nothing_counts_as_sent(desk: Des
 
 
 async def test_in_an_outage_one_message_at_a_time_tries_whether_it_is_over(desk: Desk) -> None:
-    # given
     people = [await desk.person(f"P{n}") for n in range(10)]
     await desk.tg.stop()
     await desk.tell_all([(person.id, "hello") for person in people])
@@ -496,19 +453,16 @@ async def test_in_an_outage_one_message_at_a_time_tries_whether_it_is_over(desk:
 
 
 async def test_a_refused_token_stops_the_notifier_and_keeps_what_waits(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     stranger = make_bot(desk.tg, "424242:" + "Wrong" * 7)
     await stranger.request.initialize()
     ref = await desk.tell(ada.id, "hello")
 
-    # when
     async with asyncio.timeout(60):
         with pytest.raises(TokenRefused) as caught:
             await dataclasses.replace(desk, bot=stranger).notifier().run()
     await stranger.request.shutdown()
 
-    # then
     row = await desk.row(ref)
     assert (row.sends, row.sending_at, row.failure) == (0, None, None)
     assert "TELEGRAM_TOKEN" in str(caught.value)
@@ -516,7 +470,6 @@ async def test_a_refused_token_stops_the_notifier_and_keeps_what_waits(desk: Des
 
 
 async def test_a_database_that_does_not_answer_is_waited_out_before_anything_is_sent(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     desk.store.down = True
@@ -528,18 +481,15 @@ async def test_a_database_that_does_not_answer_is_waited_out_before_anything_is_
             await asyncio.sleep(0.02)
             assert desk.tries(ada.id) == 0
 
-            # when
             desk.store.down = False
             desk.clock.advance(60.0)
 
-            # then
             await desk.settled(ref)
     assert desk.sent_to(ada.id) == ["hello"]
     assert "database" in [line["server"] for line in events(logs, "send.server_recovered")]
 
 
 async def test_an_outcome_the_database_cannot_take_yet_is_kept_and_never_sent_again(desk: Desk) -> None:
-    # given
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     desk.tg.delay(0.1, "sendMessage")
@@ -549,14 +499,12 @@ async def test_an_outcome_the_database_cannot_take_yet_is_kept_and_never_sent_ag
         desk.store.down = True
         await ada.heard("hello")
 
-        # when
         for _ in range(3):
             desk.clock.advance(60.0)
             await asyncio.sleep(0.02)
         desk.store.down = False
         await until(lambda: _beat(desk))
 
-        # then
         await desk.settled(ref)
     assert desk.sent_to(ada.id) == ["hello"]
     assert (await desk.row(ref)).message_id is not None
@@ -569,13 +517,11 @@ async def _beat(desk: Desk) -> bool:
 
 
 async def test_no_log_line_carries_what_is_told_or_the_token(desk: Desk) -> None:
-    # given
     ada, bo, cy = [await desk.person(name) for name in ("Ada", "Bo", "Cy")]
     desk.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is too long")
     desk.tg.lose_answer("sendMessage", bo.id)
     await cy.block()
     with capture_logs() as logs:
-        # when
         refs = [await desk.tell(person.id, "the secret is out") for person in (ada, bo, cy)]
         odd = await desk.write(ada.id, "riddle", {"text": "the secret is out"})
         async with desk.running() as notifier:
@@ -592,7 +538,6 @@ async def test_no_log_line_carries_what_is_told_or_the_token(desk: Desk) -> None
 async def test_a_fault_of_its_own_in_one_chat_ends_nobody_elses_telling(
     desk: Desk, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given
     ada, bo = await desk.person("Ada"), await desk.person("Bo")
     await ada.block()
     broken = True
@@ -609,12 +554,10 @@ async def test_a_fault_of_its_own_in_one_chat_ends_nobody_elses_telling(
     async with desk.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1)) as notifier:
         await until(lambda: desk.tries(ada.id) == 1)
 
-        # when
         prompt = await desk.tell(bo.id, "hello Bo")
         notifier.wake([bo.id])
         await desk.settled(prompt)
 
-        # then
         broken = False
         desk.clock.advance(60.0)
         await desk.settled(first)
@@ -625,7 +568,6 @@ async def test_a_notice_that_somebody_keeps_locked_delays_its_own_chat_only(
 ) -> None:
     if desk.store.kind == "SQLite":
         return  # it has one lock for all
-    # given
     ada, bo = await desk.person("Ada"), await desk.person("Bo")
     refs = await desk.tell_all([(ada.id, "hello Ada"), (bo.id, "hello Bo")])
     await desk.store.aclose()
@@ -643,11 +585,9 @@ async def test_a_notice_that_somebody_keeps_locked_delays_its_own_chat_only(
     await kept.wait()
 
     async with desk.running() as notifier:
-        # when
         notifier.wake([ada.id, bo.id])
         await desk.settled(refs[1])
 
-        # then
         assert desk.sent_to(ada.id) == []
         released.set()
         await keeping
@@ -657,7 +597,6 @@ async def test_a_notice_that_somebody_keeps_locked_delays_its_own_chat_only(
 
 async def test_a_row_that_nobody_can_read_costs_the_chats_of_its_batch_nothing(desk: Desk) -> None:
     """Chats share a transaction, and one of them fails it again and again."""
-    # given
     people = [await desk.person(f"P{n}") for n in range(5)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
     broken = update(schema.notices).where(schema.notices.c.id == refs[2].id).values(data="{")
@@ -668,7 +607,6 @@ async def test_a_row_that_nobody_can_read_costs_the_chats_of_its_batch_nothing(d
         async with desk.running():
             await desk.settled(*refs[:2], *refs[3:])
 
-    # then
     assert [desk.sent_to(person.id) for person in people] == [["hello"]] * 2 + [[]] + [["hello"]] * 2
     assert {entry.get("chat") for entry in logs if entry["log_level"] == "error"} == {people[2].id}
 
@@ -676,7 +614,6 @@ async def test_a_row_that_nobody_can_read_costs_the_chats_of_its_batch_nothing(d
 async def test_an_outcome_that_cannot_be_written_down_repeats_no_message_of_others(
     desk: Desk, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given
     people = [await desk.person(f"P{n}") for n in range(5)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
     really = outbox.settle
@@ -688,7 +625,6 @@ async def test_an_outcome_that_cannot_be_written_down_repeats_no_message_of_othe
 
     monkeypatch.setattr("codemojex.outbound.claims.settle", settle_others)
 
-    # when
     with capture_logs() as logs:
         async with desk.running():
             await desk.settled(*refs[:2], *refs[3:])
@@ -698,5 +634,4 @@ async def test_an_outcome_that_cannot_be_written_down_repeats_no_message_of_othe
             desk.clock.advance(OPTIONS.abandoned_s)
             await desk.settled(refs[2])
 
-    # then
     assert [len(desk.sent_to(person.id)) for person in people] == [1, 1, 2, 1, 1]

@@ -49,18 +49,15 @@ def refs(chats: Sequence[int]) -> list[NoticeRef]:
 async def test_an_announced_notice_is_told_without_the_notifier_looking_for_it(
     desk: Desk, real_server_url: str, queue: str
 ) -> None:
-    # given
     ada = await desk.person()
     async with await emq.connect(real_server_url) as conn, desk.running() as notifier:
         await until(lambda: notifier.waiting() == 0)
         intake = NoticeIntake(conn, queue, notifier.wake)
         run = asyncio.create_task(intake.run())
         async with announcing(emq.Lanes(conn, queue)) as announcer:
-            # when
             ref = await desk.tell(ada.id, "hello")
             announcer.announce([ref])
 
-            # then
             await ada.heard("hello")
             await desk.settled(ref)
             await until(lambda: _empty(conn, queue))
@@ -77,7 +74,6 @@ async def test_a_job_that_names_no_chat_goes_to_the_dead_and_its_neighbours_wake
     valkey_url: str, queue: str
 ) -> None:
     async with await emq.connect(valkey_url) as conn, listening(conn, queue) as woken:
-        # when
         await emq.Jobs(conn, queue).enqueue_many(
             [
                 (emq.mint("JOB"), notice_payload(5)),
@@ -86,7 +82,6 @@ async def test_a_job_that_names_no_chat_goes_to_the_dead_and_its_neighbours_wake
             ]
         )
 
-        # then
         await until(lambda: sorted(woken) == [-1001, 5])
 
         async def dead() -> bool:
@@ -122,22 +117,18 @@ async def test_a_storm_of_wake_ups_for_one_chat_wakes_another_with_the_next_clai
         assert await announce(lanes, refs([5] * 1_000))
         assert await announce(lanes, refs([-1_009_000_000_001]))
 
-        # when
         claims = await lanes.claim_batch(2)
 
-        # then
         assert [claim.payload for claim in claims] == [notice_payload(5), notice_payload(-1_009_000_000_001)]
 
 
 async def test_wake_ups_outside_of_lanes_that_an_earlier_version_left_wake_their_chats(
     valkey_url: str, queue: str
 ) -> None:
-    # given
     async with await emq.connect(valkey_url) as conn:
         await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), notice_payload(5))
         assert await announce(emq.Lanes(conn, queue), refs([6]))
 
-        # when, then
         async with listening(conn, queue) as woken:
             await until(lambda: sorted(woken) == [5, 6])
 
@@ -145,7 +136,6 @@ async def test_wake_ups_outside_of_lanes_that_an_earlier_version_left_wake_their
 async def test_a_burst_cut_in_the_middle_is_announced_again_and_lands_once(
     valkey_url: str, queue: str
 ) -> None:
-    # given
     async with FaultProxy(valkey_url) as proxy, await emq.connect(proxy.url) as conn:
         lanes = emq.Lanes(conn, queue)
         burst = refs(range(1, 802))  # five script calls
@@ -153,28 +143,23 @@ async def test_a_burst_cut_in_the_middle_is_announced_again_and_lands_once(
         await lanes.depths()
         proxy.cut_after_commands(2)
 
-        # when
         assert not await announce(lanes, burst)
         assert 0 < await waking(conn, queue) < 801
         assert await announce(lanes, burst)
 
-        # then
         assert await waking(conn, queue) == 801
 
 
 async def test_an_announcer_outlasts_a_queue_that_is_away(own_real_server: ServerProcess, queue: str) -> None:
-    # given
     async with await emq.connect(own_real_server.url) as conn:
         lanes = CountedLanes(conn, queue)
         async with announcing(lanes) as announcer:
             own_real_server.kill()
 
-            # when
             announcer.announce(refs([1, 2]))
             await until(lambda: lanes.flushes == 2)
             own_real_server.start()
 
-            # then
             async def landed() -> bool:
                 with contextlib.suppress(emq.NotSent, emq.Uncertain):
                     return await waking(conn, queue) == 2
@@ -199,18 +184,15 @@ async def waking(conn: emq.Connector, queue: str) -> int:
 
 
 async def test_a_chat_is_announced_once_by_the_latest_of_its_notices(valkey_url: str, queue: str) -> None:
-    # given
     async with await emq.connect(valkey_url) as conn:
         announcer = Waker(emq.Lanes(conn, queue))
         earlier, later = refs([1, 1])
         announcer.announce([earlier])
         announcer.announce([later])
 
-        # when
         announcer.stop()
         await announcer.run()
 
-        # then
         admin = conn.queue(queue).admin
         assert await admin.job(earlier.id) is None
         assert await admin.job(later.id) is not None
@@ -219,17 +201,14 @@ async def test_a_chat_is_announced_once_by_the_latest_of_its_notices(valkey_url:
 async def test_stopping_sends_what_is_left_or_leaves_it_to_the_database(
     own_real_server: ServerProcess, queue: str
 ) -> None:
-    # given
     async with await emq.connect(own_real_server.url) as conn:
         lanes = emq.Lanes(conn, queue)
         announcer = Waker(lanes)
         announcer.announce(refs([1, 2, 3]))
 
-        # when
         announcer.stop()
         await announcer.run()
 
-        # then
         assert await waking(conn, queue) == 3
 
         # and with nobody there it ends all the same

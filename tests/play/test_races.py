@@ -61,7 +61,6 @@ async def test_whatever_the_order_of_scoring_the_earliest_admitted_crack_wins_al
         scored = await _jumble(dice, *(_score_and_settle(table, part) for part in parts))
         scored.append(await _score_and_settle(table, receipts))
 
-        # then
         assert not [outcome for outcome in scored if isinstance(outcome, BaseException)]
         row = await table.row()
         earliest = receipts[[code for code, _ in shots].index(SECRET)]
@@ -87,12 +86,10 @@ async def test_of_two_who_crack_in_the_same_second_the_one_admitted_first_wins(c
         table.messages = itertools.count(10 * round_ + 1)
         receipts = await _jumble(dice, *(table.guess(*entry) for entry in duel))
 
-        # when
         parts = [receipts[:1], receipts[1:], dice.sample(receipts, 3)]
         workers = [_score_and_settle(table, part) for part in dice.sample(parts, 3)]
         outcomes = await _jumble(dice, *workers)
 
-        # then
         assert not [outcome for outcome in outcomes if isinstance(outcome, BaseException)]
         first, second = [guess for guess in await table.guesses() if guess.exact == 6]
         row = await table.row()
@@ -117,7 +114,6 @@ async def _told_once_each(table, loser, chats):
 @pytest.mark.parametrize("rival", ["give_up", "clock"])
 async def test_a_crack_that_races_another_ending_wins_or_was_never_admitted(crowd, rival):
     for round_ in range(25):
-        # given
         dice = random.Random(round_)
         person = Person(7_100_000_000 + round_, "Ada")
         table = await seat(crowd, [person], minutes=None if rival == "give_up" else 1)
@@ -128,13 +124,11 @@ async def test_a_crack_that_races_another_ending_wins_or_was_never_admitted(crow
             await _score_and_settle(table, [receipt])
             return receipt
 
-        # when
         async def ending(table=table, end=end):
             return await table.settle(EndReason.GAVE_UP if rival == "give_up" else None, seconds=end)
 
         guessed, _ = await _jumble(dice, crack(), ending())
 
-        # then
         row = await table.row()
         if isinstance(guessed, GameOver):
             assert (row.winner_id, await table.guesses()) == (None, [])
@@ -153,7 +147,6 @@ async def test_two_who_give_up_at_once_end_the_game_once(crowd):
 
 
 async def test_admission_scoring_and_endings_of_many_rooms_at_once_never_contradict_each_other(crowd):
-    # given
     dice = random.Random(3)
     people = [Person(7_200_000_000 + n, f"P{n}") for n in range(6)]
     tables = [await seat(crowd, [person]) for person in people]
@@ -167,10 +160,8 @@ async def test_admission_scoring_and_endings_of_many_rooms_at_once_never_contrad
                 return
             await _score_and_settle(table, [receipt])
 
-    # when
     players = [(table, person) for table in tables for person in people if person.id in table.people]
     outcomes = await _jumble(dice, *(play(table, person) for table, person in players))
 
-    # then
     assert not [outcome for outcome in outcomes if outcome is not None]
     await _holds(tables[0])

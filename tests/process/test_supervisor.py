@@ -48,12 +48,10 @@ def _hurry(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 async def test_a_part_that_fails_is_started_again_and_its_neighbours_never_notice():
-    # given
     said: list[str] = []
     frail, sound = Actor("frail", said, failures=3), Actor("sound", said)
     supervisor = Supervisor([frail.part(), sound.part()])
 
-    # when
     with capture_logs() as logged:
         running = asyncio.create_task(supervisor.run())
         await asyncio.wait_for(frail.runs.wait(), 60)
@@ -68,7 +66,6 @@ async def test_a_part_that_fails_is_started_again_and_its_neighbours_never_notic
 
 
 async def test_parts_are_stopped_one_after_the_other_in_their_order():
-    # given
     said: list[str] = []
     actors = [Actor(name, said) for name in ("intake", "bursts", "notifier")]
     supervisor = Supervisor([actor.part() for actor in actors])
@@ -76,33 +73,27 @@ async def test_parts_are_stopped_one_after_the_other_in_their_order():
     for actor in actors:
         await actor.runs.wait()
 
-    # when
     supervisor.stop()
     await running
 
-    # then
     assert said == [
         f"{name} {what}" for name in ("intake", "bursts", "notifier") for what in ("told", "ended")
     ]
 
 
 async def test_a_fatal_error_stops_everything_well_and_is_raised():
-    # given
     said: list[str] = []
     doomed = Actor("doomed", said, failures=1, error=PermissionError("token refused"))
     sound = Actor("sound", said)
     supervisor = Supervisor([doomed.part(), sound.part()], fatal=(PermissionError,))
 
-    # when
     with pytest.raises(PermissionError, match="token refused"):
         await supervisor.run()
 
-    # then
     assert "sound ended" in said
 
 
 async def test_a_part_that_will_not_stop_is_cut_off_after_the_grace():
-    # given
     said: list[str] = []
     stubborn, sound = Actor("stubborn", said), Actor("sound", said)
     stubborn.stop = lambda: None
@@ -110,16 +101,13 @@ async def test_a_part_that_will_not_stop_is_cut_off_after_the_grace():
     running = asyncio.create_task(supervisor.run())
     await stubborn.runs.wait()
 
-    # when
     supervisor.stop()
     await asyncio.wait_for(running, 60)
 
-    # then
     assert said == ["sound told", "sound ended"]
 
 
 async def test_the_guard_goes_on_while_no_queue_server_can_be_started(monkeypatch):
-    # given
     monkeypatch.setattr(server_guard, "_LONGEST_WAIT_S", 0.01)
     tries = [NoServer("no room"), NoServer("no room"), None]
     found = asyncio.Event()
@@ -133,16 +121,13 @@ async def test_the_guard_goes_on_while_no_queue_server_can_be_started(monkeypatc
 
     guard = server_guard.ServerGuard(Server(), every_s=0.01)
 
-    # when
     await asyncio.wait_for(guard.run(), 60)
 
-    # then
     assert found.is_set()
 
 
 async def test_who_is_cancelled_at_the_end_of_a_rest_goes_no_further():
     """`asyncio.wait_for` forgets that a task was cancelled, where what it waits for has ended just then."""
-    # given
     stop = asyncio.Event()
 
     async def work() -> None:
@@ -153,12 +138,10 @@ async def test_who_is_cancelled_at_the_end_of_a_rest_goes_no_further():
     for _ in range(3):
         await asyncio.sleep(0)
 
-    # when
     stop.set()
     await asyncio.sleep(0)
     working.cancel()
 
-    # then
     done, _ = await asyncio.wait([working], timeout=5)
     assert done
     assert working.cancelled()

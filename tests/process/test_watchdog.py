@@ -10,18 +10,15 @@ from codemojex.process import watchdog
 
 
 async def test_a_process_says_that_it_is_ready_and_that_it_lives(short_folder, monkeypatch):
-    # given
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(str(short_folder / "notify"))
         systemd.setblocking(False)
         monkeypatch.setenv("NOTIFY_SOCKET", str(short_folder / "notify"))
         monkeypatch.setenv("WATCHDOG_USEC", "30000")
 
-        # when
         async with watchdog.watchdog_fed():
             heard = [await asyncio.get_running_loop().sock_recv(systemd, 99) for _ in range(4)]
 
-        # then
         assert heard == [b"READY=1", *[b"WATCHDOG=1"] * 3]
 
 

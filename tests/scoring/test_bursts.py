@@ -106,11 +106,9 @@ async def test_a_burst_cut_anywhere_goes_again_under_the_same_ids_and_each_guess
         bursts = Bursts(ShortCalls(conn, queue), store, PATIENCE)
         CUTS[where](proxy)
 
-        # when
         async with running(bursts):
             await until(lambda: _landed(store), "every guess is marked as queued")
 
-        # then
         assert proxy.counts.cuts == 1
         assert bursts.counts.resent == 60
         assert bursts.counts.enqueued + bursts.counts.duplicate == 60
@@ -122,7 +120,6 @@ async def test_a_burst_cut_anywhere_goes_again_under_the_same_ids_and_each_guess
 
 
 async def test_a_server_that_is_away_costs_time_and_no_guess(store, real_server_url, queue):
-    # given
     table = await group(store, limits=_many())
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, PATIENCE)
@@ -133,29 +130,24 @@ async def test_a_server_that_is_away_costs_time_and_no_guess(store, real_server_
             await until(lambda: _true(bursts.counts.resent >= 40), "the burst has gone again twice")
             assert bursts.held() == 20
 
-            # when
             await proxy.start()
 
-            # then
             await until(lambda: _landed(store), "every guess is marked as queued")
             assert await waiting(conn, queue) == 20
 
 
 async def test_what_does_not_fit_waits_in_its_row_and_memory_stays_bounded(store, valkey_url, queue):
-    # given
     table = await group(store, limits=_many())
     items = await admitted(table, 90)
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, BurstLimits(held=20, flush=7))
 
-        # when
         for item in items:
             bursts.add([item])
             assert bursts.held() <= 20
         async with running(bursts):
             await until(lambda: _landed(store), "every guess is marked as queued")
 
-        # then
         assert await waiting(conn, queue) == 90
         assert bursts.counts.enqueued == 90
 
@@ -163,7 +155,6 @@ async def test_what_does_not_fit_waits_in_its_row_and_memory_stays_bounded(store
 async def test_a_job_that_finished_is_admitted_again_by_the_queue_and_the_game_counts_one_guess(
     store, server_url, queue
 ):
-    # given
     table = await seat(store)
     [item] = await admitted(table, 1)
     async with await emq.connect(server_url, remember_ms=0) as conn:  # as the game does
@@ -172,13 +163,11 @@ async def test_a_job_that_finished_is_admitted_again_by_the_queue_and_the_game_c
         await every_guess_scored_once(store, conn, queue, [item.id])
         before = await table.guesses()
 
-        # when
         verdicts = await lanes.enqueue_many([item])
         worker = ScoreWorker(GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions())
         async with running(worker):
             await until(lambda: empty(conn, queue), "the second job is completed")
 
-        # then
         assert verdicts == [emq.ENQUEUED]
         assert (worker.counts.scored, worker.counts.already) == (0, 1)
         assert await table.guesses() == before
@@ -186,7 +175,6 @@ async def test_a_job_that_finished_is_admitted_again_by_the_queue_and_the_game_c
 
 
 async def test_a_job_that_names_no_guess_is_set_aside_and_its_neighbours_go_on(store, real_server_url, queue):
-    # given
     table = await seat(store)
     items = await admitted(table, 2)
     async with await emq.connect(real_server_url) as conn:
@@ -198,11 +186,9 @@ async def test_a_job_that_names_no_guess_is_set_aside_and_its_neighbours_go_on(s
             counts = await conn.queue(queue).admin.counts()
             return counts.dead == 1 and counts.waiting + counts.active == 0
 
-        # when
         async with running(worker):
             await until(settled, "the stray job is dead and nothing waits")
 
-        # then
         assert all(row.scored_at is not None for row in await table.guesses())
         assert worker.counts.missing == 1
 
@@ -212,13 +198,11 @@ async def test_the_buffer_refills_itself_from_rows_that_an_earlier_process_left(
     table = await seat(store)
     items = await admitted(table, 5)
 
-    # when
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, PATIENCE)
         async with running(bursts):
             await until(lambda: _landed(store), "every guess is marked as queued")
 
-        # then
         claims = await emq.Lanes(conn, queue).claim_batch(10, lease_ms=60_000)
         lane = emq.group("PLR", table.ada.id)
         assert [(claim.id, claim.payload) for claim in claims] == [(job.id, job.payload) for job in items]
@@ -240,7 +224,6 @@ async def _landed(store: Store) -> bool:
 
 
 async def test_a_scoring_worker_that_failed_can_be_run_again(store, valkey_url, queue, monkeypatch):
-    # given
     table = await seat(store)
     items = await admitted(table, 1)
     async with await emq.connect(valkey_url) as conn:
@@ -251,11 +234,9 @@ async def test_a_scoring_worker_that_failed_can_be_run_again(store, valkey_url, 
             with pytest.raises(ExceptionGroup):
                 await worker.run()
 
-        # when
         async with running(worker):
             await until(lambda: empty(conn, queue), "the job is completed")
 
-        # then
         assert worker.counts.scored == 1
 
 
@@ -292,7 +273,6 @@ async def test_only_a_transient_refusal_is_resent(store):
 
 
 async def test_players_whose_guesses_the_queue_refuses_are_told_that_they_are_safe(store, monkeypatch):
-    # given
     monkeypatch.setattr(outage_notices, "_PATIENCE_S", 0.0)
     table = await seat(store)
     bursts = Bursts(Refuses(), store, PATIENCE)
@@ -300,11 +280,9 @@ async def test_players_whose_guesses_the_queue_refuses_are_told_that_they_are_sa
     told: list[int] = []
     notifying = outage_notices.OutageNotifier(store, bursts.is_troubled, told.extend)
 
-    # when
     async with running(bursts), running(notifying):
         bursts.add(await admitted(table, 1))
 
-        # then
         async def reassured() -> bool:
             return bool(told)
 

@@ -122,10 +122,8 @@ async def test_ten_players_who_guess_behind_a_flood_of_two_thousand_are_all_answ
     store: Store, valkey_url: str, queue: str
 ) -> None:
     async with scoring(store, valkey_url, queue, GuessLanes) as at:
-        # given
         before = await flood_then_others(store, at, FLOOD)
 
-        # when
         await at.admin.resume()
         await at.scored(sum(map(len, at.batches)) + BATCH)
 
@@ -140,14 +138,11 @@ async def test_in_one_line_with_the_flood_they_would_wait_for_all_of_it(
     store: Store, valkey_url: str, queue: str
 ) -> None:
     async with scoring(store, valkey_url, queue, InOneLine) as at:
-        # given
         before = await flood_then_others(store, at, SHORT)
 
-        # when
         await at.admin.resume()
         await at.scored(SHORT + len(OTHERS))
 
-        # then
         assert not any(person.id in batch for person in OTHERS for batch in at.batches[before:-2])
 
 
@@ -164,10 +159,8 @@ async def test_guesses_that_an_earlier_version_queued_are_scored_beside_those_in
         assert await new.enqueue_many(items[3:]) == [emq.ENQUEUED] * 3
         assert await (new if lane else old).enqueue_many(items) == [emq.DUPLICATE] * 6
 
-    # when
     async with scoring(store, valkey_url, queue, GuessLanes) as at:
         await at.scored(len(items))
 
-        # then
         assert all(row.scored_at is not None for row in await table.guesses())
         assert sum(map(len, at.batches)) == len(items)

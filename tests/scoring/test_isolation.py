@@ -26,18 +26,15 @@ TOO_LARGE = 2**62
 
 
 async def test_an_id_too_large_for_a_lane_is_refused_at_its_place_in_a_burst(valkey_url, queue):
-    # given
     people = [ADA.id, TOO_LARGE, -TOO_LARGE - 1, BO.id]
     jobs = [GuessJob(emq.mint("JOB"), id, b"{}") for id in people]
 
-    # when
     async with await emq.connect(valkey_url) as conn:
         verdicts = await GuessLanes(conn, queue).enqueue_many(jobs)
         woken = await announce(
             emq.Lanes(conn, f"{queue}.notify"), [NoticeRef(job.id, job.player_id) for job in jobs]
         )
 
-        # then
         assert [str(verdict) for verdict in verdicts] == [
             "enqueued",
             "refused:kind",
@@ -51,7 +48,6 @@ async def test_an_id_too_large_for_a_lane_is_refused_at_its_place_in_a_burst(val
 async def test_a_guess_that_cannot_be_scored_spends_its_own_attempts_and_not_those_of_its_neighbours(
     store, valkey_url, queue, monkeypatch
 ):
-    # given
     table = await group(store)
     score = scores.score_guess
 
@@ -72,11 +68,9 @@ async def test_a_guess_that_cannot_be_scored_spends_its_own_attempts_and_not_tho
             counts = await conn.queue(queue).admin.counts()
             return counts.waiting + counts.active == 0
 
-        # when
         async with running(worker):
             await until(settled, "nothing waits any more")
 
-        # then
         assert [row.scored_at is not None for row in await table.guesses()] == [True, False, True]
         assert (await conn.queue(queue).admin.counts()).dead == 1
 
@@ -84,7 +78,6 @@ async def test_a_guess_that_cannot_be_scored_spends_its_own_attempts_and_not_tho
 async def test_a_row_that_somebody_keeps_holds_up_its_own_guess_only(
     own_postgres_url, valkey_url, queue, monkeypatch
 ):
-    # given
     monkeypatch.setattr(postgres, "LOCK_S", 0.2)
     monkeypatch.setattr(scoring, "_LOCKED_MS", 200)
     store = open_store(own_postgres_url)
@@ -99,7 +92,6 @@ async def test_a_row_that_somebody_keeps_holds_up_its_own_guess_only(
         async def scored(*expected: bool) -> bool:
             return [row.scored_at is not None for row in await table.guesses()] == list(expected)
 
-        # when, then
         with psycopg.connect(plain(own_postgres_url)) as other:
             other.execute("SELECT * FROM guesses WHERE id = %s FOR UPDATE", [kept])
             async with running(worker):
@@ -124,10 +116,8 @@ async def test_a_game_that_cannot_be_settled_holds_up_no_other_and_no_other_step
     monkeypatch.setattr(settlement, "settle", fail)
     sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
 
-    # when
     with pytest.raises(ValueError, match="nobody can read"):
         await sweeper.once()
 
-    # then
     assert sweeper.counts.settled == 1
     assert (await second.row()).winner_id == BO.id

@@ -72,11 +72,9 @@ DOORS: dict[str, tuple[Served, str, int]] = {
 async def test_a_refused_body_is_not_read_to_its_end(door: str) -> None:
     served, path, status = DOORS[door]
     async with served() as port:
-        # given
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
         head = f"POST {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nContent-Length: {LENGTH}\r\n\r\n"
 
-        # when
         writer.write(head.encode() + b"{")
         answer = (await reader.readuntil(b"\r\n\r\n")).decode()
         taken = 0
@@ -87,7 +85,6 @@ async def test_a_refused_body_is_not_read_to_its_end(door: str) -> None:
                 taken += len(PART)
         writer.close()
 
-    # then
     assert answer.split()[1] == str(status)
     assert "connection: close" in answer.lower()
     assert taken < LENGTH

@@ -41,17 +41,14 @@ def test_every_line_is_one_version_and_no_address():
 
 
 def test_what_is_installed_is_what_is_pinned():
-    # given
     here = {
         canonicalize_name(pin.name): str(pin.specifier)
         for pin in _pins()
         if not pin.marker or pin.marker.evaluate()
     }
 
-    # when
     found = {canonicalize_name(each.metadata["Name"]): f"=={each.version}" for each in distributions()}
 
-    # then
     assert {name: version for name, version in found.items() if name not in OURS} == here
 
 

@@ -75,32 +75,26 @@ HUSHED = "hu\"s'h\\ é/%1"
 )
 @pytest.mark.parametrize("form", ["text", "json"])
 def test_a_secret_is_blotted_out_however_it_is_spelled(form, spell):
-    # given
     said = io.StringIO()
     start_logs(_settings(redis_url=f"redis://:{quote(HUSHED, safe='')}@10.0.0.1", log_format=form), said)
 
-    # when
     structlog.get_logger("planted").warning("asked", about=f"<{spell(HUSHED)}>", more=[HUSHED])
 
-    # then
     assert said.getvalue().count("[secret]") == 2
     assert "hu" not in said.getvalue()
 
 
 @pytest.mark.parametrize("form", ["text", "json"])
 def test_no_line_steers_the_terminal(form):
-    # given
     said = io.StringIO()
     start_logs(_settings(log_format=form), said)
 
-    # when
     log = structlog.get_logger("planted")
     try:
         raise ValueError(HOSTILE)
     except ValueError:
         log.exception(HOSTILE, name=HOSTILE, more=[HOSTILE])
 
-    # then
     assert "evil" in said.getvalue()
     assert not set(said.getvalue()) & (set(HOSTILE) - set("evil"))
 
@@ -108,7 +102,6 @@ def test_no_line_steers_the_terminal(form):
 @pytest.mark.parametrize("form", ["text", "json"])
 @pytest.mark.parametrize("level", ["DEBUG", "INFO"])
 def test_a_secret_is_blotted_out_wherever_it_stands(form, level):
-    # given
     said = io.StringIO()
     url = "postgresql://me:hu%2Fsh@10.0.0.1/x"
     start_logs(_settings(database_url=url, log_format=form, log_level=level), said)
@@ -125,7 +118,6 @@ def test_a_secret_is_blotted_out_wherever_it_stands(form, level):
         log.exception("it failed")
     logging.getLogger("another").error("seen %s", TOKEN)
 
-    # then
     text = said.getvalue()
     assert text.count("[secret]") >= 6
     assert [secret for secret in (TOKEN, HOOK, "hu%2Fsh", "hu/sh") if secret in text] == []

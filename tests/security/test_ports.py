@@ -104,11 +104,9 @@ def played(starts_processes: None, short_folder: Path, request: pytest.FixtureRe
     indirect=["played"],
 )
 def test_no_port_of_a_game_answers_a_stranger(played: int, listening: int, mini_apps: int) -> None:
-    # when
     ports = _ports(played)
     answers = {(port, who): _answer(port, words) for port in ports for who, words in STRANGERS.items()}
 
-    # then
     assert len(ports) == listening, "the Bot API, the web client and the Mini App"
     apps = [port for port in ports if b"auth_missing" in answers[port, "reads a session"]]
     assert len(apps) == mini_apps

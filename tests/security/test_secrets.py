@@ -238,15 +238,12 @@ def telegram_url() -> Iterator[str]:
 def test_telegram_rejects_the_token_while_a_game_runs(
     short_folder, monkeypatch, capfd, words, sqlite_url, valkey_url, telegram_url
 ):
-    # given
     asyncio.run(_game(sqlite_url))
     here = {"DATABASE_URL": sqlite_url, "REDIS_URL": valkey_url, "TELEGRAM_API_URL": telegram_url}
 
-    # when
     with _environment(short_folder, monkeypatch, **here):
         _say(main.main, words, monkeypatch)
 
-    # then
     said = capfd.readouterr()
     assert said.out + said.err
     assert _leaks(said.out + said.err) == []

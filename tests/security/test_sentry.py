@@ -56,7 +56,6 @@ def _fail(asked: str) -> None:
 
 
 def test_an_error_is_told_with_its_place_and_without_what_anybody_wrote() -> None:
-    # given
     start_logs(_settings(), io.StringIO())
     told = Kept()
     logging.getLogger().addHandler(SentryHandler(DSN, secrets_of(_settings(sentry_dsn=DSN)), told))
@@ -78,7 +77,6 @@ def test_an_error_is_told_with_its_place_and_without_what_anybody_wrote() -> Non
         log.error(f"asked redis://:hush-2@10.0.0.1 with {DSN}")
         logging.getLogger("another").error("%s was seen with %s", WRITTEN, TOKEN, exc_info=sys.exc_info())
 
-    # then
     assert len(told.bodies) == 3
     first = json.loads(told.bodies[0].splitlines()[-1])
     assert (first["message"], first["tags"]["guess"]) == ("a part failed", "JOB0KHTOWnGLuA")

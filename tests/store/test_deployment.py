@@ -21,7 +21,6 @@ def bot(id: int) -> SimpleNamespace:
 
 
 async def test_a_database_belongs_to_the_first_bot_and_another_is_refused_in_a_sentence(store):
-    # given
     await store.transact(lambda tx: deployment.prove_writable(tx, T0))
     await check_owner(store, bot(7))
 
@@ -46,7 +45,6 @@ LOST = {"ix_notices_waiting": False, "uq_games_open_room": True}
 
 
 async def test_indexes_that_are_gone_are_named_and_an_upgrade_makes_them(own_database_url):
-    # given
     store = open_store(own_database_url)
     await revision.check_indexes(store)
     for name in LOST:
@@ -67,7 +65,6 @@ async def test_indexes_that_are_gone_are_named_and_an_upgrade_makes_them(own_dat
     # and when
     said = await asyncio.to_thread(revision.upgrade, own_database_url)
 
-    # then
     assert all(name in said for name in lost)
     await revision.check_indexes(store)
     await store.aclose()
@@ -85,7 +82,6 @@ async def test_an_index_that_cannot_be_made_again_says_why(own_database_url):
         statement = text(line.format(t="2026-11-30 00:00:00.000000"))
         await store.transact(lambda tx, statement=statement: tx.execute(statement))
 
-    # then
     with pytest.raises(SchemaError, match="uq_members_present, because duplicate rows"):
         await asyncio.to_thread(revision.upgrade, own_database_url)
     await store.aclose()

@@ -34,13 +34,11 @@ async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url
     await store.transact(lambda tx: play_history(tx, 2, 30))
     before = {table.name: await rows(store, table) for table in schema.metadata.sorted_tables}
 
-    # when
     await asyncio.to_thread(revision.downgrade, own_database_url)
     assert await revision.current(store) == "0024"
     assert "already" in await asyncio.to_thread(revision.downgrade, own_database_url)
     await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
 
-    # then
     assert {table.name: await rows(store, table) for table in schema.metadata.sorted_tables} == before
     assert await store.read(revision.differences) == []
 
@@ -65,17 +63,14 @@ async def test_downgrade_turns_pending_pictures_into_text(store, own_database_ur
 
 
 async def test_upgrade_estimates_the_points_of_deleted_games(store, own_database_url):
-    # given
     now = await store.transact(lambda tx: play_history(tx, 3, 30))
     await Retention(store, RetentionTimes(games=timedelta(days=10))).let_go(now)
     with pytest.raises(SchemaError, match="--force"):
         await asyncio.to_thread(revision.downgrade, own_database_url)
     await asyncio.to_thread(revision.downgrade, own_database_url, force=True)
 
-    # when
     await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
 
-    # then
     sums, finishes = await rows(store, schema.sums), await rows(store, schema.finishes)
     given_up = {game.id for game in await rows(store, schema.games, closed_reason="gave_up")}
     exact = sum(row.points for row in finishes if row.game_id not in given_up)

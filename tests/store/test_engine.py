@@ -55,7 +55,6 @@ async def test_a_commit_waits_for_the_disk_unless_it_need_not(own_postgres_url):
     found = [await store.transact(said, durable=durable) for durable in (False, True, False, True)]
     await store.aclose()
 
-    # then
     assert found == ["off", "on"] * 2
 
 
@@ -144,7 +143,6 @@ async def test_writers_of_two_processes_wait_for_each_other_too(database_url):
 
 
 async def test_no_update_is_lost_between_reading_and_writing_a_locked_row(store):
-    # given
     await store.transact(lambda tx: _see(tx, _person(1)))
     mine = schema.players.c.id == 1
 
@@ -154,10 +152,8 @@ async def test_no_update_is_lost_between_reading_and_writing_a_locked_row(store)
         await_(asyncio.sleep(0))
         tx.execute(update(schema.players).where(mine).values(pace_tokens=tokens + 1))
 
-    # when
     await asyncio.gather(*(store.transact(add_one) for _ in range(25)))
 
-    # then
     assert (await rows(store, schema.players))[0].pace_tokens == 25
 
 
@@ -232,19 +228,16 @@ async def test_two_that_lock_each_others_rows_both_finish(postgres_url):
 async def test_a_sqlite_file_that_another_process_keeps_locked_is_an_outage_after_every_attempt(
     sqlite_url, monkeypatch
 ):
-    # given
     monkeypatch.setattr("codemojex.store.sqlite.BUSY_MS", 20)
     store = open_store(sqlite_url)
     other = sqlite3.connect(sqlite_url.partition(":///")[2], isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
 
-    # when
     with pytest.raises(StoreDown, match="locked"):
         await store.transact(lambda tx: _see(tx, ADA), attempts=2)
     other.execute("ROLLBACK")
     other.close()
 
-    # then
     await store.transact(lambda tx: _see(tx, ADA))
     assert await _names(store) == ["Ada"]
     await store.aclose()

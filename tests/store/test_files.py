@@ -37,11 +37,9 @@ def _delete_the_log(path: Path) -> None:
 
 @pytest.mark.parametrize("harm", [_move_a_copy_over, _delete_the_log, Path.unlink])
 async def test_nothing_is_confirmed_once_a_file_is_not_the_one_that_is_open(sqlite_url, path, harm):
-    # given
     store = open_store(sqlite_url)
     await _meet(store, ADA)
 
-    # when
     harm(path)
 
     # then: also what is tried again, and on other connections
@@ -58,10 +56,8 @@ async def test_a_log_that_was_deleted_costs_nothing_where_the_program_is_stopped
     with pytest.raises(StoreDown):
         await _meet(store, BO)
 
-    # when
     await store.aclose()
 
-    # then
     with sqlite3.connect(path) as found:
         assert found.execute("SELECT count(*) FROM players").fetchone() == (2,)
     found.close()
@@ -80,16 +76,13 @@ async def test_a_file_that_others_open_and_close_meanwhile_is_still_the_same(sql
 
 
 async def test_what_is_written_while_the_store_closes_is_confirmed(sqlite_url):
-    # given
     store = open_store(sqlite_url)
 
     def write(tx):
         players.seen(tx, ADA, T0)
         await_(store.aclose())
 
-    # when
     await store.transact(write)
 
-    # then
     assert len(await rows(store, schema.players)) == 1
     await store.aclose()

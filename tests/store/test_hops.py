@@ -57,7 +57,6 @@ async def test_whoever_is_cancelled_has_a_long_look_broken_off(file):
     asked = asyncio.create_task(file.transact(look, long=True))
     await asyncio.to_thread(looking.wait)
 
-    # when
     asked.cancel()
     with pytest.raises(asyncio.CancelledError):
         await asked
@@ -80,7 +79,6 @@ async def test_whoever_waits_for_a_locked_file_has_it_moments_after_it_is_free(f
 
     monkeypatch.setattr(sqlite.asyncio, "sleep", paused)
 
-    # when
     waiting = asyncio.create_task(file.transact(_where))
     while len(pauses) < 50:
         await pause(0.001)

@@ -82,25 +82,20 @@ async def of_0001(empty_database_url, monkeypatch, version):
 
 
 async def test_a_database_of_the_first_version_keeps_its_games(of_0001, empty_database_url):
-    # given
     store, run = of_0001
     await run(OF_0001)
 
-    # when
     said = await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    # then
     assert f"from 0001 to revision {revision.head()}." in said
     await revision.check(store)
     assert (await store.read(lambda tx: tx.execute(text(COUNTED)))).scalar_one() == 1
 
 
 async def test_games_of_the_first_version_count_in_statistics_and_on_the_boards(of_0001, empty_database_url):
-    # given
     store, run = of_0001
     await run([*OF_0001, *OVER])
 
-    # when
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
     # then: the crack was worth more than was lost by giving up
@@ -143,7 +138,6 @@ async def test_games_that_were_open_keep_their_rules_under_the_new_name_of_their
     await store.transact(lambda tx: tx.execute(schema.rooms.insert(), seats))
     await store.transact(lambda tx: tx.execute(schema.games.insert(), open_))
 
-    # when
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
     # then: each is cracked by the six that cracked it before
@@ -176,10 +170,8 @@ async def test_notices_that_ended_before_are_what_the_program_would_have_made_of
         ]
     )
 
-    # when
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    # then
     [guess] = await rows(store, schema.guesses)
     assert guess.dropped_at == MONDAY.replace(hour=0)
     assert not await store.read(sweep.left_untold)
@@ -187,7 +179,6 @@ async def test_notices_that_ended_before_are_what_the_program_would_have_made_of
 
 
 async def test_a_migration_that_orphans_rows_is_undone(tmp_path, monkeypatch):
-    # given
     url = f"sqlite:///{tmp_path / 'game.sqlite3'}"
     await asyncio.to_thread(revision.upgrade, url)
     store = open_store(url)
@@ -201,11 +192,9 @@ async def test_a_migration_that_orphans_rows_is_undone(tmp_path, monkeypatch):
 
     monkeypatch.setattr(command, "upgrade", orphan)
 
-    # when
     with pytest.raises(RuntimeError, match="dangling foreign key"):
         await asyncio.to_thread(revision.upgrade, url)
 
-    # then
     store = open_store(url)
     assert (await store.read(lambda tx: tx.execute(text("SELECT count(*) FROM votes")))).scalar_one() == 0
     await store.aclose()
@@ -237,10 +226,8 @@ async def test_streaks_are_counted_anew_with_a_missed_day_forgiven(of_0001, empt
     for day, guesses in (("20", CRACK), ("21", IN_VAIN), ("23", CRACK)):
         await run([line.replace("DD", day) for line in (*OF_A_DAY, guesses)])
 
-    # when
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    # then
     found = [(row.day[-2:], row.guesses, row.streak, row.freeze) for row in await rows(store, schema.days)]
     assert found == [("20", 1, 1, None), ("21", 0, 2, None), ("23", 1, 3, "2026-11-22")]
     report = await store.read(lambda tx: audit(tx, MONDAY))
@@ -260,10 +247,8 @@ async def test_points_and_the_blind_preference_are_kept(of_0001, empty_database_
     await run([OF_0001[0], "UPDATE players SET mode = 'blind'"])
     await run(f"INSERT INTO seasons VALUES {row}" for row in boards)  # noqa: S608
 
-    # when
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    # then
     assert set(await rows(store, schema.points)) == boards
     assert [row.mode for row in await rows(store, schema.players)] == ["blind"]
     assert set(await store.read(lambda tx: inspect(tx).get_table_names())) == {

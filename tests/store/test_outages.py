@@ -58,7 +58,6 @@ def _plain(url: str) -> str:
 
 
 async def test_a_transaction_goes_on_without_the_row_that_somebody_keeps(held):
-    # given
     store = open_store(held)
 
     def both(tx):
@@ -68,10 +67,8 @@ async def test_a_transaction_goes_on_without_the_row_that_somebody_keeps(held):
         assert is_outage(kept.value)
         tx.execute(_rename(2))
 
-    # when
     await store.transact(both)
 
-    # then
     names = {row.id: row.first_name for row in await rows(store, schema.players)}
     assert names == {1: "P", 2: "new"}
     await store.aclose()

@@ -63,13 +63,11 @@ def _all(tx: Any) -> list[dict[str, Any]]:
 
 
 async def test_rows_are_stored_as_if_each_were_inserted_alone(store: Store) -> None:
-    # given
     await store.transact(lambda tx: tx.execute(insert(_THINGS), _ROWS))
     text = select(*(column.cast(Text) for column in _THINGS.c)).order_by(_THINGS.c.id)
     alone = await store.read(lambda tx: _all(tx)), (await store.read(lambda tx: tx.execute(text))).all()
     await store.transact(lambda tx: tx.execute(_THINGS.delete()))
 
-    # when
     await store.transact(lambda tx: _insert(tx, _ROWS))
 
     # then: the same values, in the same form
@@ -78,13 +76,10 @@ async def test_rows_are_stored_as_if_each_were_inserted_alone(store: Store) -> N
 
 
 async def test_a_time_of_another_zone_is_stored_in_utc(store: Store) -> None:
-    # given
     east = _NOON.astimezone(timezone(timedelta(hours=3)))
 
-    # when
     await store.transact(lambda tx: _insert(tx, [{**_ROWS[0], "at": east}]))
 
-    # then
     [row] = await store.read(_all)
     assert row["at"] == _NOON
     assert row["at"].utcoffset() == timedelta(0)
@@ -104,7 +99,6 @@ async def test_half_a_surrogate_pair_is_refused_before_it_is_stored(store: Store
 
 
 async def test_each_row_changes_its_own(store: Store) -> None:
-    # given
     await store.transact(lambda tx: _insert(tx, _ROWS))
 
     def change(tx: Any) -> None:
@@ -113,8 +107,6 @@ async def test_each_row_changes_its_own(store: Store) -> None:
         tx.execute(changed, {"new": [{"which": _ROWS[n]["id"], "number": n + 7} for n in (2, 0)]})
         tx.execute(changed, {"new": []})
 
-    # when
     await store.transact(change)
 
-    # then
     assert [row["chat_id"] for row in await store.read(_all)] == [7, -(2**52), 9]

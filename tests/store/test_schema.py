@@ -62,13 +62,11 @@ async def test_what_was_changed_by_hand_is_named(own_database_url):
     await store.transact(lambda tx: tx.execute(text("CREATE TABLE theirs (id integer)")))
     await revision.check_tables(store)
 
-    # when
     await store.transact(lambda tx: tx.execute(text("ALTER TABLE pins ADD COLUMN colour text")))
     if store.url.get_backend_name() == "postgresql":
         gone = text("ALTER TABLE pins DROP CONSTRAINT fk_pins_game_id_games")
         await store.transact(lambda tx: tx.execute(gone))
 
-    # then
     with pytest.raises(SchemaError, match="column colour of pins is unexpected") as refused:
         await revision.check_tables(store)
     assert ("foreign key fk_pins_game_id" in str(refused.value)) == ("postgres" in own_database_url)
@@ -156,14 +154,11 @@ async def test_ids_sort_by_bytes_as_they_were_minted(store):
 
 
 async def test_times_come_back_aware_and_in_utc_to_the_microsecond(store):
-    # given
     east = timezone(timedelta(hours=5, minutes=30))
     moment = datetime(2026, 3, 29, 2, 30, 0, 123_456, tzinfo=east)
 
-    # when
     await store.transact(lambda tx: players.seen(tx, ADA, moment))
 
-    # then
     [row] = await rows(store, schema.players)
     assert row.created_at == moment
     assert row.created_at.tzinfo is UTC
@@ -184,10 +179,8 @@ async def test_a_database_without_tables_is_missing_and_the_cure_is_named(empty)
 
 
 async def test_an_upgrade_makes_the_tables_and_the_check_passes(empty):
-    # when
     said = await asyncio.to_thread(revision.upgrade, _url(empty))
 
-    # then
     assert f"from no tables to revision {revision.head()}" in said
     await revision.check(empty)
     assert await revision.current(empty) == revision.head()
@@ -217,12 +210,10 @@ async def test_an_upgrade_waits_for_whoever_writes_to_a_new_file(tmp_path):
     other = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
     other.execute("BEGIN IMMEDIATE")
 
-    # when
     upgrade = asyncio.create_task(asyncio.to_thread(revision.upgrade, f"sqlite+aiosqlite:///{path}"))
     await asyncio.wait([upgrade], timeout=0.3)
     other.execute("COMMIT")
 
-    # then
     assert "from no tables" in await upgrade
     other.close()
 
@@ -235,7 +226,6 @@ async def test_nobody_waits_for_long_behind_an_upgrade_that_waits_itself(own_pos
         player.execute("DROP INDEX ix_guesses_waiting")
         other.execute(write)
 
-        # when
         upgrade = asyncio.create_task(asyncio.to_thread(revision.upgrade, own_postgres_url))
         waits = "SELECT count(*) FROM pg_locks WHERE relation = 'guesses'::regclass AND NOT granted"
         while player.execute(waits).fetchone() == (0,):
@@ -254,11 +244,9 @@ async def test_an_upgrade_that_fails_leaves_nothing_behind(empty, monkeypatch):
     # given: the migration stumbles over a table of somebody else's
     await empty.transact(lambda tx: tx.execute(text("CREATE TABLE notices (id INTEGER)")))
 
-    # when
     with pytest.raises(Exception, match="notices"):
         await asyncio.to_thread(revision.upgrade, _url(empty))
 
-    # then
     tables = await empty.read(lambda tx: set(inspect(tx).get_table_names()))
     assert tables == {"notices"}
 
@@ -268,12 +256,10 @@ def test_the_revision_that_is_looked_for_is_the_newest_migration():
 
 
 async def test_a_database_behind_names_both_revisions_and_the_cure(own_database_url, monkeypatch):
-    # given
     store = open_store(own_database_url)
     present = revision.head()
     monkeypatch.setattr(revision, "head", lambda: "0099")
 
-    # when
     with pytest.raises(
         SchemaBehind, match=rf"revision {present}, but this version needs 0099.*codemojex db upgrade"
     ):
@@ -282,17 +268,14 @@ async def test_a_database_behind_names_both_revisions_and_the_cure(own_database_
 
 
 async def test_a_database_ahead_asks_for_newer_code_and_is_not_touched(own_database_url):
-    # given
     store = open_store(own_database_url)
     await _stamp(store, "9999")
 
-    # when
     with pytest.raises(SchemaAhead, match=r"9999.*newer"):
         await revision.check(store)
     with pytest.raises(SchemaAhead, match=r"9999.*newer"):
         await asyncio.to_thread(revision.upgrade, own_database_url)
 
-    # then
     assert await revision.current(store) == "9999"
     await store.aclose()
 
@@ -326,14 +309,11 @@ def test_an_upgrade_prints_nothing_and_leaves_logging_alone(tmp_path, capfd):
 
 
 def test_the_migrations_are_found_in_the_tree_and_in_an_installed_package(tmp_path, monkeypatch):
-    # given
     tree = Path(__file__).parents[2] / "alembic"
     installed = tmp_path / "store" / "alembic"
     installed.mkdir(parents=True)
     assert revision._folder() == tree
 
-    # when
     monkeypatch.setattr(revision, "__file__", str(tmp_path / "store" / "revision.py"))
 
-    # then
     assert revision._folder() == installed

@@ -49,10 +49,8 @@ async def test_a_line_that_dies_in_a_pause_costs_nobody_a_transaction(far, line)
     # given: connections in the pool
     await asyncio.gather(*(far.transact(one) for _ in range(3)))
 
-    # when
     line.freeze()
 
-    # then
     assert await asyncio.gather(*(far.transact(one) for _ in range(8))) == [1] * 8
 
 
@@ -63,7 +61,6 @@ async def test_a_line_that_dies_inside_a_transaction_is_an_outage_and_nothing_is
         line.freeze()
         tx.execute(insert(schema.players), [player(2 + n) for n in range(many)])
 
-    # when, then
     with pytest.raises(StoreDown, match="no answer within 2 s"):
         await far.transact(break_off)
     assert await rows(far, schema.players) == []
@@ -74,7 +71,6 @@ async def test_a_line_that_dies_before_the_commit_is_an_outage(far, line):
         tx.execute(insert(schema.players), [player(1)])
         line.freeze()
 
-    # when, then
     with pytest.raises(StoreDown):
         await far.transact(break_off)
     assert await rows(far, schema.players) == []
@@ -92,7 +88,6 @@ async def test_a_refusal_behind_a_dead_line_is_still_that_refusal_and_holds_no_c
     with pytest.raises((KeyError, StoreDown)):
         await store.transact(refuse)
 
-    # then
     assert await store.transact(one) == 1
     await store.aclose()
 
@@ -100,13 +95,11 @@ async def test_a_refusal_behind_a_dead_line_is_still_that_refusal_and_holds_no_c
 async def test_a_server_that_answers_nobody_is_an_outage_until_it_answers(far, line):
     await far.transact(one)
 
-    # when
     line.half_open()
     with pytest.raises(StoreDown):
         await far.transact(one)
     line.heal()
 
-    # then
     assert await far.transact(one) == 1
 
 
@@ -114,11 +107,9 @@ async def test_a_statement_that_takes_too_long_is_ended_at_the_server(far, postg
     def slow(tx):
         tx.execute(text("SELECT pg_sleep(600)"))
 
-    # when
     with pytest.raises(StoreDown):
         await far.transact(slow)
 
-    # then
     conninfo = make_url(postgres_url).set(drivername="postgresql").render_as_string(hide_password=False)
     async with await psycopg.AsyncConnection.connect(conninfo, autocommit=True) as connection:
 

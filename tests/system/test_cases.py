@@ -60,44 +60,35 @@ async def in_group(desk) -> Desk:
 
 @pytest.mark.parametrize("restarted", [False, True], ids=["at once", "with a restart between"])
 async def test_an_update_sent_twice_is_one_guess(desk, restarted):
-    # given
     first, second = case("duplicate-update")
     await desk.take(first)
 
-    # when
     if restarted:
         desk.restart()
     await desk.take(second)
 
-    # then
     assert await desk.guesses() == [SECRET]
     assert len(desk.queued) == 1
     assert desk.intake.counts["duplicate"] == 1
 
 
 async def test_an_update_twice_in_one_batch_is_one_guess(desk):
-    # when
     await desk.take(*case("duplicate-update"))
 
-    # then
     assert await desk.guesses() == [SECRET]
     assert len(desk.queued) == 1
 
 
 async def test_a_message_under_a_second_update_id_is_one_guess(desk):
-    # given
     first, second = case("duplicate-update")
 
-    # when
     await desk.take(first, second | {"update_id": 900_002})
 
-    # then
     assert await desk.guesses() == [SECRET]
     assert len(desk.queued) == 1
 
 
 async def test_an_edited_message_is_no_guess_and_its_writer_is_told_so_once(desk):
-    # given
     (edited,) = case("edited-guess")
     before = len(await desk.hears(ADA))
 
@@ -105,41 +96,32 @@ async def test_an_edited_message_is_no_guess_and_its_writer_is_told_so_once(desk
     await desk.take(edited)
     await desk.take(edited | {"update_id": 900_081})
 
-    # then
     assert await desk.guesses() == []
     [said] = (await desk.hears(ADA))[before:]
     assert "Edited messages" in said
 
 
 async def test_variation_selectors_and_invisible_characters_change_no_guess(desk):
-    # when
     await desk.take(*case("variation-selectors"))
 
-    # then
     assert await desk.guesses() == [SECRET]
 
 
 async def test_a_lone_dice_is_passed_over(desk):
-    # given
     updates = case("lone-dice")
     before = await desk.hears(ADA)
 
-    # when
     await desk.take(*updates)
 
-    # then
     assert await desk.outcomes(updates) == ["ignored"]
     assert (await desk.guesses(), await desk.hears(ADA)) == ([], before)
 
 
 async def test_an_unknown_kind_of_update_is_noted_and_holds_nobody_up(desk):
-    # given
     updates = case("unknown-update")
 
-    # when
     await desk.take(*updates, desk.message(ADA, SECRET))
 
-    # then
     assert await desk.outcomes(updates) == ["unknown"]
     assert await desk.guesses() == [SECRET]
 
@@ -152,7 +134,6 @@ async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken
     game = await desk.game(FRUIT)
     before = len(await desk.hears(FRUIT))
 
-    # when
     with capture_logs() as logged:
         await desk.take(chain, guess)
 
@@ -176,10 +157,8 @@ async def test_a_chain_of_joiners_is_refused_at_once_and_the_next_guess_is_taken
 
 
 async def test_a_chain_of_joiners_that_just_fits_is_not_six_symbols(desk):
-    # when
     await desk.private(ADA, "\u200d".join("🍎" * 128))
 
-    # then
     assert await desk.guesses() == []
     assert "you sent 1" in await desk.last(ADA)
 
@@ -195,7 +174,6 @@ async def test_a_double_tap_is_one_guess_and_both_taps_are_answered(in_group):
     # when: in one batch
     await desk.take(first, second)
 
-    # then
     assert await desk.guesses() == [SECRET]
     assert len(desk.queued) == 1
     said = {answer.id: answer.text or "" for answer in desk.answers}
@@ -212,18 +190,15 @@ async def test_a_double_tap_on_a_versioned_keyboard_is_one_guess(desk):
     # when: the second tap carries the version of the first
     said = [await desk.tap(ADA, f"g:{game.id}:submit:0") for _ in range(2)]
 
-    # then
     assert await desk.guesses() == [SECRET]
     assert "submitted:" in said[0]
     assert "already sent" in said[1]
 
 
 async def test_taps_on_a_game_that_never_was_are_answered_and_change_nothing(in_group):
-    # when
     desk = in_group
     await desk.take(*case("double-tap"))
 
-    # then
     assert {answer.id for answer in desk.answers} >= {"7000000001", "7000000002"}
     assert await desk.guesses() == []
     assert await rows(desk.store, schema.poison) == []
@@ -237,7 +212,6 @@ async def test_names_are_shown_as_they_are_whatever_stands_in_them(in_group):
     await desk.take(_sent_by(desk, zoe, SECRET))
     await desk.score()
 
-    # when
     await desk.take(asked)
 
     # then: on the board of the chat, escaped once
@@ -248,7 +222,6 @@ async def test_names_are_shown_as_they_are_whatever_stands_in_them(in_group):
 
 
 async def test_senders_behind_a_chat_score_nothing_and_are_told_once(in_group):
-    # given
     desk = in_group
     updates = case("placeholder-senders")
     anonymous, as_channel, forwarded, posted = updates
@@ -268,14 +241,11 @@ async def test_senders_behind_a_chat_score_nothing_and_are_told_once(in_group):
 
 
 async def test_an_anonymous_admin_uses_the_admin_commands_of_the_chat(in_group):
-    # given
     desk = in_group
     anonymous = case("placeholder-senders")[0]
 
-    # when
     await desk.take(_worded(anonymous, "/settings mode pegs", 1), _worded(anonymous, "/giveup", 2))
 
-    # then
     assert (await rows(desk.store, schema.chats))[0].mode == "pegs"
     assert (await desk.game(FRUIT)).state == "closed"
 
@@ -289,7 +259,6 @@ async def test_a_group_that_becomes_a_supergroup_keeps_everything_in_any_order(s
     await desk.take(desk.message(BO, "/new", old), desk.message(BO, NEAR, old))
     [game] = await desk.games()
 
-    # when
     for turn, which in enumerate(order):
         await desk.take(_again(notices[which], 10 * turn))
 
@@ -305,17 +274,14 @@ async def test_a_group_that_becomes_a_supergroup_keeps_everything_in_any_order(s
 
 
 async def test_privacy_mode_is_told_at_the_start_by_doctor_and_in_the_greeting(desk):
-    # given
     me = json.loads((CASES / "privacy-mode.json").read_text("utf-8"))["api_replies"][0]["result"]
     assert me["can_read_all_group_messages"] is False
 
-    # when
     with capture_logs() as logged:
         await introduce(_Silent(desk.bot), desk.store, polls=True)  # type: ignore[arg-type]
     await desk.take(desk.member(FRUIT, ADA, "left", "member"))
     finding = privacy_finding(me["can_read_all_group_messages"])
 
-    # then
     assert any(line["event_key"] == "bot.privacy_mode" and "/setprivacy" in line["event"] for line in logged)
     assert "/setprivacy" in finding.cure
     greeting = await desk.last(FRUIT)
@@ -329,11 +295,9 @@ async def test_with_privacy_mode_on_guess_and_replies_to_the_board_work(in_group
     board = {"message_id": 90, "date": 1, "chat": {"id": FRUIT, "type": "supergroup", "title": "Fruit"}}
     board["from"] = {"id": desk.bot.id, "is_bot": True, "first_name": "codemojex"}
 
-    # when
     await desk.group(ADA, f"/guess {NEAR}")
     await desk.group(BO, SECRET, reply_to_message=board)
 
-    # then
     assert await desk.guesses() == [NEAR, SECRET]
 
 
@@ -363,7 +327,6 @@ async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
     ada = await watched.person("Ada")
     await ada.send("/ping")
 
-    # then
     await ada.hears("I'm here")
     await loser.waits_for(200, "updates", "polling")
     assert second.said.count("polling.handover") + second.said.count("polling.takeover") == 1
@@ -371,7 +334,6 @@ async def test_the_bot_that_lost_stands_by_says_so_once_and_takes_over(watched):
 
 
 async def test_what_telegram_tells_the_loser_is_understood(desk):
-    # given
     [conflict] = json.loads((CASES / "two-pollers.json").read_text("utf-8"))["api_replies"]
     assert conflict["error_code"] == 409
     async with LocalTelegram() as telegram:
@@ -380,7 +342,6 @@ async def test_what_telegram_tells_the_loser_is_understood(desk):
         await source.open()
         poller = Poller(source, desk.intake)
 
-        # when
         polling = asyncio.create_task(poller.run())
         await until(lambda: _is(poller.standby), "it stands by")
         state = of_updates(poller, time.monotonic())
@@ -388,7 +349,6 @@ async def test_what_telegram_tells_the_loser_is_understood(desk):
         await polling
         await source.close()
 
-    # then
     assert (state.ready, state.state) == (False, "standing by")
     assert "another process" in state.reason
 

@@ -75,10 +75,8 @@ WRONG = [
 def test_a_wrong_or_unreachable_server_at_start_is_one_sentence_with_the_cure(
     migrated, verb, settings, words
 ):
-    # when
     run = codemojex_here(verb, home=migrated, TELEGRAM_TOKEN=TOKEN, **settings)
 
-    # then
     _one_sentence(run, *words)
     assert "hush-hush" not in run.stderr
 
@@ -97,21 +95,17 @@ def test_a_database_without_tables_names_the_command_that_makes_them(short_folde
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("words", [("worker",), ("audit",), ("db", "check")])
 def test_a_database_ahead_of_the_code_asks_for_newer_code(migrated, words):
-    # given
     engine = create_engine(f"sqlite:///{migrated / 'codemojex.sqlite3'}")
     with engine.begin() as tx:
         tx.execute(text("UPDATE alembic_version SET version_num = 'fff9'"))
     engine.dispose()
 
-    # then
     _one_sentence(codemojex_here(*words, home=migrated), "newer")
 
 
 def test_the_audit_of_an_empty_database_counts_nothing_and_finds_nothing(migrated):
-    # when
     run = codemojex_here("audit", "--json", home=migrated)
 
-    # then
     report = json.loads(run.stdout)
     assert run.returncode == 0
     assert report["violations"] == []
@@ -120,10 +114,8 @@ def test_the_audit_of_an_empty_database_counts_nothing_and_finds_nothing(migrate
 
 
 def test_the_doctor_of_a_fresh_home_says_what_is_there_and_what_is_missing(migrated):
-    # when
     run = codemojex_here("doctor", home=migrated)
 
-    # then
     assert run.returncode == 0, run.stdout + run.stderr
     assert "database" in run.stdout
     assert "embedded" in run.stdout
@@ -134,16 +126,13 @@ def test_the_doctor_says_why_an_embedded_queue_cannot_start(migrated):
     # given: it was there before
     (migrated / "queue" / "server.log").mkdir(parents=True)
 
-    # when
     run = codemojex_here("doctor", home=migrated)
 
-    # then
     assert run.returncode == 1
     assert "cannot start the queue server in" in run.stdout
 
 
 def test_the_doctor_finds_every_fault_at_once_and_says_what_to_do(short_folder):
-    # when
     run = codemojex_here(
         "doctor",
         home=short_folder,
@@ -152,7 +141,6 @@ def test_the_doctor_finds_every_fault_at_once_and_says_what_to_do(short_folder):
         REDIS_URL="redis://127.0.0.1:1",
     )
 
-    # then
     assert run.returncode == 1
     assert run.stdout.count("FAILED") == 3
     assert "codemojex db upgrade" in run.stdout
@@ -160,11 +148,9 @@ def test_the_doctor_finds_every_fault_at_once_and_says_what_to_do(short_folder):
 
 
 def test_the_doctor_speaks_json_for_programs(migrated):
-    # when
     well = codemojex_here("doctor", "--json", home=migrated)
     ill = codemojex_here("doctor", "--json", home=migrated, REDIS_URL="redis://127.0.0.1:1")
 
-    # then
     told = json.loads(well.stdout)
     assert (well.returncode, told["ok"]) == (0, True)
     assert {"what", "level", "seen", "cure"} == set(told["findings"][0])
@@ -193,10 +179,8 @@ def test_a_command_that_cannot_be_understood_is_one_sentence_as_well(short_folde
 
 @pytest.mark.usefixtures("starts_processes")
 def test_help_lists_what_is_needed_most_first_and_leaves_nothing_out(short_folder):
-    # when
     run = codemojex("--help", home=short_folder)
 
-    # then
     listed = re.findall(r"^│ (\w+) ", run.stdout, re.MULTILINE)
     assert run.returncode == 0
     assert tuple(listed) == tuple(main._SECTION_OF)
@@ -204,14 +188,11 @@ def test_help_lists_what_is_needed_most_first_and_leaves_nothing_out(short_folde
 
 
 def test_a_name_in_the_env_file_that_nothing_reads_is_told_with_the_one_that_was_meant(migrated):
-    # given
     (migrated / ".env").write_text(f"TELEGRAM_TOKN={TOKEN}\nPOSTGRES_PASSWORD=hush-hush\n")
 
-    # when
     checked = codemojex_here("db", "check", home=migrated)
     examined = codemojex_here("doctor", home=migrated)
 
-    # then
     assert checked.returncode == examined.returncode == 0
     assert "TELEGRAM_TOKN" in checked.stderr
     assert "meant=TELEGRAM_TOKEN" in checked.stderr
@@ -223,17 +204,14 @@ def test_a_name_in_the_env_file_that_nothing_reads_is_told_with_the_one_that_was
 
 
 def test_an_env_file_that_others_can_read_is_told(migrated):
-    # given
     file = migrated / ".env"
     file.write_text("LOG_LEVEL=INFO\n")
 
-    # when
     file.chmod(0o644)
     open_ = codemojex_here("doctor", home=migrated)
     file.chmod(0o640)
     closed = codemojex_here("doctor", home=migrated)
 
-    # then
     assert "chmod 600 .env" in open_.stdout
     assert "chmod" not in closed.stdout
 
@@ -243,12 +221,10 @@ def test_the_queue_is_steered_where_the_settings_say(migrated, valkey_url, queue
     # given: a file that only codemojex reads, and the queue of the home folder
     (migrated / ".env").write_text(f"REDIS_URL={valkey_url}\n")
 
-    # when
     there = codemojex_here("queue", "pause", queue, home=migrated)
     (migrated / ".env").unlink()
     at_home = codemojex_here("queue", "stats", queue, "--json", home=migrated)
 
-    # then
     assert (there.returncode, there.stdout) == (0, f"Paused {queue}.\n")
     assert valkey_url.partition("?")[0] in there.stderr
     assert json.loads(at_home.stdout)["paused"] is False
@@ -262,7 +238,6 @@ async def _is_paused(url: str, queue: str) -> bool:
 
 
 def test_folders_are_made_where_they_are_needed_and_not_without_a_word(short_folder):
-    # when
     elsewhere = codemojex_here(
         "db",
         "upgrade",
@@ -274,7 +249,6 @@ def test_folders_are_made_where_they_are_needed_and_not_without_a_word(short_fol
         "db", "upgrade", home=short_folder, CODEMOJEX_HOME=str(short_folder / "tpyo" / "home")
     )
 
-    # then
     assert (elsewhere.returncode, deep.returncode) == (0, 0), elsewhere.stderr + deep.stderr
     assert not (short_folder / "not").exists()
     assert elsewhere.stderr == ""
@@ -283,7 +257,6 @@ def test_folders_are_made_where_they_are_needed_and_not_without_a_word(short_fol
 
 @pytest.mark.usefixtures("starts_processes")
 def test_a_player_nobody_knows_is_paused_with_a_remark(migrated, valkey_url, queue):
-    # given
     engine = create_engine(f"sqlite:///{migrated / 'codemojex.sqlite3'}")
     with engine.begin() as tx:
         tx.execute(
@@ -294,13 +267,11 @@ def test_a_player_nobody_knows_is_paused_with_a_remark(migrated, valkey_url, que
         )
     engine.dispose()
 
-    # when
     known, unknown = (
         codemojex("player", "pause", id, home=migrated, REDIS_URL=valkey_url, GUESS_QUEUE=queue)
         for id in ("77", "78")
     )
 
-    # then
     assert (known.returncode, known.stderr) == (0, "")
     assert unknown.returncode == 0
     assert unknown.stdout == "Player 78 is paused; pending guesses: 0.\n"
@@ -314,9 +285,7 @@ def test_bash_completes_commands_and_the_verbs_of_the_queue(short_folder):
     script = codemojex_here(home=short_folder, _CODEMOJEX_COMPLETE="source_bash").stdout
     program = Path(sys.executable).with_name("codemojex")
 
-    # when
     typed = f"COMP_WORDS=(codemojex queue requ) COMP_CWORD=2; _codemojex_completion {program}; echo ${{COMPREPLY[@]}}"
     done = subprocess.run(["bash", "-c", f"{script}\n{typed}"], capture_output=True, text=True, check=False)
 
-    # then
     assert (done.stdout, done.stderr) == ("requeue\n", "")

@@ -47,7 +47,6 @@ async def test_a_worker_two_hours_ahead_ends_no_game_before_its_time(deployment:
     await until(complained, "the worker says that its clock is off")
     await ada.send("🍎🍌🍇🍓🍒🍍")
 
-    # then
     await ada.hears("10 guesses left")
     assert not any("Time's up" in text for text in await ada.inbox())
     assert (await deployment.audit()).violations == []

@@ -79,7 +79,6 @@ def test_privacy_mode_is_no_fault_and_has_a_cure():
 
 
 async def test_the_doctor_looks_at_telegram_and_at_the_calendar(tmp_path):
-    # given
     async with LocalTelegram() as telegram:
         asked = settings(
             codemojex_home=tmp_path,
@@ -88,23 +87,19 @@ async def test_the_doctor_looks_at_telegram_and_at_the_calendar(tmp_path):
             daily_tz="Pacific/Kiritimati",
         )
 
-        # when
         findings = {finding.what: finding for finding in await examine(asked)}
 
-    # then
     assert findings["updates"].seen == "long polling; 0 waiting"
     assert "privacy mode" in findings
     assert "Pacific/Kiritimati" in findings["daily"].seen
 
 
 async def test_the_doctor_names_missing_indexes_and_whose_the_database_is(sqlite_url, tmp_path):  # noqa: F811
-    # given
     store = open_store(sqlite_url)
     await store.transact(lambda tx: deployment.owner(tx, 7))
     await store.transact(lambda tx: tx.execute(text("DROP INDEX uq_games_open_room")))
     await store.aclose()
 
-    # when
     asked = settings(
         codemojex_home=tmp_path,
         database_url=sqlite_url,
@@ -113,7 +108,6 @@ async def test_the_doctor_names_missing_indexes_and_whose_the_database_is(sqlite
     )
     findings = {finding.what: finding for finding in await examine(asked)}
 
-    # then
     assert findings["indexes"].seen == "missing: uq_games_open_room"
     assert "codemojex db upgrade" in findings["indexes"].cure
     assert findings["owner"].seen == "the database belongs to bot 7, but the token to bot 8"
@@ -121,11 +115,9 @@ async def test_the_doctor_names_missing_indexes_and_whose_the_database_is(sqlite
 
 
 async def test_the_doctor_says_how_many_connections_postgresql_has_left(own_postgres_url, tmp_path):  # noqa: F811
-    # when
     asked = settings(codemojex_home=tmp_path, database_url=own_postgres_url)
     findings = {finding.what: finding for finding in await examine(asked)}
 
-    # then
     assert findings["connections"].seen.startswith("PostgreSQL has ")
     few = connections_finding(7)
     assert (few.level, "max_connections" in few.cure) == (Level.NOTE, True)

@@ -57,7 +57,6 @@ async def _work(url: str, queue: str) -> None:
 async def test_the_game_and_its_tools_run_with_few_rights(
     short_folder: Path, role_url: str, queue_url: str, queue: str, own_real_server: ServerProcess
 ) -> None:
-    # given
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify"}
     deployment = Deployment(short_folder, role_url, queue_url, names)
     try:
@@ -65,7 +64,6 @@ async def test_the_game_and_its_tools_run_with_few_rights(
         up = deployment.start("up")
         ada = await deployment.person("Ada")
 
-        # when
         await ada.send("/new hard classic")
         await ada.hears("Crack the code")
         await ada.send("🍌🍎🍇🍓🍒🍍")
@@ -75,7 +73,6 @@ async def test_the_game_and_its_tools_run_with_few_rights(
             for words in ("doctor", "audit", "player paused", f"queue stats {queue}", f"queue pause {queue}")
         }
 
-        # then
         assert {words: tool.wait(60) for words, tool in tools.items()} == dict.fromkeys(tools, 0)
         assert up.stop() == 0
         await _work(queue_url, names["NOTIFY_QUEUE"])

@@ -22,18 +22,15 @@ async def everything_told(deployment: Deployment, guesses: int) -> bool:
 
 
 async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(deployment):
-    # given
     bot, worker = deployment.start("bot"), deployment.start("worker")
     ada = await deployment.person("Ada")
 
-    # when
     await ada.send("/start")
     await ada.send("/new hard classic")
     await ada.hears("Crack the code")
     for guess in GUESSES[:3]:
         await ada.send(guess)
 
-    # then
     await until(lambda: everything_told(deployment, 3), "three guesses are admitted and told")
     told = "\n".join(await ada.inbox())
     assert all(guess in told for guess in GUESSES[:3])
@@ -70,7 +67,6 @@ async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_dou
         bot.kill()
     deployment.start("bot")
 
-    # then
     await until(lambda: everything_told(deployment, 300), "300 guesses are admitted and told", 200)
     report = await deployment.audit()
     assert report.counts["scored"] == 300
@@ -87,7 +83,6 @@ async def test_a_bot_killed_while_it_works_through_waiting_guesses_loses_and_dou
 @on_sqlite
 @pytest.mark.parametrize("verb", ["bot", "worker", "up"])
 async def test_a_process_told_to_stop_leaves_with_exit_code_zero(deployment, verb):
-    # given
     process = deployment.start(verb)
 
     async def runs() -> bool:
@@ -96,41 +91,33 @@ async def test_a_process_told_to_stop_leaves_with_exit_code_zero(deployment, ver
 
     await until(runs, f"{verb} says that it runs")
 
-    # when
     code = process.stop(within_s=10)
 
-    # then
     assert code == 0, process.said
 
 
 @on_sqlite
 async def test_the_token_is_in_no_log_line(deployment):
-    # given
     deployment.settings["LOG_LEVEL"] = "DEBUG"
     both = deployment.start("up")
     ada = await deployment.person("Ada")
     await deployment.control("POST", "faults", {"kind": "refuse", "method": "sendMessage", "status": 500})
 
-    # when
     await ada.send("/start")
     await ada.hears("Ada")
     both.stop()
 
-    # then
     assert "systemTestToken" not in both.said
 
 
 @on_sqlite
 async def test_a_token_that_telegram_rejects_ends_the_bot_in_one_sentence_without_the_token(deployment):
-    # given
     wrong = "7000000001:AAnotherTokenThatNobodyGaveOut00000"
     deployment.settings["TELEGRAM_TOKEN"] = wrong
 
-    # when
     bot = deployment.start("bot")
     code = await asyncio.to_thread(bot.wait, 60)
 
-    # then
     assert code == 1
     assert wrong not in bot.said
     assert bot.said.strip().endswith(

@@ -82,12 +82,10 @@ async def test_a_statement_the_server_cancels_makes_no_update_poison(own_postgre
     desk = Desk(store)
     await desk.take(written("/new", 1, 1))
 
-    # when
     with locked(own_postgres_url, "SELECT * FROM games FOR UPDATE"), contextlib.suppress(StoreDown):
         await desk.take(written("🍎🍌🍇🍓🍒🍍", 2, 2))
     await desk.take(written("🍎🍌🍇🍓🍒🍍", 2, 2))  # unconfirmed, so Telegram sends it again
 
-    # then
     try:
         assert await rows(store, schema.poison) == []
         assert await desk.guesses() == ["🍎🍌🍇🍓🍒🍍"]
@@ -101,7 +99,6 @@ async def test_a_statement_that_fails_shows_no_secret(own_postgres_url):  # noqa
     table = await seat(store)
     await table.score(await table.guess(SECRET))
 
-    # when
     try:
         with (
             locked(own_postgres_url, "LOCK TABLE notices IN SHARE MODE"),
@@ -117,7 +114,6 @@ async def test_a_statement_that_fails_shows_no_secret(own_postgres_url):  # noqa
 
 
 async def test_a_failed_mark_is_written_later(store):
-    # given
     class Jobs:
         async def enqueue_many(self, items):
             return [emq.ENQUEUED for _ in items]
@@ -135,7 +131,6 @@ async def test_a_failed_mark_is_written_later(store):
     bursts = Bursts(Jobs(), store)
     running = asyncio.create_task(bursts.run())
 
-    # when
     bursts.add(items)
 
     # then: written, or the part says that it failed; never silence
@@ -151,21 +146,18 @@ async def test_a_failed_mark_is_written_later(store):
 
 @pytest.mark.parametrize("verb", ["bot", "worker"])
 async def test_a_process_stops_in_time_while_somebody_else_holds_the_sqlite_file(small, verb):
-    # given
     process = small.start(verb)
     await runs(process)
     other = sqlite3.connect(make_url(small.database_url).database, isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
     await asyncio.sleep(1.5)  # the sweep, every half second, waits for its turn
 
-    # when
     try:
         code = await asyncio.to_thread(process.stop, 10)
     finally:
         other.execute("ROLLBACK")
         other.close()
 
-    # then
     assert code == 0, process.said
 
 
@@ -177,7 +169,6 @@ async def test_a_process_stops_in_time_while_a_server_listens_and_says_nothing(
     verb,
     mute,
 ):
-    # given
     small.database_url = own_postgres_url
     target = small.database_url if mute == "the database" else small.redis_url
     async with FaultProxy(target, resp=mute == "the queue") as proxy:
@@ -187,15 +178,12 @@ async def test_a_process_stops_in_time_while_a_server_listens_and_says_nothing(
         proxy.half_open()
         await asyncio.sleep(1.5)  # the sweep, every half second, waits for an answer
 
-        # when
         code = await asyncio.to_thread(process.stop, 10)
 
-        # then
         assert code == 0, process.said
 
 
 async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(small):
-    # given
     small.telegram_url = "http://127.0.0.1:9"
     bot = small.start("bot")
 
@@ -204,45 +192,35 @@ async def test_a_bot_that_waits_for_telegram_stops_with_exit_code_zero(small):
 
     await until(waits, "the bot waits for Telegram")
 
-    # when, then
     assert bot.stop() == 0, bot.said
 
 
 async def test_a_flood_wait_at_start_is_waited_out(small):
-    # given
     flood = {"kind": "refuse", "method": "getMe", "status": 429, "retry_after_s": 1}
     await small.control("POST", "faults", flood)
 
-    # when
     bot = small.start("bot")
 
-    # then
     await runs(bot)
 
 
 async def test_a_refused_token_is_not_printed(small):
-    # given
     small.settings["TELEGRAM_TOKEN"] = wrong = TOKEN.replace("systemTest", "anotherOne")
 
-    # when
     bot = small.start("bot")
     await asyncio.to_thread(bot.wait, 60)
 
-    # then
     assert bot.code == 1
     assert wrong not in bot.said
     assert "@BotFather" in bot.said
 
 
 async def test_an_update_with_an_impossible_id_holds_nobody_up(store):
-    # given
     desk = Desk(store)
     await desk.take(written("/new", 1, 1))
 
-    # when
     await desk.take({"update_id": 2**63, "brand_new_thing": {}}, written("🍎🍌🍇🍓🍒🍍", 2, 2))
 
-    # then
     assert await desk.guesses() == ["🍎🍌🍇🍓🍒🍍"]
 
 
@@ -255,21 +233,17 @@ async def test_an_update_with_an_impossible_id_holds_nobody_up(store):
     ids=["forwarded", "a bot's"],
 )
 async def test_a_guess_that_must_not_count_does_not(store, sign):
-    # given
     desk = Desk(store)
     await desk.take(written("/new", 1, 1))
     update = written("🍎🍌🍇🍓🍒🍍", 2, 2)
 
-    # when
     await desk.take({"update_id": 2, "message": update["message"] | sign})
 
-    # then
     assert await desk.guesses() == []
 
 
 @pytest.mark.parametrize("trouble", [StoreDown, RuntimeError])
 async def test_a_commit_whose_answer_was_lost_is_told_of_when_the_batch_comes_again(store, trouble):
-    # given
     desk = Desk(store)
     await desk.take(written("/new", 1, 1))
     transact = store.transact
@@ -284,9 +258,7 @@ async def test_a_commit_whose_answer_was_lost_is_told_of_when_the_batch_comes_ag
     with contextlib.suppress(trouble):  # what is no outage is tried again at once
         await desk.take(guess)
 
-    # when
     await desk.take(guess)
 
-    # then
     assert await desk.guesses() == ["🍎🍌🍇🍓🍒🍍"]
     assert desk.rereads == 1

@@ -38,7 +38,6 @@ async def test_four_bots_are_never_told_to_wait(
 
         await until(all_told, "everybody has their answers")
 
-        # then
         requests = await deployment.control("GET", "requests?method=sendMessage")
         assert [each for each in requests if each["status"] == 429] == []
         assert len(requests) > PEOPLE

@@ -21,13 +21,11 @@ GUESS = "🍎🍌🍇🍓🍒🍍"
 
 
 async def test_a_bot_and_a_worker_say_how_each_of_their_parts_is(watched):
-    # when
     bot = await operator(watched, watched.start("bot"))
     worker = await operator(watched, watched.start("worker"))
     polls = await bot.waits_for(200, "updates", "polling")
     claims = await worker.waits_for(200, "worker", "claims")
 
-    # then
     assert set(polls.body["parts"]) == {"updates", "database", "queue"}
     assert set(claims.body["parts"]) == {"worker", "database", "queue"}
     for answer in (polls, claims):
@@ -54,11 +52,9 @@ async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watc
     await ada.send("/new hard classic")
     await ada.hears("Crack the code")
 
-    # when
     await ada.send(GUESS)
     await ada.hears("/600")
 
-    # then
     async def counted() -> bool:
         told = await bot.figures()
         of_worker = await worker.figures()
@@ -98,17 +94,14 @@ async def test_what_became_of_a_guess_can_be_counted_and_nothing_of_it_read(watc
 
 @pytest.mark.parametrize("verb", ["bot", "worker"])
 async def test_a_database_that_is_away_is_told_until_it_is_back(watched, own_postgres_url, verb):
-    # given
     async with FaultProxy(own_postgres_url, resp=False) as line:
         watched.database_url = line.url
         process = await operator(watched, watched.start(verb))
         await process.waits_for(200, "database", "answers")
 
-        # when
         await line.stop()
         away = await process.waits_for(503, "database", "does not answer")
 
-        # then
         assert "not responding" in away.reason("database")
         assert away.of("queue") == (True, "answers")
         figures = await process.figures()
@@ -124,14 +117,12 @@ async def test_a_database_that_is_away_is_told_until_it_is_back(watched, own_pos
 @pytest.mark.parametrize("trouble", ["killed", "paused"])
 @pytest.mark.parametrize("verb", ["bot", "worker"])
 async def test_a_queue_that_is_away_is_told_until_it_is_back(watched, short_folder, verb, trouble):
-    # given
     server = ServerProcess(Kind.VALKEY, short_folder / "q").start()
     try:
         watched.redis_url = server.url
         process = await operator(watched, watched.start(verb))
         await process.waits_for(200, "queue", "answers")
 
-        # when
         server.kill() if trouble == "killed" else server.pause()
         away = await process.waits_for(503, "queue", "does not answer")
 
@@ -150,15 +141,12 @@ async def test_a_queue_that_is_away_is_told_until_it_is_back(watched, short_fold
 
 
 async def test_a_bot_that_cannot_reach_telegram_is_starting_and_alive(watched):
-    # given
     watched.telegram_url = "http://127.0.0.1:9"
     process = watched.start("bot")
 
-    # when
     bot = await operator(watched, process)
     answer = await bot.ready()
 
-    # then
     assert (answer.status, answer.body["state"]) == (503, "starting")
     assert (await bot.get("/live")).status_code == 200
     assert "process_cpu_seconds_total" in await bot.figures()
@@ -166,31 +154,25 @@ async def test_a_bot_that_cannot_reach_telegram_is_starting_and_alive(watched):
 
 
 async def test_an_address_that_is_taken_is_one_sentence_before_anything_is_opened(watched):
-    # given
     first = await operator(watched, watched.start("worker"))
     taken = first.url.removeprefix("http://")
 
-    # when
     watched.settings |= {"OPS_LISTEN": taken}
     second = watched.start("worker")
     code = await asyncio.to_thread(second.wait, 20)
 
-    # then
     assert code == 1
     assert f"codemojex: OPS_LISTEN: cannot listen on {taken}" in second.said
     assert len(second.said.splitlines()) == 1
 
 
 async def test_nobody_is_answered_where_no_address_is_set(watched):
-    # given
     watched.settings |= {"OPS_LISTEN": ""}
 
-    # when
     worker = watched.start("worker")
 
     async def runs() -> bool:
         return "process.running" in worker.said
 
-    # then
     await until(runs, "the worker runs")
     assert "ops.listening" not in worker.said

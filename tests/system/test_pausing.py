@@ -60,18 +60,15 @@ async def test_guesses_of_a_paused_player_are_admitted_and_wait_while_others_go_
     table = await group(store)
     async with await emq.connect(valkey_url) as conn, working(GuessLanes(conn, queue), store):
         lanes = GuessLanes(conn, queue)
-        # given
         assert await lanes.pause(ADA.id)
         assert not await lanes.pause(ADA.id)
         assert await lanes.paused() == [ADA.id]
 
-        # when
         assert await put(table, lanes, ADA, BO, ADA, BO) == ["enqueued"] * 4
 
         async def others() -> bool:
             return await scored(table) == [BO.id, BO.id]
 
-        # then
         await until(others, "Bo's guesses have their score")
         assert await lanes.waiting(ADA.id) == 2
 
@@ -81,7 +78,6 @@ async def test_guesses_of_a_paused_player_are_admitted_and_wait_while_others_go_
         async def everybody() -> bool:
             return await scored(table) == [ADA.id, BO.id, ADA.id, BO.id]
 
-        # then
         await until(everybody, "Ada's guesses have their score, too")
         assert await lanes.paused() == []
 
@@ -100,7 +96,6 @@ async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_l
         admin = conn.queue(queue).admin
         assert await admin.drain(lanes=True) == 2
 
-        # when
         await sweeper.once()
 
         # then: Bo's guess is back, Ada's has not even been sent
@@ -112,7 +107,6 @@ async def test_the_sweep_leaves_a_paused_player_alone_and_sends_again_what_was_l
         await lanes.resume(ADA.id)
         await sweeper.once()
 
-        # then
         assert sweeper.counts.requeued == 2
         assert await lanes.waiting(ADA.id) == 1
 
@@ -151,11 +145,9 @@ async def test_games_end_while_the_queue_does_not_answer(store: Store) -> None:
     await lost.guess(MISS, BO)
     sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
 
-    # when
     with pytest.raises(emq.NotSent):
         await sweeper.once()
 
-    # then
     assert sweeper.counts.settled == 1
     assert (await table.row()).winner_id == ADA.id
 
@@ -173,7 +165,6 @@ async def test_the_audit_and_the_doctor_tell_a_paused_player_from_a_lost_guess(
         await lanes.pause(ADA.id)
         await put(table, lanes, ADA, BO)
 
-        # then
         report = await examine(store, settings, LATER)
         [late] = [bad for bad in report.violations if bad.name == "not_scored_in_time"]
         assert (late.count, late.samples) == (1, [(await table.guesses())[1].id])
@@ -197,10 +188,8 @@ def test_an_operator_pauses_and_resumes_a_player_from_the_shell(
         assert done.returncode == 0, done.stderr
         return done.stdout
 
-    # when
     assert run("pause", "--", str(player)) == f"Player {player} is paused; pending guesses: 0.\n"
 
-    # then
     assert json.loads(run("paused", "--json")) == {"player": player, "paused": True, "waiting": 0}
     assert json.loads(run("resume", "--json", "--", str(player)))["paused"] is False
     assert run("paused") == "No players are paused.\n"

@@ -25,7 +25,6 @@ CLASSIC = ("play", "--mode", "classic", "--secret", SECRET)
 
 
 def test_a_round_is_played_from_a_pipe_in_a_locale_without_emojis(short_folder):
-    # when
     run = codemojex(
         *CLASSIC,
         "--ephemeral",
@@ -36,7 +35,6 @@ def test_a_round_is_played_from_a_pipe_in_a_locale_without_emojis(short_folder):
         PYTHONIOENCODING="",
     )
 
-    # then
     assert run.returncode == 0, run.stderr
     assert f"{NEAR} ▰▰▰▰▱ 560\n560/600 · 93%" in run.stdout
     assert run.stdout.index("560/600") < run.stdout.index("The code:")
@@ -44,14 +42,11 @@ def test_a_round_is_played_from_a_pipe_in_a_locale_without_emojis(short_folder):
 
 
 def test_what_was_played_is_there_the_next_time(short_folder):
-    # given
     first = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n")
     assert first.returncode == 0, first.stderr
 
-    # when
     second = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/board\n{SECRET}\n")
 
-    # then
     assert second.returncode == 0, second.stderr
     assert "560" in second.stdout
     assert "The code:" in second.stdout
@@ -63,7 +58,6 @@ def test_letters_are_those_of_the_game_that_guesses_go_to(short_folder):
     daily = {theme_of(local_day(now + timedelta(days=days), "UTC")) for days in (0, 1)}
     own = next(theme for theme in THEMES if theme not in daily)
 
-    # when
     run = codemojex_here(
         "play",
         "--ephemeral",
@@ -87,7 +81,6 @@ def test_a_secret_may_be_letters_or_names(short_folder, secret):
 
 
 def test_pins_take_letters_and_the_rest_of_a_guess_does_as_well(short_folder):
-    # when
     lines = ["/new", "/pin 1 a", "/pin 2 banana", "cdfe"]
     run = codemojex_here(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
 
@@ -99,10 +92,8 @@ def test_pins_take_letters_and_the_rest_of_a_guess_does_as_well(short_folder):
 
 
 def test_what_is_asked_for_is_saved_for_its_owner_alone(short_folder):
-    # when
     run = codemojex_here("play", home=short_folder, stdin="/new normal\nabcdef\n/privacy export\n")
 
-    # then
     kept = short_folder / "play/downloads/codemojex.json"
     assert run.returncode == 0, run.stderr
     assert str(kept) in run.stdout
@@ -112,12 +103,10 @@ def test_what_is_asked_for_is_saved_for_its_owner_alone(short_folder):
 
 
 def test_an_ephemeral_game_leaves_nothing_but_what_was_asked_for(short_folder):
-    # when
     place = {"TMPDIR": str(short_folder)}
     quiet = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n", **place)
     asked = codemojex_here("play", "--ephemeral", home=short_folder, stdin="/new\n/privacy export\n", **place)
 
-    # then
     assert (quiet.returncode, asked.returncode) == (0, 0), asked.stderr
     [kept] = [path for path in short_folder.rglob("*") if path.is_file()]
     assert str(kept) in asked.stdout
@@ -127,11 +116,9 @@ def test_an_ephemeral_game_leaves_nothing_but_what_was_asked_for(short_folder):
     ("locale", "greeting"), [("ru_RU.UTF-8", "Разгадай код"), ("de_DE.UTF-8", "Crack the code")]
 )
 def test_the_language_is_that_of_the_machine_until_another_is_chosen(short_folder, locale, greeting):
-    # when
     first = codemojex_here("play", home=short_folder, stdin="/new\n\n", LC_ALL=locale)
     second = codemojex_here("play", home=short_folder, stdin="/settings language en\n\n", LC_ALL=locale)
 
-    # then
     assert (first.returncode, second.returncode) == (0, 0), first.stderr + second.stderr
     assert greeting in first.stdout
     assert ("Введи попытку" in first.stdout) == locale.startswith("ru")
@@ -139,7 +126,6 @@ def test_the_language_is_that_of_the_machine_until_another_is_chosen(short_folde
 
 
 def test_who_comes_back_is_told_how_the_game_stands(short_folder):
-    # given
     first = codemojex_here(*CLASSIC, home=short_folder, stdin=f"/new\n{NEAR}\n/pin 3 c\n")
     assert first.returncode == 0, first.stderr
 
@@ -160,7 +146,6 @@ def test_who_comes_back_is_told_how_the_game_stands(short_folder):
         assert game.wait(30) == 0
     os.close(master)
 
-    # then
     greeted = said.decode()
     assert f"1. {NEAR}  560/600" in greeted
     assert "11 guesses left" in greeted
@@ -168,7 +153,6 @@ def test_who_comes_back_is_told_how_the_game_stands(short_folder):
 
 
 def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
-    # given
     bad = {
         "/dance": "I don't know the command /dance.",
         f"{SECRET}🍉": "you sent 7.",
@@ -178,7 +162,6 @@ def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
         "hello there": "To guess, send emojis or their names.",
     }
 
-    # when
     lines = ["/new", *bad, NEAR]
     run = codemojex_here(*CLASSIC, "--ephemeral", home=short_folder, stdin="\n".join(lines))
 
@@ -202,17 +185,14 @@ def test_bad_input_gets_a_short_answer_and_costs_nothing(short_folder):
     ],
 )
 def test_an_option_that_cannot_work_is_one_sentence(short_folder, option, value):
-    # when
     run = codemojex_here("play", "--ephemeral", option, value, home=short_folder, stdin="")
 
-    # then
     assert run.returncode == 1
     assert len(run.stderr.strip().splitlines()) == 1, run.stderr
     assert option in run.stderr
 
 
 def test_streams_that_were_closed_are_empty_ones(short_folder):
-    # when
     command = f"{sys.executable} -m codemojex.cli.main play --ephemeral <&- >&- 2>&-"
     environment = {**os.environ, "CODEMOJEX_HOME": str(short_folder)}
     run = subprocess.run(
@@ -224,20 +204,16 @@ def test_streams_that_were_closed_are_empty_ones(short_folder):
         check=False,
     )
 
-    # then
     assert run.returncode == 0
 
 
 def test_a_second_game_in_the_same_folder_is_refused_in_one_sentence(short_folder):
-    # given
     (short_folder / "play").mkdir()
     with (short_folder / "play/play.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
 
-        # when
         run = codemojex_here("play", home=short_folder, stdin="/new\n")
 
-    # then
     assert run.returncode == 1
     assert run.stderr.count("\n") == 1
     assert "--ephemeral" in run.stderr

@@ -33,7 +33,6 @@ def _environment(home):
 
 
 def test_a_system_that_stops_answering_ends_a_piped_game_with_a_sentence(short_folder):
-    # when
     run = subprocess.run(
         [sys.executable, "-c", MUTE],
         input="/new\n",
@@ -45,13 +44,11 @@ def test_a_system_that_stops_answering_ends_a_piped_game_with_a_sentence(short_f
         check=False,
     )
 
-    # then
     assert run.returncode == 1
     assert run.stderr == "codemojex: no answer within 0.5 s; see play/play.log in CODEMOJEX_HOME\n"
 
 
 def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):
-    # given
     reading, writing = os.pipe()
     with subprocess.Popen(
         [sys.executable, "-m", "codemojex.cli.main", "play", "--ephemeral"],
@@ -67,12 +64,10 @@ def test_a_game_that_is_ended_while_lines_wait_says_nothing_more(short_folder):
         assert game.stdout is not None
         game.stdout.readline()
 
-        # when
         game.send_signal(signal.SIGTERM)
         _, said = game.communicate(timeout=200)
         os.close(writing)
 
-    # then
     assert said == ""
 
 
@@ -95,7 +90,6 @@ def test_a_secret_that_cannot_be_one_is_refused_in_plain_words(short_folder, sec
 
 
 def test_commands_while_a_game_is_on_say_which_game_and_how_much_time(short_folder):
-    # given
     lines = [
         "/new easy hard",
         "/invite",
@@ -106,12 +100,10 @@ def test_commands_while_a_game_is_on_say_which_game_and_how_much_time(short_fold
         "/new hard animals 90",
     ]
 
-    # when
     run = codemojex_here(
         "play", "--ephemeral", home=short_folder, stdin="\n".join([*lines, "abcdef", "/board", "/verify"])
     )
 
-    # then
     assert run.returncode == 0, run.stderr
     assert "Pick one level: easy or hard?" in run.stdout
     assert "You already tried that" in run.stdout

@@ -26,7 +26,6 @@ async def test_an_operator_follows_a_guess_and_puts_single_things_right(sqlite_u
         assert done.returncode == 0, done.stderr
         return done.stdout
 
-    # then
     steps = [line[24:39].strip() for line in (await ask("trace", guess.id)).splitlines()]
     assert steps == ["admitted", "queued", "scored", "notice written", "delivered"]
     as_json = await ask("trace", guess.id, "--json")
@@ -37,7 +36,6 @@ async def test_an_operator_follows_a_guess_and_puts_single_things_right(sqlite_u
     assert "ValueError" in await ask("updates", "list")
     assert json.loads(await ask("player", "export", str(ADA.id)))["guesses"]
 
-    # when
     await ask("game", "close", str(table.game.id))
     await ask("notices", "drop", str(ADA.id))
     dropped = json.loads((await ask("notices", "list", "--dropped", "--json")).splitlines()[0])
@@ -48,7 +46,6 @@ async def test_an_operator_follows_a_guess_and_puts_single_things_right(sqlite_u
     await ask("notices", "drop", str(ADA.id))
     await ask("player", "forget", str(ADA.id), "--yes")
 
-    # then
     assert await ask("game", "list") == "No open games.\n"
     assert await ask("notices", "list") == "No pending messages.\n"
     assert await ask("updates", "list") == "No failed updates.\n"
@@ -77,7 +74,6 @@ async def test_an_operator_speaks_to_everybody_and_has_updates_wait(sqlite_url, 
     assert "to 1 player." in await ask("broadcast", "On Sunday we move.")
     assert "0 queued" in await ask("broadcast")
 
-    # then
     assert "mode is off" in await ask("maintenance")
     assert "mode is on" in await ask("maintenance", "on")
     for words in (("maintenance",), ("maintenance", "on"), ("doctor",)):

@@ -30,10 +30,8 @@ async def init(short_folder):
 
 
 async def test_a_token_is_all_it_takes(init, short_folder):
-    # given
     token, run = init
 
-    # when
     refused = await run(stdin=f"{token}\n", GUESS_QUEUE="cm two")
 
     # then: a setting that cannot work is told before anything is written
@@ -42,10 +40,8 @@ async def test_a_token_is_all_it_takes(init, short_folder):
     assert "GUESS_QUEUE" in refused.stderr
     assert not file.exists()
 
-    # when
     made = await run(stdin=f"{token}\n")
 
-    # then
     assert made.returncode == 0, made.stderr
     assert file.stat().st_mode & 0o777 == 0o600
     assert f"TELEGRAM_TOKEN={token}\n" in file.read_text()
@@ -55,7 +51,6 @@ async def test_a_token_is_all_it_takes(init, short_folder):
 
 
 async def test_what_the_file_says_already_stays_unless_somebody_wants_it_changed(init, short_folder):
-    # given
     token, run = init
     file = short_folder / ".env"
     file.write_text(
@@ -63,13 +58,11 @@ async def test_what_the_file_says_already_stays_unless_somebody_wants_it_changed
     )
     file.chmod(0o644)
 
-    # when
     first = await run(TELEGRAM_TOKEN=token)
     written = file.read_text()
     refused = await run(LOG_LEVEL="INFO")
     unknown = await run(TELEGRAM_TOKEN=OTHER)
 
-    # then
     assert first.returncode == 0, first.stderr
     assert written.startswith(
         f"# TELEGRAM_TOKEN= mine\nTELEGRAM_TOKEN={token}\nLOG_LEVEL=ERROR # quiet\nOTHERS='a b'\n"
@@ -81,10 +74,8 @@ async def test_what_the_file_says_already_stays_unless_somebody_wants_it_changed
     assert "@BotFather" in unknown.stderr
     assert file.read_text() == written
 
-    # when
     changed = await run("--replace", LOG_LEVEL="INFO")
 
-    # then
     assert changed.returncode == 0, changed.stderr
     assert file.read_text() == written.replace("ERROR # quiet", "INFO")
 
@@ -184,7 +175,6 @@ async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
         assert "@BotFather" in await ask("info", code=1, TELEGRAM_TOKEN=OTHER)
         assert "none" in await ask("info")
 
-        # when
         assert json.loads(await ask("set", "--json", WEBHOOK_URL=HOOK, WEBHOOK_SECRET=SECRET)) == {
             "url": HOOK
         }
@@ -194,17 +184,14 @@ async def test_an_operator_sets_looks_at_and_deletes_the_webhook(short_folder):
 
         await until(failed, "Telegram has tried to post")
 
-        # then
         found = json.loads(await ask("info", "--json"))
         assert (found["url"], found["waiting"], "refused" in found["last_error"].lower()) == (HOOK, 1, True)
         assert "message" in found["allowed_updates"]
         assert "WEBHOOK_LISTEN" in await ask("info", WEBHOOK_URL=HOOK)
         assert telegram.world.courier.webhook.secret == SECRET
 
-        # when
         kept, lost = await ask("delete"), await ask("delete", "--drop-waiting")
 
-        # then
         assert ("kept: 1" in kept, "discarded: 1" in lost) == (True, True)
         assert json.loads(await ask("info", "--json"))["waiting"] == 0
         assert json.loads(await ask("delete", "--json")) == {"waiting": 0, "dropped": False}

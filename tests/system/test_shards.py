@@ -54,7 +54,6 @@ async def test_the_number_of_shards_changes_while_guesses_wait(
         async def scored(*expected: int) -> bool:
             return await left() == list(expected)
 
-        # then
         async with working(one, store):
             await until(lambda: scored(2, 0, 0), "all but Ada's guesses have their score")
             await one.resume(ADA.id)
@@ -76,7 +75,6 @@ async def test_a_flood_in_one_shard_delays_no_other(store: Store, valkey_url: st
         lanes = GuessLanes(conn, queue, 2)
         await lanes.enqueue_many([*jobs, (await bo.guess(MISS, BO)).item])
 
-        # when
         options = emq.WorkerOptions(batch=4)
         worker = ScoreWorker(lanes, store, lambda refs: told.extend(ref.chat_id for ref in refs), options)
 
@@ -115,7 +113,6 @@ async def test_games_are_spread_over_the_primaries_of_a_cluster_and_outlive_ever
                         process.kill()
                     running = [deployment.start(*role) for role in roles]
 
-            # then
             async def told() -> bool:
                 counts = (await deployment.audit()).counts
                 return counts["admitted"] == counts["told"] == 9

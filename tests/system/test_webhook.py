@@ -66,7 +66,6 @@ async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deploy
         bot.kill()
     deployment.start("bot")
 
-    # then
     await until(lambda: told(deployment, 1), "the guess is admitted once and told")
     deliveries = await deployment.control("GET", "deliveries")
     assert [delivery["status"] for delivery in deliveries][-1] == 200
@@ -75,7 +74,6 @@ async def test_a_bot_killed_before_it_has_committed_gets_the_update_again(deploy
 
 
 async def test_what_is_posted_while_the_database_is_locked_is_confirmed_once_it_is_free(deployment):
-    # given
     with_webhook(deployment)
     deployment.start("up")
     ada, bo = await deployment.person("Ada"), await deployment.person("Bo")
@@ -83,14 +81,12 @@ async def test_what_is_posted_while_the_database_is_locked_is_confirmed_once_it_
         await person.send("/new hard classic")
         await person.hears("Crack the code")
 
-    # when
     with locked(deployment.database_url):
         for person in (ada, bo):
             await person.send(GUESS)
         await asyncio.sleep(0.5)
         assert await deployment.pending() == 2
 
-    # then
     await until(lambda: told(deployment, 2), "both guesses are admitted once and told")
 
 
@@ -105,23 +101,19 @@ async def test_a_bot_that_polls_takes_an_earlier_webhook_away_and_loses_nothing(
     assert before.stop() == 0
     await ada.send("/ping")
 
-    # when
     deployment.settings |= {"WEBHOOK_URL": ""}
     deployment.start("bot")
 
-    # then
     await ada.hears("I'm here")
     assert await deployment.pending() == 0
 
 
 @on_sqlite
 async def test_the_secret_is_kept_for_the_next_start(deployment):
-    # given
     with_webhook(deployment)
     kept = deployment.folder / "home" / "webhook.secret"
     secrets = []
 
-    # when
     for _ in range(2):
         bot = deployment.start("bot")
         ada = await deployment.person("Ada")
@@ -131,5 +123,4 @@ async def test_the_secret_is_kept_for_the_next_start(deployment):
         assert bot.stop() == 0
         assert secrets[-1] not in bot.said
 
-    # then
     assert secrets[0] == secrets[1]

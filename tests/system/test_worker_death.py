@@ -73,11 +73,9 @@ async def test_a_worker_killed_in_mid_batch_leaves_its_guesses_to_another(deploy
         first = deployment.start("worker")
         await until(lambda: _some(deployment), "the first worker has guesses in hand")
 
-        # when
         first.kill()
     deployment.start("worker")
 
-    # then
     await until(lambda: everything_told(deployment, PEOPLE * EACH), "every guess is scored and told")
     report = await deployment.audit()
     assert report.counts["scored"] == PEOPLE * EACH
@@ -94,11 +92,9 @@ async def test_a_worker_that_slept_past_its_lease_writes_nothing_for_what_anothe
     await until(lambda: everything_told(deployment, PEOPLE * EACH), "the other one scored and told all")
     before = await _scores(deployment)
 
-    # when
     sleeper.resume()
     assert sleeper.stop() == 0, sleeper.said
 
-    # then
     assert await _scores(deployment) == before
     assert not (await deployment.audit()).violations
 

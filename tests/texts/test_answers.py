@@ -34,10 +34,8 @@ def test_a_board_of_thousands_is_a_few_messages_that_end_with_ones_own_place() -
     crowd = [makers.row(f"Player {n} & Co", n, rank=n) for n in range(1, 5_001)]
     mine = Standing(480, 4_321, 5_000, 1)
 
-    # when
     said = TEXTS.board(makers.board(makers.game(), *crowd, mine=mine), makers.NOON)
 
-    # then
     assert len(said) <= 3
     assert all(fits(message) for message in said)
     assert "100. Player 100" in said[-1]
@@ -58,12 +56,10 @@ def test_a_board_of_thousands_is_a_few_messages_that_end_with_ones_own_place() -
     ],
 )
 def test_the_board_of_a_game_with_a_clock_says_what_is_left_of_it(seconds: float, said: str) -> None:
-    # when
     [board] = TEXTS.board(
         makers.board(makers.game(minutes=15), makers.row("Ada")), makers.NOON + timedelta(seconds=seconds)
     )
 
-    # then
     assert said in seen(board)
 
 
@@ -91,22 +87,17 @@ def test_a_board_speaks_of_no_clock_where_none_runs() -> None:
     ],
 )
 def test_a_secret_that_cannot_be_one_is_refused_in_one_plain_sentence(secret: str, said: str) -> None:
-    # given
     board = keyboard("fruit", Level.NORMAL)
 
-    # when
     with pytest.raises(GuessRefused) as refusal:
         parse_guess(secret, board)
 
-    # then
     assert TEXTS.bad_secret(refusal.value, board).startswith(said)
 
 
 def test_help_names_every_theme_and_the_minutes_a_game_may_take() -> None:
-    # when
     said = seen(TEXTS.help(HelpTab.LEVELS))
 
-    # then
     assert f"Themes: {', '.join(THEMES)}\n" in said
     assert "Time limit: 1 to 1440 minutes" in said
 

@@ -38,13 +38,10 @@ def labels(card: CardView) -> list[str]:
 
 
 def test_alone_the_card_has_a_line_of_what_is_left_and_a_row_for_each_guess() -> None:
-    # given
     told = [makers.line("Ada", n, total=total) for n, total in enumerate((420, 560, 80), 1)]
 
-    # when
     said = shown(makers.card(makers.game(minutes=15), *told, draft=("🍎",)), minutes=3)
 
-    # then
     assert said == (
         "🔐 Hard level · 9 guesses left · ⏳ 12 min\n"
         "\n"
@@ -58,11 +55,9 @@ def test_alone_the_card_has_a_line_of_what_is_left_and_a_row_for_each_guess() ->
 
 
 def test_in_a_group_it_names_leaders_guesses_clock_and_how_to_guess() -> None:
-    # given
     players = (makers.row("Ada", hints=1), makers.row("Bob", 6, rank=2))
     card = makers.card(makers.game(minutes=15), makers.line("Bob"), player_id=None, players=players)
 
-    # then
     assert shown(card, minutes=3) == (
         "🔐 Hard level · ⏳ 12 min\n"
         f"{TEXTS.say('card-legend-classic')}\n"
@@ -116,10 +111,8 @@ def test_a_card_that_is_over_still_shows_the_fingerprint(code: str, player_id: i
     ],
 )
 def test_a_guess_says_what_the_mode_shows(mode: Mode, told: dict[str, Any], marks: str, words: str) -> None:
-    # given
     guess = makers.line("Ada", **told)
 
-    # then
     assert f"\n{GUESS}{marks} – Ada\n" in shown(makers.card(makers.game(mode), guess, player_id=None))
     alone = shown(makers.card(makers.game(mode), guess, learning=True))
     assert f"\n{GUESS}{marks}\n" in alone
@@ -161,13 +154,10 @@ def test_a_wish_to_give_up_is_shown_with_what_it_takes() -> None:
 
 
 def test_players_who_do_not_fit_are_counted() -> None:
-    # given
     crowd = [makers.row(f"P{n}", n, rank=n) for n in range(1, 101)]
 
-    # when
     said = shown(makers.card(makers.game(), player_id=None, players=crowd))
 
-    # then
     assert len(re.findall(r"^\d+\. P\d+ ·", said, re.MULTILINE)) == 30
     assert "…and 70 more players" in said
 
@@ -175,27 +165,22 @@ def test_players_who_do_not_fit_are_counted() -> None:
 @given(name=st.text(min_size=1, max_size=80), code=st.sampled_from(LANGUAGES), mode=st.sampled_from(Mode))
 @settings(deadline=None)
 def test_fifty_guesses_are_all_told_whatever_the_players_are_called(name: str, code: str, mode: Mode) -> None:
-    # given
     feed = [makers.line(name, n, exact=1, misplaced=2) for n in range(MAX_FEED)]
     crowd = [makers.row(name, n, rank=n + 1, exact=1, misplaced=2) for n in range(40)]
 
-    # when
     card = makers.card(
         makers.game(mode, minutes=90), *feed, player_id=None, players=crowd, vote=Vote(5, 21), pages=3
     )
     text = texts_in(code).card(card, makers.NOON).text
 
-    # then
     assert fits(text)
     assert seen(text).count(GUESS) == MAX_FEED
 
 
 @given(st.text(max_size=200))
 def test_a_short_name_holds_no_link_and_turns_nothing(name: str) -> None:
-    # when
     said, found = parse_html(short(name), lambda _: None)
 
-    # then
     assert found == []
     assert entities(short(name)) == 0
     assert len(short(name)) <= 36

@@ -25,10 +25,8 @@ def end(**changes: Any) -> str:
 
 
 def test_an_invitation_holds_code_and_link() -> None:
-    # when
     said = seen(TEXTS.invite("K7QP3M", "https://t.me/bot?start=r_K7QP3M"))
 
-    # then
     assert "/join K7QP3M" in said
     assert "https://t.me/bot?start=r_K7QP3M" in said
 
@@ -47,10 +45,8 @@ def test_a_group_is_told_how_to_guess_in_privacy_mode() -> None:
 
 
 def test_a_vote_names_who_wants_to_give_up_and_what_it_takes() -> None:
-    # when
     said = seen(TEXTS.notice("vote", {"votes": 2, "needed": 3, "name": "<Ada>", "player_id": 5}))
 
-    # then
     assert said == "🏳️ <Ada> wants to give up.\n2 of 3 votes to give up."
 
 
@@ -76,10 +72,8 @@ def test_who_did_not_win_is_told_their_place() -> None:
 
 
 def test_the_end_of_a_day_names_it_and_who_cracked_it_first() -> None:
-    # given
     day = {"reason": "day_over", "room": "daily", "day": "2026-11-29"}
 
-    # then
     assert "The daily puzzle for November 29 has ended. Ada cracked it first." in end(**day)
     assert "You were the first to crack it!" in end(**day, you_won=True)
     assert end(**day, winner=None, winner_id=None).startswith(
@@ -88,23 +82,19 @@ def test_the_end_of_a_day_names_it_and_who_cracked_it_first() -> None:
 
 
 def test_a_shared_day_shows_counts_and_no_symbol() -> None:
-    # given
     cracked = of_daily(SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 7))
     missed = of_daily(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
 
-    # then
     assert TEXTS.shared(cracked).startswith("Codemojex #333 · 2/8 · 🔥 3 days\n🟢1 🔶2\n🟢🟢🟢🟢🟢🟢\n\n")
     assert RUSSIAN.shared(cracked).startswith("Codemojex № 333 · 2/8 · 🔥 3 дня\n")
     assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🟢0 🔶5"] * 8]
 
 
 def test_who_finishes_a_day_hears_of_their_streak() -> None:
-    # when
     cracked = seen(TEXTS.notice("daily_done", makers.finished()))
     missed = seen(TEXTS.notice("daily_done", makers.finished(cracked=False, best_streak=3, next_at=None)))
     before = seen(TEXTS.notice("daily_done", {"number": 5, "streak": 3, "best_streak": 7}))
 
-    # then
     assert (
         cracked
         == """\
@@ -142,7 +132,6 @@ def test_weeks_begin_as_they_do_where_the_language_is_spoken(texts, rows) -> Non
     # given: until Monday, the 30th of November
     marks = {"days": "xxx*xxx--xo", "today": "2026-11-30"}
 
-    # then
     assert "\n".join(rows) in seen(texts.notice("daily_done", makers.finished(**marks)))
 
 
@@ -154,10 +143,8 @@ def test_a_calendar_has_five_weeks() -> None:
 
 
 def test_the_puzzle_of_a_day_is_introduced_as_one() -> None:
-    # when
     said = seen(TEXTS.card(makers.card(makers.game(Mode.PEGS), day="2026-11-27"), makers.NOON).text)
 
-    # then
     assert said.startswith("📅 November 27 · hard")
     assert "/leave" in said
     assert "🎯 Your guess: ⬜" in said
@@ -188,10 +175,8 @@ def test_the_rules_name_the_emojis_of_the_game_or_of_every_theme() -> None:
 
 
 def test_a_puzzle_that_takes_no_more_guesses_asks_for_none() -> None:
-    # given
     puzzle = makers.game()
 
-    # then
     for playing in (True, False):
         card = makers.card(puzzle, day="2026-11-30", playing=playing)
         assert ("/leave" in TEXTS.card(card, makers.NOON).text) == playing

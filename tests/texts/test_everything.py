@@ -62,16 +62,13 @@ def test_a_value_stands_in_every_sentence_literally(value: str, n: int) -> None:
     for code in LANGUAGES:
         spoken = language(code)
         for key, names in variables(code).items():
-            # given
             numbers = dict.fromkeys(names & inspected(code), n)
             if not (others := names - numbers.keys()):
                 continue
             places = spoken.say(key, **numbers, **dict.fromkeys(others, MARK)).count(MARK)
 
-            # when
             said = seen(spoken.say(key, **numbers, **dict.fromkeys(others, value)))
 
-            # then
             assert said.count(value) >= places, key
 
 
@@ -89,16 +86,13 @@ TAPPED += ("no_such_game", "not_your_game")
 
 
 def test_answers_to_taps_are_short_enough_to_be_shown_whole(texts: Texts) -> None:
-    # given
     refused = [texts.refused(refusal) for refusal in REFUSED if refusal.reason in TAPPED]
     settings = [texts.setting_changed(name, word) for name, each in SHARED.items() for word in each.words]
     others = [texts.privacy_kept(), texts.forgotten()]
 
-    # when
     said = [plain(answer) for answer in [*refused, *settings, *others] if answer is not None]
     said += [texts.toast("🍇🍓", PINS), texts.guess_accepted(makers.SECRET)]
 
-    # then
     assert len(said) >= len(TAPPED)
     assert [answer for answer in said if not 0 < len(answer) <= 200] == []
 

@@ -37,21 +37,16 @@ def test_a_name_that_looks_blank_becomes_player_and_four_digits(name: str | None
 
 
 def test_a_long_name_is_cut_before_it_is_escaped() -> None:
-    # given
     name = "&" * 100
 
-    # when
     markup = language("en").name(name, 1)
 
-    # then
     assert seen(markup) == "&" * 32 + "…"
 
 
 def test_a_cut_never_splits_an_emoji() -> None:
-    # given
     family = "👨\u200d👩\u200d👧\u200d👦"
 
-    # when / then
     assert cut(family * 40).removesuffix("…") == family * 9
 
 
@@ -69,7 +64,6 @@ def test_a_name_is_kept_on_one_line() -> None:
 
 @pytest.mark.parametrize("name", ["\u202eevil", "\u2066Ada", "Ada\u2069\u2069", "ليلى", "\u2067\u2067x"])
 def test_a_name_cannot_turn_the_text_around_it(name: str) -> None:
-    # when
     said = shown(name)
 
     # then: opened and closed once around everything, never closed in between
@@ -84,10 +78,8 @@ def test_a_name_cannot_turn_the_text_around_it(name: str) -> None:
 
 @given(st.text(max_size=200))
 def test_no_name_breaks_the_markup_around_it(name: str) -> None:
-    # when
     markup = f"<b>{language('en').name(name, 77)}</b> · 1"
 
-    # then
     said = seen(markup)
     assert said.endswith(" · 1")
     assert len(said) < 80
@@ -100,23 +92,18 @@ def test_plain_text_is_what_the_markup_shows(text: str) -> None:
 
 
 def test_messages_are_cut_between_rows_and_lose_none() -> None:
-    # given
     rows = [f"{n}. <b>{'x' * 40}</b>" for n in range(300)]
 
-    # when
     parts = messages(rows)
 
-    # then
     assert len(parts) > 1
     assert all(fits(part) for part in parts)
     assert "\n".join(parts).split("\n") == rows
 
 
 def test_rows_full_of_entities_are_cut_before_there_are_too_many() -> None:
-    # given
     rows = ["<b>a</b> @bob /cmd #tag t.me/x"] * 60
 
-    # when / then
     assert all(entities(part) <= 100 for part in messages(rows))
 
 

@@ -101,12 +101,10 @@ def test_the_last_games_say_how_each_ended_and_what_it_was_worth() -> None:
 
 
 def test_a_board_lists_the_best_and_who_asks() -> None:
-    # given
     board = LeaderBoard(
         (Leader(1, 5, "<Ada>", 1_642), Leader(2, 6, None, 1_600)), Leader(31, 7, "Bob", 1_400)
     )
 
-    # then
     assert seen(TEXTS.top(board, None, Period.MONTH)) == (
         "🏆 Leaderboard · this month\n\n⭐ Rating\n1. <Ada> · 1642\n2. 🎭 Anonymous · 1600\n\nYou: 31. Bob · 1400"
     )

@@ -19,14 +19,12 @@ def _kinds(parent: type[Exception]) -> set[type[Exception]]:
 
 
 def test_every_refusal_of_the_game_has_its_sentence_in_the_table() -> None:
-    # given
     kinds = {
         kind
         for kind in _kinds(GuessRefused) | _kinds(GameRefused)
         if kind.__module__.startswith(f"{refusals.__name__}.")
     }
 
-    # then
     assert {kind.reason for kind in kinds} == set(REFUSALS)
     assert {refusal.reason for refusal in REFUSED} == set(REFUSALS)
 
@@ -37,11 +35,9 @@ def test_no_two_refusals_say_the_same() -> None:
 
 
 def test_a_refusal_nobody_has_a_sentence_for_is_answered_all_the_same() -> None:
-    # given
     class Novel(GameRefused):
         reason = "novel"
 
-    # then
     assert TEXTS.refused(Novel()) == "You can't do that right now. Try /help."
 
 

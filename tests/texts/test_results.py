@@ -15,21 +15,17 @@ TEXTS = Texts()
 
 
 def test_a_tie_with_the_best_recalls_it_and_celebrates_nothing() -> None:
-    # when
     said = seen(TEXTS.notice("result", makers.result(number=2)))
 
-    # then
     assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93% · best 560\n▰▰▰▰▰▰▰▰▰▱\n10 guesses left"
 
 
 def test_notices_of_an_earlier_version_are_told_all_the_same() -> None:
     """A row may wait in the outbox while the program is exchanged."""
-    # given
     old, end = makers.result(number=2), makers.ended()
     del old["new_best"]
     del end["level"]
 
-    # then
     assert "93% · best 560\n" in seen(TEXTS.notice("result", old))
     assert seen(TEXTS.notice("ended", end)).startswith("🏆")
 

@@ -32,20 +32,16 @@ def seen(markup: str) -> str:
 
 
 def test_a_classic_result_names_points_percent_best_and_rank_beside_a_bar() -> None:
-    # given
     data = makers.result(total=420, percent=70, best=480, rank=2, of=5, number=4, limit=30)
 
-    # then
     assert (
         seen(TEXTS.notice("result", data)) == "🍌🍎🍇🍓🍒🍍  420/600 · 70% · best 480 · 2nd of 5\n▰▰▰▰▰▰▰▱▱▱"
     )
 
 
 def test_a_first_guess_alone_says_its_points_and_what_is_left() -> None:
-    # when
     said = seen(TEXTS.notice("result", makers.result()))
 
-    # then
     assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93%\n▰▰▰▰▰▰▰▰▰▱\n11 guesses left"
 
 
@@ -67,18 +63,14 @@ def test_in_company_only_the_last_few_guesses_are_counted() -> None:
 
 
 def test_a_guess_without_points_has_no_rank() -> None:
-    # when
     said = TEXTS.notice("result", makers.result(total=0, percent=0, best=0, rank=None, of=4, number=3))
 
-    # then
     assert seen(said).startswith("🍌🍎🍇🍓🍒🍍  0/600 · 0%\n▱▱▱▱▱▱▱▱▱▱")
 
 
 def test_a_crack_is_told_proudly() -> None:
-    # when
     said = seen(TEXTS.notice("result", makers.result(total=600, percent=100, best=600, number=2)))
 
-    # then
     assert said == "🍌🍎🍇🍓🍒🍍  600/600 · 100%\n▰▰▰▰▰▰▰▰▰▰\n🎉 That's the code!"
 
 
@@ -92,10 +84,8 @@ def test_pegs_say_how_many_are_in_place_and_never_which() -> None:
 
 
 def test_a_blind_result_tells_nothing_even_of_data_that_holds_points() -> None:
-    # when
     said = seen(TEXTS.notice("result", makers.blind(total=560, percent=93, exact=4, misplaced=2, best=560)))
 
-    # then
     assert said == "🍌🍎🍇🍓🍒🍍  guess saved · 11 guesses left"
 
 
@@ -110,20 +100,16 @@ def test_the_winner_is_told_how_many_guesses_it_took(guesses: int, said: str) ->
 
 @pytest.mark.parametrize(("name", "said"), [("<3</a>", "<3</a> cracked"), ("\u3164", "Player 5 cracked")])
 def test_everybody_else_is_told_who_won(name: str, said: str) -> None:
-    # when
     told = seen(TEXTS.notice("ended", makers.ended(you_won=False, winner=name, best=480)))
 
-    # then
     assert said in told
     assert "Your best: 480/600" in told
 
 
 @pytest.mark.parametrize("cause", ALONE)
 def test_the_end_shows_the_code_but_no_nonce_whatever_the_cause(cause: EndReason) -> None:
-    # when
     told = seen(TEXTS.notice("ended", makers.ended(reason=str(cause), you_won=False, best=None)))
 
-    # then
     assert "".join(makers.SECRET) in told
     assert makers.NONCE not in told
 
@@ -151,15 +137,12 @@ def test_a_new_game_shows_its_fingerprint_and_names_the_emojis_only_to_a_new_pla
 @pytest.mark.parametrize("mode", Mode)
 @pytest.mark.parametrize("level", Level)
 def test_nothing_said_of_an_open_game_spells_its_secret(mode: Mode, level: Level) -> None:
-    # given
     game = makers.game(mode, level)
     board = makers.board(game, makers.row("Ada"), mine=Standing(480, 1, 1, 3))
 
-    # when
     cards = [TEXTS.card(makers.card(game, player_id=player), makers.NOON).text for player in (5, None)]
     said = [*cards, TEXTS.not_a_guess(game), *TEXTS.board(board, makers.NOON), *map(TEXTS.help, HelpTab)]
 
-    # then
     told = re.sub(r"[\s·]", "", seen("\n".join(said)))
     assert "".join(makers.SECRET) not in told
     assert makers.NONCE not in told
@@ -173,49 +156,39 @@ def test_an_open_game_is_not_verified() -> None:
 @pytest.mark.usefixtures("starts_processes")
 async def test_the_line_to_verify_by_hand_prints_the_commitment_in_a_shell() -> None:
     for shell in ("bash", "sh"):
-        # given
         line = by_hand(makers.SECRET, makers.NONCE)
 
-        # when
         ran = await asyncio.create_subprocess_exec(
             shell, "-c", line, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.PIPE
         )
         out, err = await ran.communicate()
 
-        # then
         assert out.decode().split() == [makers.COMMITMENT, "-"], err
 
 
 def test_verify_shows_the_line_as_it_has_to_be_typed() -> None:
-    # when
     said = seen(TEXTS.verify(makers.game(closed=True)))
 
-    # then
     assert by_hand(makers.SECRET, makers.NONCE) in said
     assert makers.COMMITMENT in said
     assert "✅" in said
 
 
 def test_verify_says_so_when_the_commitment_was_not_kept() -> None:
-    # given
     forged = dataclasses.replace(makers.game(closed=True), commitment="0" * 64)
 
-    # then
     assert "❌" in TEXTS.verify(forged)
 
 
 def test_the_board_lists_players_and_what_is_left_to_the_reader() -> None:
-    # given
     rows = [
         makers.row("Ada"),
         makers.row("<3</a>", 6, rank=2, best=420, guesses=4),
         makers.row("\u3164", 5_000_001_234, rank=None, best=None, guesses=1),
     ]
 
-    # when
     [said] = TEXTS.board(makers.board(makers.game(), *rows, mine=Standing(420, 2, 2, 4)), makers.NOON)
 
-    # then
     assert seen(said) == (
         "📋 Standings\n"
         "1. Ada · 480/600 · 3 guesses\n"
@@ -227,13 +200,10 @@ def test_the_board_lists_players_and_what_is_left_to_the_reader() -> None:
 
 
 def test_a_board_of_many_is_cut_between_its_rows() -> None:
-    # given
     rows = [makers.row(f"Player number {n}", n, rank=n) for n in range(1, 301)]
 
-    # when
     parts = TEXTS.board(makers.board(makers.game(), *rows), makers.NOON)
 
-    # then
     told = "\n".join(seen(part) for part in parts)
     assert len(parts) > 1
     # One board must not become twenty messages; whoever looks is told their own place below it.
@@ -243,26 +213,21 @@ def test_a_board_of_many_is_cut_between_its_rows() -> None:
 
 
 def test_the_board_of_a_pegs_game_shows_pegs_and_of_a_blind_one_nothing() -> None:
-    # given
     pegs_row = makers.row("Ada", best=None, exact=3, misplaced=2)
     blind_row = makers.row("Ada", rank=None, best=None)
 
-    # when
     [pegs_board] = TEXTS.board(makers.board(makers.game(Mode.PEGS), pegs_row), makers.NOON)
     [blind_board] = TEXTS.board(makers.board(makers.game(Mode.BLIND), blind_row), makers.NOON)
 
-    # then
     assert "1. Ada · 3 in the right spot, 2 in the wrong spot · 3 guesses" in seen(pegs_board)
     assert "– Ada · 3 guesses" in seen(blind_board)
     assert "revealed at the end" in blind_board
 
 
 def test_the_board_of_a_closed_game_names_winner_and_code() -> None:
-    # when
     game = makers.game(closed=True, winner_id=5)
     [said] = TEXTS.board(makers.board(game, makers.row("Ada", best=600)), makers.NOON)
 
-    # then
     assert "🏆 Ada · 600/600" in seen(said)
     assert "The code was 🍎🍌🍇🍓🍒🍍." in seen(said)
 
@@ -276,8 +241,6 @@ def test_the_menu_of_commands_is_plain_words_within_telegrams_limits() -> None:
 
 
 def test_a_result_and_the_end_merge_into_one_message() -> None:
-    # when
     parts = messages([TEXTS.notice("result", makers.result()), "", TEXTS.notice("ended", makers.ended())])
 
-    # then
     assert len(parts) == 1

@@ -38,17 +38,14 @@ def test_the_slots_show_pins_and_draft(draft: str, pins: tuple[str | None, ...],
 
 @given(st.permutations(BOARD.chars), st.sets(st.integers(0, 5), max_size=5), st.booleans())
 def test_a_full_draft_is_shown_as_the_guess_it_makes(chars: list[str], pinned: set[int], six: bool) -> None:
-    # given
     pins = tuple(chars[i] if i in pinned else None for i in range(6))
     draft = chars[6:12] if six else chars[6 : 12 - len(pinned)]
 
-    # when
     try:
         guess = merge(draft, pins, BOARD)
     except GuessRefused:
         guess = ()
 
-    # then
     assert guess
     assert slots(draft, pins) == "".join(guess)
 

@@ -261,11 +261,9 @@ DAMAGE: dict[str, tuple[Callable[[Bench], Awaitable[None]], set[str]]] = {
 async def test_damage_is_named_put_right_by_one_round_and_gone(bench: Bench, damage: str) -> None:
     do, named = DAMAGE[damage]
     assert await bench.audit() == set()
-    # given
     await do(bench)
     assert await bench.audit() == named
 
-    # when
     await bench.sweep()
 
     # then the queue and the rows are in order, and what waits is scored and told
@@ -287,10 +285,8 @@ async def test_a_guess_whose_job_is_in_no_set_is_sent_again_by_the_next_beat(ben
     await sweeper.once()
     await _astray(bench)
 
-    # when
     await sweeper.once()
 
-    # then
     assert sweeper.counts.requeued == 1
     assert await bench.lanes.waiting(ADA.id) == 1
 
@@ -302,11 +298,9 @@ async def test_who_is_in_order_is_left_alone(bench: Bench) -> None:
     await emq.Lanes(bench.conn, bench.queue).claim(lease_ms=3_600_000)
     before = await bench.everything()
 
-    # when
     await bench.reconciler.repair_notices(LATER)
     await bench.reconciler.repair_jobs(LATER)
 
-    # then
     assert await bench.everything() == before
     assert bench.woken == []
     report = await examine(bench.store, bench.settings, LATER)
@@ -314,14 +308,11 @@ async def test_who_is_in_order_is_left_alone(bench: Bench) -> None:
 
 
 async def test_sweeps_of_several_processes_at_once_are_one(bench: Bench) -> None:
-    # given
     await _lost(bench)
     other = await seat(bench.store, (CY,), minutes=1)
 
-    # when
     await asyncio.gather(*(bench.sweep() for _ in range(3)))
 
-    # then
     assert (await bench.admin.counts()).in_lanes == 2
     assert (await other.row()).state == "closed"
     ended = await rows(bench.store, notices, game_id=other.game.id, kind="ended")
@@ -338,10 +329,8 @@ async def test_a_chat_is_woken_even_where_its_wake_up_was_set_aside(bench: Bench
     assert claim is not None
     await lanes.retry(claim.id, claim.token, max_attempts=1, error="planted")
 
-    # when
     await bench.sweep()
 
-    # then
     assert [ref.chat_id for ref in bench.woken] == [notice.chat_id]
     woken: list[int] = []
     intake = NoticeIntake(bench.conn, bench.settings.notify_queue, lambda chats, _: woken.extend(chats))
@@ -356,14 +345,11 @@ async def test_a_chat_is_woken_even_where_its_wake_up_was_set_aside(bench: Bench
 
 
 async def test_a_message_sent_twice_and_never_answered_counts_as_told(bench: Bench) -> None:
-    # given
     await _waiting(bench)
     await bench.do(update(notices).values(sends=2, sending_at=T0))
 
-    # when
     await bench.sweep()
 
-    # then
     [notice] = await rows(bench.store, notices)
     assert (notice.failure, notice.sent_at) == (ANSWER_LOST, LATER)
     assert await bench.audit() == set()

@@ -110,12 +110,10 @@ async def test_old_games_are_folded_and_nobody_sees_a_difference(store, monkeypa
     before = await _seen(store)
     assert await _broken(store, T0 + timedelta(minutes=1)) == []
 
-    # when
     keeping = Retention(store, KEPT)
     for minutes in range(3):
         await keeping.let_go(LATER + timedelta(minutes=minutes))
 
-    # then
     kept = {passed_on.id, last.id, last_there.id, on.game.id}
     assert {row.id for row in await rows(store, schema.games)} == kept
     assert {row.game_id for row in await rows(store, schema.guesses)} == kept
@@ -138,7 +136,6 @@ async def test_old_games_are_folded_and_nobody_sees_a_difference(store, monkeypa
 
 
 async def test_what_waits_and_what_is_young_stays(store):
-    # given
     def write(tx):
         old = outbox.write_many(tx, mint, T0, [Draft(ADA.id, "text", {"text": "told"})])
         outbox.sent(tx, [old[0].id], 1, T0)
@@ -148,12 +145,10 @@ async def test_what_waits_and_what_is_young_stays(store):
 
     await store.transact(write)
 
-    # when
     await Retention(store, RetentionTimes()).let_go(LATER)
     assert len(await rows(store, schema.notices)) == 3  # for ever
     await Retention(store, KEPT).let_go(LATER)
 
-    # then
     assert [(row.sent_at, row.created_at) for row in await rows(store, schema.notices)] == [
         (None, T0),
         (LATER, LATER),
@@ -162,17 +157,14 @@ async def test_what_waits_and_what_is_young_stays(store):
 
 @pytest.mark.parametrize("seed", range(4))
 async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeypatch, seed):
-    # given
     monkeypatch.setattr(retention, "_MOST_PLAYERS", 2)
     now = await store.transact(lambda tx: play_history(tx, seed, 45))
     before = await _seen(store, now)
     left = [len(await rows(store, schema.games))]
 
     for days in (40, 10, 1):
-        # when
         await Retention(store, RetentionTimes(timedelta(days), timedelta(days))).let_go(now)
 
-        # then
         left.append(len(await rows(store, schema.games)))
         assert await _seen(store, now) == before
     assert left[0] > left[1] > left[2] > left[3]
@@ -240,18 +232,15 @@ async def test_default_settings_delete_nothing(store):
 
 
 async def test_deletions_are_logged_once_and_spare_held_updates(store):
-    # given
     await _old_data(store)
     notices = len(await rows(store, schema.notices))
     settings = read_settings(_env_file=None, notices_kept_days=10, games_kept_days=20, poison_kept_days=5)
     sweep = Retention(store, RetentionTimes.of(settings))
 
-    # when
     with capture_logs() as logged:
         await sweep.let_go(LATER)
         await sweep.let_go(LATER)
 
-    # then
     event = {"event": ANY, "event_key": "retention.deleted", "log_level": "info"}
     assert logged == [
         event | {"older_than": "2027-01-25T12:00:00+00:00", "poison": 1},

@@ -45,15 +45,12 @@ async def _mark(table, receipts, seconds):
 
 
 async def test_guesses_without_a_queue_mark_are_found_in_order_with_their_payloads(table):
-    # given
     receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:4]))
     await _mark(table, receipts[1:2], 2)
 
-    # when
     found = await _read(table, enqueued.unqueued, 2)
     rest = await _read(table, enqueued.unqueued, 10, found[-1].id)
 
-    # then
     assert found == [receipts[0].item, receipts[2].item]
     assert [job.id for job in rest] == [receipts[3].id]
 
@@ -66,12 +63,10 @@ async def test_marking_thousands_at_once_works(table):
 
 
 async def test_a_queued_guess_without_a_score_is_stuck_after_a_while(table):
-    # given
     receipts = await table.admit((NEAR, ADA), (FAR, ADA), (WRONG[0], ADA))
     await _mark(table, receipts[:2], 10)
     await table.score(receipts[0])
 
-    # then
     assert await _read(table, sweep.stuck, table.at(1), 10) == []
     assert [job.id for job in await _read(table, sweep.stuck, table.at(5), 10)] == [receipts[2].id]
     assert [job.id for job in await _read(table, sweep.stuck, table.at(11), 10)] == [
@@ -86,10 +81,8 @@ async def test_a_queued_guess_of_a_paused_player_waits_on_purpose_and_one_never_
     await _mark(table, queued, 2)
     fresh = await table.admit((FAR, ADA), (FAR, BO))
 
-    # when
     found = await _read(table, sweep.stuck, table.at(60), 10, [ADA.id])
 
-    # then
     assert [job.id for job in found] == [queued[1].id, fresh[0].id, fresh[1].id]
     assert [job.player_id for job in found] == [BO.id, ADA.id, BO.id]
 
@@ -106,18 +99,15 @@ async def test_guesses_behind_ones_that_are_stuck_for_good_are_found_by_asking_o
     receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:5]))
     ids = [receipt.id for receipt in receipts]
 
-    # when
     found, after = [], ""
     while lost := await _read(table, sweep.stuck, table.at(60), 2, (), after):
         after = lost[-1].id
         found += [job.id for job in lost]
 
-    # then
     assert found == ids
 
 
 async def test_games_with_a_reason_to_end_are_found_each_by_its_reason(store):
-    # given
     clock = await seat(store, [ADA], minutes=1)
     cracked = await seat(store, [BO])
     exhausted = await seat(store, [CY], limits=Limits(alone=1, per_second=0))
@@ -126,7 +116,6 @@ async def test_games_with_a_reason_to_end_are_found_each_by_its_reason(store):
     await exhausted.score(*await exhausted.admit((NEAR, CY)))
     await crowd.score(*await crowd.admit((NEAR, ADA)))
 
-    # then
     at_once = [cracked.game.id, exhausted.game.id]
     assert await _read(clock, sweep.unsettled, T0 + timedelta(seconds=59)) == sorted(at_once)
     assert await _read(clock, sweep.unsettled, T0 + timedelta(seconds=60)) == sorted(
@@ -142,17 +131,14 @@ async def test_games_with_a_reason_to_end_are_found_each_by_its_reason(store):
 
 
 async def test_a_scored_guess_without_a_notice_gets_one(table):
-    # given
     await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))
 
-    # when
     assert await table.store.read(sweep.left_untold)
     refs = await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint))
     again = await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(61), mint))
     left = await table.store.read(sweep.left_untold)
 
-    # then
     told = await rows(table.store, schema.notices)
     assert [json.loads(row.data)["total"] for row in told] == [560, 240]
     assert [(ref.id, ref.chat_id) for ref in refs] == [(row.id, ADA.id) for row in told]
@@ -165,7 +151,6 @@ async def test_whoever_takes_no_messages_is_not_looked_at_again_and_again(table)
     await table.store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "blocked", T0))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))
 
-    # then
     assert not await table.store.read(sweep.left_untold)
     assert await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint)) == []
 
@@ -191,7 +176,6 @@ async def test_what_was_dropped_is_tried_again_and_what_was_told_is_not(store):
 
     newer = await store.transact(drop)
 
-    # when
     one = await store.transact(lambda tx: sweep.retry(tx, [], [others[0], told]))
     rest = await store.transact(lambda tx: sweep.retry(tx, [ADA.id], []))
 
@@ -284,7 +268,6 @@ async def test_strangers_are_looked_for_a_part_at_a_time(store):
 
     await store.transact(record)
 
-    # when
     looks, after = [], 0
     while after is not None:
         look = await store.transact(lambda tx, after=after: sweep.forget_strangers(tx, 2, after))
@@ -307,14 +290,11 @@ async def forget_strangers(store):
 
 
 async def test_what_was_set_aside_goes_after_its_time(store):
-    # given
     for days in (0, 2):
         at = T0 + timedelta(days=days)
         await store.transact(lambda tx, at=at: updates.poisoned(tx, 1, "ValueError", "{}", at, ADA.id))
 
-    # when
     dropped = await store.transact(lambda tx: retention.forget_poison(tx, T0 + timedelta(days=1)))
 
-    # then
     assert dropped == 1
     assert len(await rows(store, schema.poison)) == 1

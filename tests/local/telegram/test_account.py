@@ -39,17 +39,14 @@ async def test_an_unknown_method_is_refused_and_logged(tg: LocalTelegram, call: 
 
 
 async def test_the_log_never_holds_the_token(tg: LocalTelegram, ada: Person, call: Call) -> None:
-    # given
     await ada.send("hi")
     secret = tg.token.partition(":")[2]
 
-    # when
     await call("sendMessage", chat_id=ada.id, text=f"my token is {tg.token}")
     await call("sendMessage", **{"chat_id": ada.id, "text": "x", f"f{tg.token}": "y"})
     async with httpx.AsyncClient() as client:
         await client.get(f"{tg.url}/botx/{tg.token}")
 
-    # then
     assert len(tg.requests) == 3
     assert ada.inbox[0].text == f"my token is {tg.token}"
     assert secret not in repr(tg.requests)
@@ -58,12 +55,10 @@ async def test_the_log_never_holds_the_token(tg: LocalTelegram, ada: Person, cal
 async def test_method_names_and_bodies_are_read_as_telegram_reads_them(
     tg: LocalTelegram, ada: Person
 ) -> None:
-    # given
     await ada.send("hi")
     root = f"{tg.url}/bot{tg.token}"
     message: dict[str, str | int] = {"chat_id": ada.id, "text": "a & b"}
 
-    # when
     async with httpx.AsyncClient() as client:
         answers = [
             await client.post(f"{root}/SENDMESSAGE", json=message),
@@ -78,21 +73,17 @@ async def test_method_names_and_bodies_are_read_as_telegram_reads_them(
             await client.post(f"{root}/sendMessage", files={"text": ("a.txt", b"x")}),
         ]
 
-    # then
     assert [answer.json()["result"]["text"] for answer in answers] == ["a & b"] * 4
     assert [answer.status_code for answer in bad] == [400, 400]
 
 
 async def test_commands_are_kept_per_scope_and_language(bot: telegram.Bot) -> None:
-    # given
     new, russian = BotCommand("new", "Start a game"), BotCommand("new", "Новая игра")
     scope = BotCommandScopeAllPrivateChats()
 
-    # when
     await bot.set_my_commands([new])
     await bot.set_my_commands([russian], scope=scope, language_code="ru")
 
-    # then
     assert await bot.get_my_commands() == (new,)
     assert await bot.get_my_commands(scope=scope, language_code="ru") == (russian,)
     assert await bot.get_my_commands(scope=scope) == ()
@@ -118,20 +109,17 @@ async def test_a_bad_command_is_refused(call: Call, command: dict[str, object], 
 
 
 async def test_a_pressed_button_is_answered_once_to_the_person(ada: Person, bot: telegram.Bot) -> None:
-    # given
     await ada.send("/start")
     sent = await bot.send_message(
         ada.id, "board", reply_markup=InlineKeyboardMarkup([[Button("⌫", callback_data="g:42:back:3")]])
     )
 
-    # when
     await ada.press(sent.message_id, "⌫")
     query = (await bot.get_updates(offset=-1, timeout=0))[0].callback_query
     assert query is not None
     await query.answer("Erased", show_alert=True)
     await query.answer("again")
 
-    # then
     assert (query.data, query.from_user.id) == ("g:42:back:3", ada.id)
     assert isinstance(query.message, telegram.Message)
     answers = [event for event in ada.inbox if event.kind is EventKind.ANSWER]
@@ -145,16 +133,13 @@ async def test_a_pressed_button_is_answered_once_to_the_person(ada: Person, bot:
 async def test_a_button_of_an_old_message_carries_no_text_and_may_expire(
     ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     await ada.send("/start")
     sent = await bot.send_message(
         ada.id, "board", reply_markup=InlineKeyboardMarkup([[Button("go", callback_data="go")]])
     )
 
-    # when
     await ada.press(sent.message_id, "go", inaccessible=True, expired=True)
 
-    # then
     query = (await bot.get_updates(offset=-1, timeout=0))[0].callback_query
     assert query is not None
     # The stock client makes a Message of it even so; only is_accessible tells.

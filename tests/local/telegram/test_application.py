@@ -22,7 +22,6 @@ Context = ContextTypes.DEFAULT_TYPE
 
 
 async def test_a_stock_application_answers_over_long_polling(tg: LocalTelegram, ada: Person) -> None:
-    # given
     async def new(update: Update, context: Context) -> None:
         assert update.message is not None
         await update.message.reply_html("<b>Go</b>", do_quote=True)
@@ -39,11 +38,9 @@ async def test_a_stock_application_answers_over_long_polling(tg: LocalTelegram, 
         await app.updater.start_polling(allowed_updates=Update.ALL_TYPES)
         await app.start()
 
-        # when
         asked = await ada.send("/new")
         heard = await ada.heard("Go")
 
-        # then
         assert heard.message is not None
         assert heard.message.raw["reply_to_message"]["message_id"] == asked.message_id
         await app.updater.stop()
@@ -90,12 +87,10 @@ async def elsewhere(tmp_path: Path) -> AsyncIterator[Control]:
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_the_control_api_moves_people_and_shows_what_they_see(elsewhere: Control) -> None:
-    # given
     ada = (await elsewhere("POST", "people", name="Ada"))["id"]
     first = await elsewhere("POST", f"people/{ada}/send", text="/new", at=1796000000)
     button = {"inline_keyboard": [[{"text": "go", "callback_data": "go"}]]}
 
-    # when
     sent = await elsewhere.bot("sendMessage", chat_id=ada, text="hi", reply_markup=button)
     number = sent["result"]["message_id"]
     await elsewhere("POST", f"people/{ada}/press", message_id=number, button="go")
@@ -108,7 +103,6 @@ async def test_the_control_api_moves_people_and_shows_what_they_see(elsewhere: C
     await elsewhere("POST", f"people/{ada}/unblock")
     await elsewhere("POST", "updates", updates=[{"brand_new": {}}])
 
-    # then
     assert (first["text"], first["date"]) == ("/new", 1796000000)
     assert refused["error_code"] == 403
     kinds = [next(k for k in update if k != "update_id") for update in await elsewhere("GET", "pending")]
@@ -133,16 +127,13 @@ async def test_the_control_api_moves_people_and_shows_what_they_see(elsewhere: C
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_the_control_api_makes_trouble_and_says_what_is_wrong(elsewhere: Control) -> None:
-    # given
     ada = (await elsewhere("POST", "people", name="Ada", known=True))["id"]
     await elsewhere("POST", "faults", kind="refuse", method="sendMessage", status=429, retry_after_s=3)
     await elsewhere("POST", "faults", kind="hang")
 
-    # when
     slow = await elsewhere.bot("sendMessage", chat_id=ada, text="x")
     await elsewhere("DELETE", "faults")
 
-    # then
     assert slow["parameters"] == {"retry_after": 3}
     assert (await elsewhere.bot("sendMessage", chat_id=ada, text="x"))["ok"]
     assert "no 'colour'" in (await elsewhere("POST", "faults", kind="lose", colour=1))["error"]
@@ -153,7 +144,6 @@ async def test_the_control_api_makes_trouble_and_says_what_is_wrong(elsewhere: C
 
 @pytest.mark.usefixtures("starts_processes")
 async def test_updates_wait_while_the_bot_is_dead(elsewhere: Control) -> None:
-    # given
     ada = (await elsewhere("POST", "people", name="Ada"))["id"]
     for number in range(3):
         await elsewhere("POST", f"people/{ada}/send", text=f"guess {number}")
@@ -175,22 +165,18 @@ async def test_updates_wait_while_the_bot_is_dead(elsewhere: Control) -> None:
     assert victim.stdout is not None
     assert await victim.stdout.readline() == b"3\n"
 
-    # when
     victim.kill()
     await victim.wait()
 
-    # then
     batch = (await elsewhere.bot("getUpdates"))["result"]
     assert [update["message"]["text"] for update in batch] == ["guess 0", "guess 1", "guess 2"]
 
 
 @pytest.mark.usefixtures("starts_processes")
 def test_a_taken_port_is_one_clear_sentence(tmp_path: Path) -> None:
-    # given
     process, said = _serve(tmp_path / "state.json")
     port = said["url"].rpartition(":")[2]
 
-    # when
     second = subprocess.run(
         [sys.executable, "-m", "codemojex.local.telegram", "--port", port],
         capture_output=True,
@@ -200,7 +186,6 @@ def test_a_taken_port_is_one_clear_sentence(tmp_path: Path) -> None:
     process.terminate()
     process.communicate(timeout=60)
 
-    # then
     assert second.returncode == 1
     assert second.stderr.startswith(f"The local Telegram cannot listen on 127.0.0.1:{port}: ")
     assert second.stderr.count("\n") == 1

@@ -50,12 +50,10 @@ async def bot(tg: LocalTelegram) -> AsyncIterator[telegram.Bot]:
 async def test_beyond_the_budget_of_a_private_chat_it_answers_429_and_others_go_on(
     tg: LocalTelegram, bot: telegram.Bot, clock: Clock
 ) -> None:
-    # given
     ada, bo = tg.person("Ada", known=True), tg.person("Bo", known=True)
     for number in range(3):
         await bot.send_message(ada.id, f"{number}")
 
-    # when / then
     with pytest.raises(RetryAfter) as caught:
         await bot.send_message(ada.id, "too fast")
     assert caught.value.retry_after == timedelta(seconds=1)
@@ -68,7 +66,6 @@ async def test_beyond_the_budget_of_a_private_chat_it_answers_429_and_others_go_
 async def test_a_group_takes_20_a_minute_edits_and_files_included(
     tg: LocalTelegram, bot: telegram.Bot, clock: Clock
 ) -> None:
-    # given
     fruit = tg.group("Fruit", known=True)
     board = await bot.send_message(fruit.id, "0")
     for number in range(1, 19):
@@ -76,11 +73,9 @@ async def test_a_group_takes_20_a_minute_edits_and_files_included(
         await board.edit_text(f"{number}")
     await bot.send_document(fruit.id, b"x", filename="a.txt")
 
-    # when
     with pytest.raises(RetryAfter) as caught:
         await board.edit_text("20")
 
-    # then
     assert caught.value.retry_after == timedelta(seconds=42)
     clock.at += 42
     await board.edit_text("20")
@@ -151,15 +146,12 @@ def test_there_is_no_global_limit_by_default(clock: Clock) -> None:
 
 
 def test_the_global_limit_counts_all_chats(clock: Clock) -> None:
-    # given
     budgets = Budgets(clock, global_limit=30)
 
-    # when
     taken = [_taken(budgets, chat_id) for chat_id in range(1, 61)]
     clock.at += 1
     later = [_taken(budgets, chat_id) for chat_id in range(101, 161)]
 
-    # then
     assert sum(taken) == 30
     assert sum(later) in (30, 31)  # half a message of slack
 
@@ -179,7 +171,6 @@ def _wait_s(budgets: Budgets, chat_id: int) -> int:
 
 @given(st.lists(st.tuples(st.floats(0, 5), st.sampled_from([1, 2, -3])), max_size=150))
 def test_no_window_ever_holds_more_than_its_budget(steps: list[tuple[float, int]]) -> None:
-    # when
     clock = Clock()
     budgets = Budgets(clock)
     accepted: list[tuple[float, int]] = []
@@ -188,7 +179,6 @@ def test_no_window_ever_holds_more_than_its_budget(steps: list[tuple[float, int]
         if _taken(budgets, chat_id):
             accepted.append((clock.at, chat_id))
 
-    # then
     for at, chat_id in accepted:
         own = [moment for moment, chat in accepted if chat == chat_id and moment <= at]
         if chat_id < 0:

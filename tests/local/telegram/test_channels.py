@@ -12,14 +12,11 @@ from codemojex.local.telegram import CannotDo, LocalTelegram, Person
 async def test_a_post_has_no_user_and_an_edit_of_it_neither(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     news = tg.channel("News", admins=[ada])
 
-    # when
     post = await ada.say(news, "/new")
     await ada.edit(post, "/help")
 
-    # then
     _, posted, edited = await bot.get_updates(timeout=0)
     assert posted.channel_post is not None
     assert edited.edited_channel_post is not None
@@ -32,15 +29,12 @@ async def test_a_post_has_no_user_and_an_edit_of_it_neither(
 async def test_a_linked_group_gets_each_post_from_telegram_itself(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     news = tg.channel("News", admins=[ada])
     talk = tg.group("Talk", supergroup=True, privacy=False, known=True)
     news.link(talk)
 
-    # when
     post = await ada.say(news, "six emojis")
 
-    # then
     message = (await bot.get_updates(timeout=0))[-1].message
     assert message is not None
     assert message.from_user is not None
@@ -55,14 +49,11 @@ async def test_a_linked_group_gets_each_post_from_telegram_itself(
 async def test_somebody_may_write_in_a_group_as_their_channel(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     news = tg.channel("News", admins=[ada])
     talk = tg.group("Talk", [ada], supergroup=True, known=True)
 
-    # when
     await ada.say(talk, "/new", send_as=news)
 
-    # then
     message = (await bot.get_updates(timeout=0))[-1].message
     assert message is not None
     assert message.from_user is not None
@@ -73,13 +64,10 @@ async def test_somebody_may_write_in_a_group_as_their_channel(
 async def test_only_admins_post_and_only_an_admin_bot_does(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     news = tg.channel("News", admins=[ada])
 
-    # when
     sent = await bot.send_message(news.id, "from the bot")
 
-    # then
     assert sent.from_user is None
     assert sent.sender_chat is not None
     with pytest.raises(CannotDo, match="Bo is not in News"):
@@ -87,17 +75,14 @@ async def test_only_admins_post_and_only_an_admin_bot_does(
 
 
 async def test_a_forward_says_whose_words_they_are(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
-    # given
     bo = tg.person("Bo")
     fruit = tg.group("Fruit", [ada, bo], privacy=False, known=True)
     said = await bo.say(fruit, "🍎🍌")
 
-    # when
     await ada.forward(said)
     again = await ada.forward(said, fruit, hidden=True)
     await bo.forward(again, fruit)
 
-    # then
     messages = [update.message for update in await bot.get_updates(timeout=0)]
     origins = [message.forward_origin for message in messages if message]
     assert isinstance(origins[1], MessageOriginUser)

@@ -43,13 +43,11 @@ def seen(tg: LocalTelegram) -> list[str]:
 
 
 async def test_a_group_is_made_talks_and_moves(tg: LocalTelegram, remote: Remote, bot: telegram.Bot) -> None:
-    # given
     ada, bo = await remote.person("Ada"), await remote.person("Bo")
     fruit = (await remote.post("groups", title="Fruit", members=[bo], admins=[ada], known=True))["id"]
     said = await remote.post(f"people/{bo}/say", chat=fruit, text="/new")
     sent = await bot.send_message(fruit, "board")
 
-    # when
     await remote.post(f"people/{bo}/say", chat=fruit, text="re", reply_to=sent.message_id)
     await remote.post(f"people/{bo}/edit", chat=fruit, message_id=said["message_id"], text="/board")
     await remote.post(f"people/{ada}/react", chat=fruit, message_id=sent.message_id, emojis=["👍"])
@@ -60,7 +58,6 @@ async def test_a_group_is_made_talks_and_moves(tg: LocalTelegram, remote: Remote
     large = (await remote.post(f"groups/{fruit}/upgrade", new_first=True))["id"]
     await remote.post(f"people/{ada}/say", chat=large, text="/top", send_as=large)
 
-    # then
     assert [text for text in seen(tg) if text] == ["/new", "re", "/top"]
     shown = {group["id"]: group for group in await remote.get("groups")}
     assert (shown[fruit]["migrated_to"], shown[large]["bot"]) == (large, "member")
@@ -72,13 +69,11 @@ async def test_a_group_is_made_talks_and_moves(tg: LocalTelegram, remote: Remote
 
 
 async def test_topics_channels_and_forwards(tg: LocalTelegram, remote: Remote) -> None:
-    # given
     ada = await remote.person("Ada")
     forum = (await remote.post("groups", title="F", admins=[ada], forum=True, privacy=False))["id"]
     topic = (await remote.post(f"groups/{forum}/topics", name="Games"))["id"]
     news = (await remote.post("channels", title="News", admins=[ada], group=forum))["id"]
 
-    # when
     said = await remote.post(f"people/{ada}/say", chat=forum, topic=topic, text="/new")
     await remote.post(f"people/{ada}/say", chat=news, text="a post")
     await remote.post(f"people/{ada}/dice", chat=forum)
@@ -87,7 +82,6 @@ async def test_topics_channels_and_forwards(tg: LocalTelegram, remote: Remote) -
     await remote.post(f"people/{ada}/delete", chat=forum, message_id=number)
     await remote.post("privacy", on=False)
 
-    # then
     assert said["is_topic_message"]
     assert copy["forward_origin"]["type"] == "hidden_user"
     messages = await remote.get(f"chats/{forum}")
@@ -96,14 +90,11 @@ async def test_topics_channels_and_forwards(tg: LocalTelegram, remote: Remote) -
 
 
 async def test_files_and_deliveries_are_shown(tg: LocalTelegram, remote: Remote, bot: telegram.Bot) -> None:
-    # given
     ada = await remote.person("Ada")
     await remote.post(f"people/{ada}/start")
 
-    # when
     sent = await bot.send_document(ada, b"hello", filename="a.txt")
 
-    # then
     assert sent.document is not None
     file = await remote.get(f"files/{sent.document.file_id}")
     assert (file["name"], base64.b64decode(file["base64"])) == ("a.txt", b"hello")

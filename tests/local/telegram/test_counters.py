@@ -40,11 +40,9 @@ def test_numbers_go_on_above_every_earlier_one_in_another_life(tmp_path: Path) -
 
 @pytest.mark.parametrize("left", [b"", bytes(40), b"[]", b'{"update": null}'])
 def test_a_damaged_file_is_as_good_as_a_lost_one(tmp_path: Path, left: bytes) -> None:
-    # given
     path = tmp_path / "state.json"
     used = Counters(path).next("update")
 
-    # when
     path.write_bytes(left)
 
     # then: numbers begin above those of before, as they go by the time of the start
@@ -70,11 +68,9 @@ def test_no_number_is_used_that_the_file_does_not_guard(tmp_path: Path) -> None:
         with pytest.raises(CannotDo):
             counters.next("update")
 
-    # when
     (tmp_path / "home").unlink()
     number = counters.next("update")
 
-    # then
     assert Counters(tmp_path / "home" / "state.json").next("update") > number
     assert [path.name for path in (tmp_path / "home").iterdir()] == ["state.json"]
 
@@ -89,7 +85,6 @@ async def test_a_person_is_told_why_nothing_can_be_sent(ada: Person, kept: Path,
 async def test_a_bot_is_told_so_too_and_may_try_again(
     kept: Path, ada: Person, bot: telegram.Bot, call: Call, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # given
     await ada.send("/new")
     await bot.get_updates(timeout=0)
 
@@ -98,7 +93,6 @@ async def test_a_bot_is_told_so_too_and_may_try_again(
         full.setattr(Path, "write_text", lambda *_: (_ for _ in ()).throw(OSError(errno.ENOSPC, "full")))
         answers = [await call("sendMessage", chat_id=ada.id, text="hi") for _ in range(1_001)]
 
-    # then
     assert answers[0][0] == 200
     assert (answers[-1][0], answers[-1][1]["ok"]) == (500, False)
     assert "telegram.json cannot be written: full" in answers[-1][1]["description"]

@@ -39,7 +39,6 @@ async def tg(clock: Clock) -> AsyncIterator[LocalTelegram]:
 async def test_after_two_days_a_message_stays(
     clock: Clock, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     fruit.promote_bot()
     chats = {ada.id: "for everyone", fruit.id: "for everyone"}
     await ada.send("/start")
@@ -47,10 +46,8 @@ async def test_after_two_days_a_message_stays(
     clock.now += 47 * HOUR_S
     new = [await bot.send_message(chat, "new") for chat in chats]
 
-    # when
     clock.now += 2 * HOUR_S
 
-    # then
     for message in old:
         with pytest.raises(BadRequest, match="Message can't be deleted for everyone"):
             await message.delete()
@@ -69,27 +66,21 @@ async def test_a_dice_in_private_stays_for_a_day(clock: Clock, ada: Person, bot:
 async def test_many_go_at_once_and_those_that_are_gone_are_passed_over(
     ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     await ada.send("/start")
     sent = [(await bot.send_message(ada.id, str(number))).message_id for number in range(3)]
 
-    # when
     await bot.delete_messages(ada.id, [*sent[:2], sent[0], 9_999])
 
-    # then
     assert [message.text for message in ada.messages] == ["/start", "2"]
 
 
 async def test_of_many_none_goes_when_one_may_not(fruit: Group, bo: Person, bot: telegram.Bot) -> None:
-    # given
     board = await bot.send_message(fruit.id, "board")
     said = await bo.say(fruit, "mine")
 
-    # when
     with pytest.raises(BadRequest, match="Message can't be deleted"):
         await bot.delete_messages(fruit.id, [board.message_id, said.message_id])
 
-    # then
     assert [message.text for message in fruit.messages] == ["board", "mine"]
 
 

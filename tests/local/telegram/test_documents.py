@@ -20,12 +20,10 @@ async def chat(ada: Person) -> int:
 async def test_a_document_reaches_the_person_as_it_was_uploaded(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
-    # when
     sent = await bot.send_document(
         chat, b'{"a": 1}', filename="you.json", caption="<b>Yours</b>", parse_mode="HTML"
     )
 
-    # then
     message = await ada.wait_for("Yours")
     file = tg.document(message)
     assert (file.name, file.mime, file.content) == ("you.json", "application/json", b'{"a": 1}')
@@ -47,7 +45,6 @@ async def test_a_document_is_sent_again_by_its_id(
 
 
 async def test_a_file_may_be_attached_under_another_name(tg: LocalTelegram, ada: Person, chat: int) -> None:
-    # when
     async with httpx.AsyncClient() as client:
         answers = [
             await client.post(
@@ -58,7 +55,6 @@ async def test_a_file_may_be_attached_under_another_name(tg: LocalTelegram, ada:
             for name in ("file0", "file1")
         ]
 
-    # then
     assert [answer.status_code for answer in answers] == [200, 400]
     assert tg.document(ada.messages[-1]).content == b"hello"
     assert 'there is no file "file1"' in answers[1].json()["description"]
@@ -90,12 +86,10 @@ async def test_an_empty_file_and_an_edit_of_its_text_are_refused(bot: telegram.B
 async def test_a_request_beyond_the_largest_file_is_refused(
     tg: LocalTelegram, monkeypatch: pytest.MonkeyPatch, chat: int
 ) -> None:
-    # given
     monkeypatch.setattr("codemojex.local.telegram.server.MAX_BYTES", 1_000)
     await tg.stop()
     await tg.start()
 
-    # when
     async with httpx.AsyncClient() as client:
         root = f"{tg.url}/bot{tg.token}"
         answers = [
@@ -103,6 +97,5 @@ async def test_a_request_beyond_the_largest_file_is_refused(
             await client.post(f"{root}/sendMessage", json={"chat_id": chat, "text": "x" * 2_000}),
         ]
 
-    # then
     assert [answer.status_code for answer in answers] == [413, 413]
     assert answers[0].json()["description"] == "Request Entity Too Large"

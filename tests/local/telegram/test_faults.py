@@ -44,16 +44,13 @@ async def chat(ada: Person, monkeypatch: pytest.MonkeyPatch) -> int:
 async def test_the_next_requests_fail_and_then_no_more(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, status: int, error: type[Exception]
 ) -> None:
-    # given
     tg.fail_next("sendMessage", status=status, times=2)
 
-    # when
     for _ in range(2):
         with pytest.raises(error):
             await bot.send_message(ada.id, "x")
     await bot.send_message(ada.id, "healed")
 
-    # then
     assert [event.text for event in ada.inbox] == ["healed"]
     assert [request.status for request in tg.requests[1:]] == [status, status, 200]
 
@@ -61,16 +58,13 @@ async def test_the_next_requests_fail_and_then_no_more(
 async def test_a_flood_wait_names_its_seconds_and_holds_one_chat_only(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     bo = tg.person("Bo", known=True)
     tg.fail_next(chat_id=ada.id, status=429, retry_after=7)
 
-    # when
     await bot.send_message(bo.id, "hello")
     with pytest.raises(RetryAfter) as caught:
         await bot.send_message(ada.id, "hello")
 
-    # then
     assert caught.value.retry_after == timedelta(seconds=7)
     assert (len(bo.inbox), len(ada.inbox)) == (1, 0)
 
@@ -85,14 +79,11 @@ async def test_a_migrated_chat_names_its_successor(tg: LocalTelegram, ada: Perso
 async def test_a_lost_answer_leaves_the_message_sent(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     tg.lose_answer("sendMessage")
 
-    # when
     with pytest.raises(NetworkError):
         await bot.send_message(ada.id, "did it arrive?")
 
-    # then
     assert [event.text for event in ada.inbox] == ["did it arrive?"]
     lost = tg.requests[-1]
     assert (lost.status, lost.fault) == (0, "lose")
@@ -138,10 +129,8 @@ async def test_a_lost_batch_of_updates_comes_again(tg: LocalTelegram, ada: Perso
 
 
 async def test_a_hanging_poll_hangs_until_it_is_released(tg: LocalTelegram, bot: telegram.Bot) -> None:
-    # given
     fault = tg.hang("getUpdates", times=2)
 
-    # when
     with pytest.raises(TimedOut):
         await bot.get_updates(timeout=0, read_timeout=0.2)
     hanging = asyncio.create_task(bot.get_updates(timeout=0))
@@ -151,7 +140,6 @@ async def test_a_hanging_poll_hangs_until_it_is_released(tg: LocalTelegram, bot:
     assert not hanging.done()
     tg.release()
 
-    # then
     with pytest.raises(NetworkError):
         await asyncio.wait_for(hanging, 60)
     assert len(await bot.get_updates(timeout=0)) == 1
@@ -169,7 +157,6 @@ async def test_a_delayed_request_is_done_after_its_delay(
 async def test_stopping_does_not_wait_for_what_hangs(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     faults = [tg.hang("sendMessage"), tg.delay(60, "getMe")]
     calls = [
         asyncio.create_task(call)
@@ -178,11 +165,9 @@ async def test_stopping_does_not_wait_for_what_hangs(
     while not all(fault.hits for fault in faults):
         await asyncio.sleep(0.01)
 
-    # when
     started = asyncio.get_running_loop().time()
     await tg.stop()
 
-    # then
     assert asyncio.get_running_loop().time() - started < 20
     found = await asyncio.gather(*calls, return_exceptions=True)
     assert isinstance(found[0], NetworkError)

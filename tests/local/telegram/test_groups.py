@@ -24,11 +24,9 @@ def kinds(tg: LocalTelegram) -> list[str]:
 async def test_privacy_mode_shows_the_bot_only_what_is_meant_for_it(
     tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     board = await bot.send_message(fruit.id, "board")
     mine = await bo.say(fruit, "hello all")
 
-    # when
     await bo.say(fruit, "/new")
     await bo.say(fruit, "/New@CodeMojex_Bot fruit")
     await bo.say(fruit, "/new@other_bot")
@@ -37,7 +35,6 @@ async def test_privacy_mode_shows_the_bot_only_what_is_meant_for_it(
     await bo.say(fruit, "/guess@other_bot in a reply", reply_to=board.message_id)
     await bo.say(fruit, "to myself", reply_to=mine)
 
-    # then
     assert seen(tg) == ["/new", "/New@CodeMojex_Bot fruit", "to the bot", "/guess@other_bot in a reply"]
     assert len(fruit.messages) == 9
 
@@ -45,10 +42,8 @@ async def test_privacy_mode_shows_the_bot_only_what_is_meant_for_it(
 async def test_an_admin_bot_or_one_without_privacy_mode_sees_everything(
     tg: LocalTelegram, bo: Person, fruit: Group
 ) -> None:
-    # given
     open_one = tg.group("Open", [bo], privacy=False, known=True)
 
-    # when
     await bo.say(fruit, "before")
     fruit.promote_bot()
     await bo.say(fruit, "while admin")
@@ -56,24 +51,20 @@ async def test_an_admin_bot_or_one_without_privacy_mode_sees_everything(
     await bo.say(fruit, "after")
     await bo.say(open_one, "in the open")
 
-    # then
     assert seen(tg) == ["while admin", "in the open"]
 
 
 async def test_switching_privacy_mode_tells_only_in_groups_the_bot_joins_later(
     tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     assert (await bot.get_me()).can_read_all_group_messages is False
 
-    # when
     tg.set_privacy(False)
     await bo.say(fruit, "not yet")
     fruit.remove_bot()
     fruit.add_bot()
     await bo.say(fruit, "now")
 
-    # then
     assert seen(tg) == ["now"]
     assert (await bot.get_me()).can_read_all_group_messages is True
 
@@ -91,15 +82,12 @@ async def test_an_edit_reaches_the_bot_if_what_it_says_now_is_meant_for_it(
 async def test_the_bot_hears_that_it_was_added_promoted_and_removed(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     fruit = tg.group("Fruit", admins=[ada])
 
-    # when
     fruit.promote_bot()
     fruit.demote_bot()
     fruit.remove_bot()
 
-    # then
     assert kinds(tg) == [
         "my_chat_member",
         "message",
@@ -127,13 +115,10 @@ async def test_the_bot_hears_that_it_was_added_promoted_and_removed(
 async def test_a_supergroup_kicks_and_a_bot_that_was_never_there_finds_no_chat(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     large, foreign = tg.group("Large", supergroup=True), tg.group("Foreign", bot=False)
 
-    # when
     large.remove_bot()
 
-    # then
     change = (await bot.get_updates(timeout=0))[-1].my_chat_member
     assert change is not None
     assert change.new_chat_member.status == "kicked"
@@ -148,13 +133,10 @@ async def test_a_supergroup_kicks_and_a_bot_that_was_never_there_finds_no_chat(
 async def test_an_anonymous_admin_is_named_by_the_group(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
-    # given
     large = tg.group("Large", [bo], [ada], supergroup=True, known=True)
 
-    # when
     await ada.say(large, "/new", send_as=large)
 
-    # then
     message = (await bot.get_updates(timeout=0))[0].message
     assert message is not None
     assert message.from_user is not None
@@ -172,10 +154,8 @@ async def test_an_admin_of_a_small_group_cannot_be_anonymous(ada: Person, fruit:
 async def test_only_admin_bots_delete_what_others_wrote(
     bo: Person, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     said = await bo.say(fruit, "/new")
 
-    # when / then
     with pytest.raises(BadRequest, match="Message can't be deleted"):
         await bot.delete_message(fruit.id, said.message_id)
     fruit.promote_bot()

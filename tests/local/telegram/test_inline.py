@@ -59,13 +59,11 @@ async def offered(
 async def test_a_result_is_sent_by_its_person_by_way_of_the_bot(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # when
     offer = await offered(
         tg, bot, ada, "daily", fruit, button=InlineQueryResultsButton("Play", start_parameter="daily")
     )
     sent = await ada.choose(offer.query_id, "a", fruit)
 
-    # then
     assert [(each.title, each.description) for each in offer.results] == [("My result", "4 of 8")]
     assert offer.button == ("Play", "daily")
     assert (sent.text, sent.sender_id, sent.raw["via_bot"]["id"]) == ("Mine", ada.id, bot.id)
@@ -81,15 +79,12 @@ async def test_a_result_is_sent_by_its_person_by_way_of_the_bot(
 async def test_the_bot_knows_such_a_message_by_an_id_alone(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
-    # given
     strange = tg.group("No bots", members=[bo], admins=[ada], bot=False)
     offer = await offered(tg, bot, ada, "duel", strange)
     sent = await ada.choose(offer.query_id, "a", strange)
 
-    # when
     await bo.press(sent, "Join", where=strange)
 
-    # then
     query = (await bot.get_updates(timeout=0))[-1].callback_query
     assert query is not None
     assert (query.message, query.data) == (None, "join")
@@ -102,12 +97,10 @@ async def test_the_bot_knows_such_a_message_by_an_id_alone(
 async def test_an_answer_is_remembered_for_its_time_and_its_person(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
-    # given
     mine = await offered(tg, bot, ada, "me", cache_time=60, is_personal=True)
     ours = await offered(tg, bot, ada, "all", cache_time=60)
     short = await offered(tg, bot, ada, "short", cache_time=0)
 
-    # when / then
     assert await ada.ask("me") is mine
     assert await bo.ask("all") is ours
     assert await offered(tg, bot, bo, "me") is not mine
@@ -132,16 +125,13 @@ async def test_without_inline_mode_nobody_asks() -> None:
 
 
 async def test_a_picture_is_offered_by_its_id(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
-    # given
     await ada.send("/start")
     photo = (await bot.send_photo(ada.id, png())).photo[-1].file_id
 
-    # when
     result = InlineQueryResultCachedPhoto("p", photo, title="A picture", caption="4 of 8")
     offer = await offered(tg, bot, ada, "", results=[result])
     sent = await ada.choose(offer.query_id, "p")
 
-    # then
     assert (sent.text, sent.raw["photo"][0]["file_id"]) == ("4 of 8", photo)
 
 

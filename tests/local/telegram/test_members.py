@@ -12,14 +12,11 @@ from codemojex.local.telegram import CannotDo, Group, LocalTelegram, Person
 async def test_members_come_and_go_by_service_messages(
     tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     cy = tg.person("Cy")
 
-    # when
     fruit.join(cy, by=ada)
     fruit.leave(bo)
 
-    # then
     joined, left = [update.message for update in await bot.get_updates(timeout=0)]
     assert joined is not None
     assert left is not None
@@ -33,15 +30,12 @@ async def test_members_come_and_go_by_service_messages(
 async def test_changes_of_members_reach_an_admin_bot_that_asks_for_them(
     tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     await bot.get_updates(timeout=0, allowed_updates=["chat_member"])
     fruit.promote(bo)
     fruit.promote_bot()
 
-    # when
     fruit.demote(bo)
 
-    # then
     (update,) = await bot.get_updates(timeout=0)
     assert update.chat_member is not None
     assert update.chat_member.old_chat_member.status == "administrator"
@@ -51,18 +45,15 @@ async def test_changes_of_members_reach_an_admin_bot_that_asks_for_them(
 async def test_the_bot_may_ask_who_is_what(
     tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     stranger = tg.person("Cy")
     dee = tg.person("Dee")
     fruit.join(dee)
     fruit.promote(dee)
     fruit.leave(bo, by=ada)
 
-    # when
     people = [ada.id, dee.id, bo.id, stranger.id, bot.id]
     found = [(await bot.get_chat_member(fruit.id, user)).status for user in people]
 
-    # then
     assert found == ["creator", "administrator", "kicked", "left", "member"]
     admins = await bot.get_chat_administrators(fruit.id)
     assert [admin.user.first_name for admin in admins] == ["Ada", "Dee"]

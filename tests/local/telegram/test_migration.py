@@ -19,13 +19,10 @@ def fruit(tg: LocalTelegram, ada: Person) -> Group:
 async def test_both_chats_tell_and_message_ids_start_again(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     await ada.say(fruit, "/new")
 
-    # when
     large = fruit.upgrade()
 
-    # then
     _, old, joined, new = await bot.get_updates(timeout=0)
     assert old.message is not None
     assert new.message is not None
@@ -42,13 +39,10 @@ async def test_both_chats_tell_and_message_ids_start_again(
 async def test_what_is_sent_to_the_old_chat_names_the_new_one(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     sent = await bot.send_message(fruit.id, "board")
 
-    # when
     large = fruit.upgrade()
 
-    # then
     for call in (
         bot.send_message(fruit.id, "x"),
         sent.edit_text("x"),
@@ -72,13 +66,10 @@ async def test_the_new_chat_may_tell_first(fruit: Group, bot: telegram.Bot) -> N
 async def test_members_rights_and_privacy_move_along(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     fruit.promote_bot()
 
-    # when
     large = fruit.upgrade()
 
-    # then
     assert (await bot.get_chat_member(large.id, ada.id)).status == "creator"
     assert (await bot.get_chat_member(large.id, bot.id)).status == "administrator"
     assert list(tg.groups) == [fruit.id, large.id]
@@ -89,14 +80,11 @@ async def test_members_rights_and_privacy_move_along(
 
 
 async def test_message_ids_start_again_at_1_where_a_state_file_keeps_the_others_high(tmp_path: Path) -> None:
-    # given
     tg = LocalTelegram(state=tmp_path / "telegram.json")
     fruit = tg.group("Fruit", known=True)
     said = await fruit.owner.say(fruit, "/new")
 
-    # when
     large = fruit.upgrade()
 
-    # then
     assert said.message_id > 1_000
     assert [message.message_id for message in large.messages] == [1]

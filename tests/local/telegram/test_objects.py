@@ -175,17 +175,14 @@ async def _itself(bot: telegram.Bot) -> None:
 async def test_every_update_and_every_answer_to_the_stock_client_is_valid(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, aiogram: Any
 ) -> None:
-    # given
     tg.world.options = replace(tg.world.options, feedback=True)
 
-    # when
     await bot.get_updates(timeout=0, allowed_updates=sorted(KINDS))
     await _alone(tg, ada, bot)
     await _together(tg, ada, bot)
     await bot.get_updates(timeout=0)
     await _itself(bot)
 
-    # then
     by_name = {name.lower(): getattr(aiogram.methods, name) for name in aiogram.methods.__all__}
     answered = [request for request in tg.requests if request.reply is not None]
     assert {request.status for request in answered} == {200}
@@ -206,11 +203,9 @@ async def test_every_carried_update_is_one_the_types_read(
 ) -> None:
     """The stock client reads each of them too, and finds a chat in it."""
 
-    # given
     fruit = tg.group("Fruit", admins=[ada])
     fruit.upgrade()
 
-    # when / then
     for update in tg.pending():
         _strict(aiogram.types.Update.model_validate(update))
         read = telegram.Update.de_json(update, None)
@@ -220,14 +215,11 @@ async def test_every_carried_update_is_one_the_types_read(
 async def test_what_telegram_keeps_renders_back_to_the_same_markup(
     ada: Person, bot: telegram.Bot, call: Call
 ) -> None:
-    # given
     await ada.send("/start")
     sent = await bot.send_message(ada.id, _RICH.format(id=ada.id), parse_mode="HTML")
 
-    # when
     again = await bot.send_message(ada.id, sent.text_html, parse_mode="HTML")
 
-    # then
     assert (again.text, again.entities) == (sent.text, sent.entities)
 
 

@@ -12,13 +12,10 @@ from codemojex.local.telegram import CannotDo, LocalTelegram, Person
 
 
 async def test_a_text_arrives_with_its_sender_date_and_commands(ada: Person, bot: telegram.Bot) -> None:
-    # given
     at = datetime(2027, 3, 28, 0, 59, 59, tzinfo=UTC)
 
-    # when
     sent = await ada.send("  🍎 /new@codemojex_bot\n", at=at)
 
-    # then
     message = (await bot.get_updates(timeout=0))[0].message
     assert message is not None
     assert message.text == sent.text == "🍎 /new@codemojex_bot"
@@ -84,16 +81,13 @@ async def test_what_no_client_sends_cannot_be_sent(tg: LocalTelegram, ada: Perso
 
 
 async def test_heard_waits_for_words_and_says_what_came_instead(ada: Person, bot: telegram.Bot) -> None:
-    # given
     await ada.send("hi")
     waiting = asyncio.create_task(ada.heard("the answer"))
     stream = ada.events()
 
-    # when
     await bot.send_message(ada.id, "something else")
     await bot.send_message(ada.id, "here is the answer")
 
-    # then
     assert (await waiting).text == "here is the answer"
     assert (await anext(stream)).text == "something else"
     assert (await ada.heard("something")).text == "something else"

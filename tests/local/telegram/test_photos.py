@@ -23,10 +23,8 @@ async def chat(ada: Person) -> int:
 async def test_a_picture_reaches_the_person_with_its_caption(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
-    # when
     sent = await bot.send_photo(chat, png(40, 20), caption="<b>Won</b>", parse_mode="HTML", has_spoiler=True)
 
-    # then
     (size,) = sent.photo
     assert (size.width, size.height, sent.caption, sent.has_media_spoiler) == (40, 20, "Won", True)
     message = await ada.wait_for("Won")
@@ -47,11 +45,9 @@ async def test_a_picture_is_sent_again_by_its_id(bot: telegram.Bot, chat: int) -
 async def test_a_picture_its_caption_and_a_text_are_changed_in_place(
     ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
-    # given
     sent = await bot.send_photo(chat, png(), caption="one")
     text = await bot.send_message(chat, "words")
 
-    # when / then
     await sent.edit_caption("two")
     assert (ada.messages[-2].text, "photo" in ada.messages[-2].raw) == ("two", True)
     other = await sent.edit_media(InputMediaPhoto(png(9, 9), caption="three"))

@@ -12,15 +12,12 @@ from codemojex.local.telegram import EventKind, Group, LocalTelegram, Person
 async def test_an_admin_pins_and_everybody_is_told(
     tg: LocalTelegram, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     fruit.promote_bot()
     first, second = [await bot.send_message(fruit.id, text) for text in ("board 1", "board 2")]
 
-    # when
     await bot.pin_chat_message(fruit.id, second.message_id, disable_notification=True)
     await bot.pin_chat_message(fruit.id, first.message_id)
 
-    # then
     assert [message.text for message in fruit.pinned] == ["board 1", "board 2"]
     shown = (await bot.get_chat(fruit.id)).pinned_message
     assert isinstance(shown, telegram.Message)
@@ -34,13 +31,11 @@ async def test_an_admin_pins_and_everybody_is_told(
 async def test_a_pin_is_taken_down_by_its_number_by_itself_and_with_its_message(
     fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     fruit.promote_bot()
     sent = [await bot.send_message(fruit.id, text) for text in "abcd"]
     for message in sent:
         await message.pin()
 
-    # when / then
     await bot.unpin_chat_message(fruit.id)
     assert [message.text for message in fruit.pinned] == ["a", "b", "c"]
     assert (fruit.inbox[-1].kind, fruit.inbox[-1].text) == (EventKind.UNPINNED, "d")

@@ -12,15 +12,12 @@ from tests.local.telegram.conftest import Call
 
 
 async def test_descriptions_are_kept_per_language(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
-    # given
     vera = tg.person("Vera", language_code="ru")
 
-    # when
     await bot.set_my_description("Crack a code")
     await bot.set_my_description("Взломай код", language_code="ru")
     await bot.set_my_short_description("A game")
 
-    # then
     assert (ada.description, vera.description) == ("Crack a code", "Взломай код")
     assert (await bot.get_my_description("ru")).description == "Взломай код"
     assert (await bot.get_my_short_description("ru")).short_description == ""
@@ -36,13 +33,10 @@ async def test_descriptions_are_kept_per_language(tg: LocalTelegram, ada: Person
 async def test_one_chat_may_have_a_menu_button_of_its_own(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     await ada.send("/start")
 
-    # when
     await bot.set_chat_menu_button(ada.id, MenuButtonCommands())
 
-    # then
     assert await bot.get_chat_menu_button(ada.id) == MenuButtonCommands()
     assert await bot.get_chat_menu_button() == MenuButtonDefault()
     with pytest.raises(BadRequest, match="Chat not found"):
@@ -70,11 +64,9 @@ async def test_the_commands_of_one_chat_need_its_id(ada: Person, bot: telegram.B
 async def test_an_effect_goes_with_a_message_in_private_only(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     await ada.send("/start")
     party = "5046509860389126442"
 
-    # when / then
     assert (await bot.send_message(ada.id, "Won!", message_effect_id=party)).effect_id == party
     with pytest.raises(BadRequest, match="Can't use message effects in the chat"):
         await bot.send_message(fruit.id, "Won!", message_effect_id=party)

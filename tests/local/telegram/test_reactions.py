@@ -24,10 +24,8 @@ def test_a_variation_selector_makes_no_difference(emoji: str) -> None:
 
 
 async def test_the_bot_reacts_changes_its_mind_and_takes_it_back(ada: Person, bot: telegram.Bot) -> None:
-    # given
     said = await ada.send("🍎")
 
-    # when / then
     for emoji in ("🔥", "🎉", None):
         assert await bot.set_message_reaction(ada.id, said.message_id, emoji)
         assert ada.reactions(said) == {bot.id: [emoji] if emoji else []}
@@ -65,17 +63,14 @@ async def test_only_a_message_that_exists_takes_a_reaction(ada: Person, bot: tel
 async def test_reactions_of_people_reach_a_bot_that_asks_and_may_see_them(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     await bot.get_updates(timeout=0, allowed_updates=["message_reaction"])
     fruit = tg.group("Fruit", [ada], known=True)
     board = await bot.send_message(fruit.id, "board")
 
-    # when
     await ada.react(board.message_id, "👍", where=fruit)
     fruit.promote_bot()
     await ada.react(board.message_id, "🔥", where=fruit)
 
-    # then
     (update,) = await bot.get_updates(timeout=0)
     assert update.message_reaction is not None
     old, new = update.message_reaction.old_reaction, update.message_reaction.new_reaction

@@ -25,11 +25,9 @@ async def chat(ada: Person) -> int:
 async def test_a_message_reaches_the_person_with_everything_the_bot_set(
     ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
-    # given
     start = ada.messages[0].message_id
     keyboard = InlineKeyboardMarkup([[Button("go", callback_data="g"), Button("web", url="https://x.org/")]])
 
-    # when
     sent = await bot.send_message(
         chat,
         "<b>Hi</b> there",
@@ -41,7 +39,6 @@ async def test_a_message_reaches_the_person_with_everything_the_bot_set(
         link_preview_options=LinkPreviewOptions(is_disabled=True),
     )
 
-    # then
     (event,) = ada.inbox
     assert event.kind is EventKind.MESSAGE
     assert event.flag
@@ -81,10 +78,8 @@ async def test_markup_does_not_count_towards_the_length(bot: telegram.Bot, chat:
 async def test_a_stranger_is_not_found_and_a_blocker_forbids(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
-    # given
     stranger = tg.person("Bo")
 
-    # when / then
     with pytest.raises(BadRequest, match="Chat not found"):
         await bot.send_message(stranger.id, "hello?")
     await ada.block()
@@ -121,16 +116,13 @@ async def test_callback_data_of_64_bytes_is_kept(bot: telegram.Bot, chat: int) -
 async def test_an_edit_is_seen_and_an_empty_one_is_not_modified(
     ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
-    # given
     markup = InlineKeyboardMarkup([[Button("x", callback_data="1")]])
     sent = await bot.send_message(chat, "board", reply_markup=markup)
 
-    # when
     with pytest.raises(BadRequest, match="Message is not modified: specified new message content"):
         await sent.edit_text("board", reply_markup=markup)
     edited = await sent.edit_text("board 2")
 
-    # then
     assert isinstance(edited, telegram.Message)
     assert edited.edit_date is not None
     assert edited.reply_markup is None
@@ -152,13 +144,10 @@ async def test_only_messages_of_the_bot_that_exist_can_be_edited(
 
 
 async def test_a_deleted_message_is_gone(ada: Person, bot: telegram.Bot, chat: int) -> None:
-    # given
     sent = await bot.send_message(chat, "soon gone")
 
-    # when
     assert await sent.delete()
 
-    # then
     assert ada.inbox[-1].kind is EventKind.DELETED
     assert [message.text for message in ada.messages] == ["/start"]
     with pytest.raises(BadRequest, match="Message to delete not found"):

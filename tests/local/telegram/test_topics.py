@@ -17,13 +17,10 @@ def forum(tg: LocalTelegram, ada: Person) -> Group:
 async def test_a_topic_is_named_by_the_message_that_opened_it(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
-    # given
     games = forum.topic("Games")
 
-    # when
     await ada.say(forum, "/new", topic=games)
 
-    # then
     opened, said = [update.message for update in await bot.get_updates(timeout=0)]
     assert opened is not None
     assert said is not None
@@ -40,14 +37,11 @@ async def test_a_topic_is_named_by_the_message_that_opened_it(
 async def test_a_reply_in_general_has_a_thread_id_nobody_can_send_to(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
-    # given
     sent = await bot.send_message(forum.id, "board")
 
-    # when
     await ada.say(forum, "/new")
     await ada.say(forum, "a reply", reply_to=sent.message_id)
 
-    # then
     plain, reply = [update.message for update in await bot.get_updates(timeout=0)]
     assert plain is not None
     assert reply is not None
@@ -61,15 +55,12 @@ async def test_a_reply_in_general_has_a_thread_id_nobody_can_send_to(
 async def test_a_thread_of_replies_in_a_supergroup_is_no_topic_either(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     large = tg.group("Large", [ada], supergroup=True, known=True)
     first = await bot.send_message(large.id, "board")
 
-    # when
     second = await ada.say(large, "a reply", reply_to=first.message_id)
     third = await bot.send_message(large.id, "an answer", reply_to_message_id=second.message_id)
 
-    # then
     assert third.message_thread_id == first.message_id
     assert not third.is_topic_message
     with pytest.raises(BadRequest, match="Message thread not found"):
@@ -79,16 +70,13 @@ async def test_a_thread_of_replies_in_a_supergroup_is_no_topic_either(
 async def test_the_bot_answers_into_a_topic_by_its_id_or_by_a_reply(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
-    # given
     games, other = forum.topic("Games"), forum.topic("Other")
     said = await ada.say(forum, "/new", topic=games)
 
-    # when
     await bot.send_message(forum.id, "by id", message_thread_id=games.id)
     await bot.send_message(forum.id, "by reply", reply_to_message_id=said.message_id)
     await bot.send_message(forum.id, "to General")
 
-    # then
     assert [message.text for message in games.messages] == ["/new", "by id", "by reply"]
     assert other.messages == []
     assert (await games.wait_for("by")).text == "by reply"
@@ -98,10 +86,8 @@ async def test_the_bot_answers_into_a_topic_by_its_id_or_by_a_reply(
 async def test_a_closed_topic_takes_nothing_and_a_deleted_one_is_not_found(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
-    # given
     games = forum.topic("Games")
 
-    # when / then
     games.close()
     with pytest.raises(BadRequest, match=r"(?i)topic_closed"):
         await bot.send_message(forum.id, "x", message_thread_id=games.id)
@@ -120,17 +106,14 @@ async def test_a_closed_topic_takes_nothing_and_a_deleted_one_is_not_found(
 async def test_a_private_chat_has_topics_once_the_bot_allows_them(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
-    # given
     with pytest.raises(CannotDo, match="no topics"):
         ada.topic("Games")
     tg.allow_topics()
     games = ada.topic("Games")
 
-    # when
     await ada.say(None, "/new", topic=games)
     await bot.send_message(ada.id, "a card", message_thread_id=games.id)
 
-    # then
     said = (await bot.get_updates(timeout=0))[-1].message
     assert said is not None
     assert (said.message_thread_id, said.is_topic_message) == (games.id, True)

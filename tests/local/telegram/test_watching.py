@@ -17,14 +17,11 @@ KEYBOARD = InlineKeyboardMarkup([[Button("✅", callback_data="g:1:submit:-")]])
 async def test_an_edited_message_is_the_same_one_with_a_history(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     board = await bot.send_message(fruit.id, "board")
 
-    # when
     await board.edit_text("board: Ada 420")
     await board.edit_text("board: Ada 480")
 
-    # then
     assert (await fruit.wait_for("480")).message_id == board.message_id
     assert [message.text for message in fruit.messages] == ["board: Ada 480"]
     assert [message.text for message in fruit.history(board.message_id)] == [
@@ -53,10 +50,8 @@ async def test_waiting_in_vain_says_what_stands_there(ada: Person, fruit: Group,
 async def test_a_page_follows_everything_that_happens_anywhere(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     stream = tg.events()
 
-    # when
     said = await ada.say(fruit, "/new")
     await bot.send_message(fruit.id, "board")
     await ada.edit(said, "/help")
@@ -64,7 +59,6 @@ async def test_a_page_follows_everything_that_happens_anywhere(
     await ada.delete(said)
     await ada.send("in private")
 
-    # then
     events = [await anext(stream) for _ in range(6)]
     assert [(event.kind, event.by, event.chat_id) for event in events] == [
         (EventKind.MESSAGE, ada.id, fruit.id),
@@ -86,17 +80,14 @@ async def test_what_people_do_is_not_in_the_inbox(ada: Person, fruit: Group, bot
 async def test_an_answer_is_seen_by_the_one_who_pressed(
     tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     stream = tg.events()
     await bot.send_message(fruit.id, "board", reply_markup=KEYBOARD)
 
-    # when
     first = await ada.press(await fruit.wait_for("board"), "✅")
     second = await ada.press(await fruit.wait_for("board"), "g:1:submit:-")
     await bot.answer_callback_query(first, "sent")
     await bot.answer_callback_query(second)
 
-    # then
     queries = [update.callback_query for update in await bot.get_updates(timeout=0)]
     assert [(query.data, query.from_user.id) for query in queries if query] == [("g:1:submit:-", ada.id)] * 2
     assert len({query.chat_instance for query in queries if query}) == 1
@@ -111,15 +102,12 @@ async def test_an_answer_is_seen_by_the_one_who_pressed(
 async def test_a_button_that_was_seen_can_be_pressed_after_an_edit_took_it_away(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
-    # given
     sent = await bot.send_message(fruit.id, "board", reply_markup=KEYBOARD)
     seen = await fruit.wait_for("board")
 
-    # when
     await sent.edit_text("the end")
     await ada.press(seen, "✅")
 
-    # then
     query = (await bot.get_updates(timeout=0))[-1].callback_query
     assert query is not None
     assert isinstance(query.message, telegram.Message)

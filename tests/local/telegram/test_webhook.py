@@ -33,14 +33,11 @@ async def until(test: Any) -> None:
 async def test_updates_that_waited_and_new_ones_are_carried_with_the_secret(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     await ada.send("before")
 
-    # when
     assert await bot.set_webhook(endpoint.url, secret_token="s3cret_-A")
     await ada.send("after")
 
-    # then
     assert await endpoint.got(2) == ["before", "after"]
     assert endpoint.secrets == ["s3cret_-A", "s3cret_-A"]
     await until(lambda: tg.pending() == [])
@@ -59,17 +56,14 @@ async def test_without_a_secret_there_is_no_header(
 async def test_what_was_not_taken_comes_again_and_holds_its_chat_only(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     bo = tg.person("Bo")
     endpoint.refusals["one"] = [500, 302, 404]
     await bot.set_webhook(endpoint.url)
 
-    # when
     await ada.send("one")
     await ada.send("two")
     await bo.send("other chat")
 
-    # then
     assert await endpoint.got(3) == ["other chat", "one", "two"]
     first = [delivery for delivery in tg.deliveries if delivery.update_id == 1]
     assert [delivery.status for delivery in first] == [500, 302, 404, 200]
@@ -84,17 +78,14 @@ async def test_what_was_not_taken_comes_again_and_holds_its_chat_only(
 async def test_an_answer_that_takes_too_long_is_none(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     endpoint.gate = asyncio.Event()
     await bot.set_webhook(endpoint.url)
 
-    # when
     await ada.send("slow")
     await until(lambda: tg.deliveries)
     endpoint.gate.set()
     await endpoint.got(1)
 
-    # then
     assert (tg.deliveries[0].status, tg.deliveries[0].wrong) == (0, "Read timeout expired")
     await until(lambda: tg.pending() == [])
 
@@ -102,7 +93,6 @@ async def test_an_answer_that_takes_too_long_is_none(
 async def test_an_endpoint_that_is_away_gets_everything_when_it_comes(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     await ada.send("one")
     for nowhere, why in (
         ("http://127.0.0.1:9/nobody", "Connection refused"),
@@ -114,10 +104,8 @@ async def test_an_endpoint_that_is_away_gets_everything_when_it_comes(
         assert (await bot.get_webhook_info()).last_error_message == why
     assert (await bot.get_webhook_info()).pending_update_count == 1
 
-    # when
     await bot.set_webhook(endpoint.url)
 
-    # then
     assert await endpoint.got(1) == ["one"]
     assert (await bot.get_webhook_info()).last_error_message is None
 
@@ -125,32 +113,26 @@ async def test_an_endpoint_that_is_away_gets_everything_when_it_comes(
 async def test_at_most_max_connections_are_open(
     tg: LocalTelegram, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     endpoint.gate = asyncio.Event()
     await bot.set_webhook(endpoint.url, max_connections=2)
 
-    # when
     for number in range(6):
         await tg.person(f"P{number}").send("x")
     await until(lambda: endpoint.inside == 2)
     endpoint.gate.set()
     await endpoint.got(6)
 
-    # then
     assert endpoint.most_inside == 2
     assert (await bot.get_webhook_info()).max_connections == 2
 
 
 async def test_only_allowed_kinds_are_carried(ada: Person, bot: telegram.Bot, endpoint: Endpoint) -> None:
-    # given
     await bot.set_webhook(endpoint.url, allowed_updates=["message"])
 
-    # when
     said = await ada.send("one")
     await ada.edit(said, "edited")
     await ada.send("two")
 
-    # then
     assert await endpoint.got(2) == ["one", "two"]
     assert len(endpoint.taken) == 2
 
@@ -158,14 +140,11 @@ async def test_only_allowed_kinds_are_carried(ada: Person, bot: telegram.Bot, en
 async def test_a_webhook_and_getupdates_exclude_each_other(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     poll = asyncio.create_task(bot.get_updates(timeout=30))
     await until(lambda: tg.polling)
 
-    # when
     await bot.set_webhook(endpoint.url)
 
-    # then
     with pytest.raises(Conflict, match="terminated by setWebhook request"):
         await poll
     with pytest.raises(Conflict, match="can't use getUpdates method while webhook is active"):
@@ -175,16 +154,13 @@ async def test_a_webhook_and_getupdates_exclude_each_other(
 async def test_without_the_webhook_what_was_not_taken_waits_for_getupdates(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     endpoint.refusals["one"] = [500] * 100
     await bot.set_webhook(endpoint.url)
     await ada.send("one")
     await until(lambda: tg.deliveries)
 
-    # when
     await bot.delete_webhook()
 
-    # then
     (update,) = await bot.get_updates(timeout=0)
     assert update.message is not None
     assert update.message.text == "one"
@@ -195,31 +171,25 @@ async def test_without_the_webhook_what_was_not_taken_waits_for_getupdates(
 async def test_pending_updates_are_dropped_as_a_webhook_is_set(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     await ada.send("old")
 
-    # when
     await bot.set_webhook(endpoint.url, drop_pending_updates=True)
     await ada.send("new")
 
-    # then
     assert await endpoint.got(1) == ["new"]
 
 
 async def test_the_webhook_outlives_a_restart_of_the_server(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
-    # given
     await bot.set_webhook(endpoint.url)
     await tg.stop()
     await ada.send("while away")
     await asyncio.sleep(0.05)
     assert endpoint.taken == []
 
-    # when
     await tg.start()
 
-    # then
     assert await endpoint.got(1) == ["while away"]
 
 

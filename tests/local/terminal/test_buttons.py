@@ -27,7 +27,6 @@ async def lines(echo: EchoBot, you: Person, folder: Path, *typed: str) -> list[s
 async def test_a_number_or_a_label_presses_the_button(
     echo: EchoBot, you: Person, tmp_path: Path, typed: str
 ) -> None:
-    # when
     printed = await lines(echo, you, tmp_path, "offer go no", typed)
 
     # then: the edit tells what changed, and no more
@@ -62,10 +61,8 @@ async def test_a_number_means_the_buttons_only_while_they_are_the_last_word(
 async def test_emojis_of_the_keyboard_are_not_drawn_as_buttons_and_pressed_by_label_or_letter(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
-    # when
     printed = await lines(echo, you, tmp_path, "offer 🍎 🍌 ✅", "1", "/press 🍌", "/press a", "/press ✅")
 
-    # then
     assert printed[0] == "you said offer 🍎 🍌 ✅"
     assert echo.heard == ["offer 🍎 🍌 ✅", "1", "[🍌]", "[🍎]", "[✅]"]
 
@@ -83,12 +80,10 @@ async def test_emojis_of_the_keyboard_are_not_drawn_as_buttons_and_pressed_by_la
 async def test_six_empty_places_are_not_shown_to_whom_types(
     echo: EchoBot, you: Person, said: str, told: list[set[int] | None]
 ) -> None:
-    # given
     hearing = InboxReader(you, Letters(KEYS))
     await you.send(said)
     await echo.settled()
 
-    # then
     assert [heard.lines for heard in hearing.news()] == told
 
 
@@ -111,7 +106,6 @@ async def test_of_a_card_that_was_edited_or_comes_anew_the_new_lines_are_the_ans
         card = await bot.send_message(you.id, "left: 9\none\n🎯 🍎⬜", reply_markup=keys)
         assert len(told()) == 1
 
-        # when
         await card.edit_text("left: 9\none\n🎯 🍎🍌", reply_markup=keys)
         typed = told()
         await card.edit_text("left: 8\none\ntwo\n🎯 ⬜⬜", reply_markup=keys)
@@ -126,19 +120,16 @@ async def test_of_a_card_that_was_edited_or_comes_anew_the_new_lines_are_the_ans
 
 
 async def test_of_many_edits_at_once_the_last_is_told(echo: EchoBot, you: Person) -> None:
-    # given
     hearing = InboxReader(you, Letters(KEYS))
     await you.send("offer go no")
     await echo.settled()
     assert len(list(hearing.news())) == 1
 
-    # when
     for label in ("go", "no"):
         assert await press(you, hearing.buttons, f"/press {label}") is not None
         await echo.settled()
     [first, second, edit] = list(hearing.news())
 
-    # then
     assert [first.event.detail, second.event.detail] == ["pressed go", "pressed no"]
     assert edit.event.text.endswith("now go\nnow no")
     assert edit.lines == {1, 2}

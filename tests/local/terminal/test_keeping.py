@@ -27,11 +27,9 @@ async def converse(echo: EchoBot, you: Person, folder: Path | None) -> str:
 
 
 async def test_a_file_is_kept_and_its_place_is_said(echo: EchoBot, you: Person, tmp_path: Path) -> None:
-    # when
     folder = tmp_path / "downloads"
     printed = await converse(echo, you, folder)
 
-    # then
     kept = folder / "you.json"
     assert f"[you.json, 10 bytes]\n(Saved to {kept}. Only you can read it.)" in printed
     assert kept.read_bytes() == b'{"you": 1}'

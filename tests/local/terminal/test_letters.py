@@ -35,15 +35,12 @@ def test_six_letters_are_a_guess_and_words_stay_words(typed: str, sent: str) -> 
 
 
 def test_the_keyboard_of_the_moment_counts() -> None:
-    # given
     now = [KEYS]
     letters = Letters(lambda: now[0])
     assert letters.translate("abcdef") == "🍎🍌🍇🍓🍒🍍"
 
-    # when
     now[0] = [("a", "🐶", "dog"), ("b", "🐱", "cat")]
 
-    # then
     assert letters.translate("ababab") == "🐶🐱🐶🐱🐶🐱"
     assert letters.example() == "ab"
 

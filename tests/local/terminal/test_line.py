@@ -47,14 +47,12 @@ def _dumb_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 async def test_each_line_is_answered_below_it_without_a_single_escape(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, chatting):
-        # when
         terminal.press("/new\n")
         await terminal.shows("you said /new\r\n\r\n> ")
         terminal.press("abcdef\n")
         await terminal.shows("> abcdef\r\n\r\nyou said 🍎🍌🍇🍓🍒🍍\r\n\r\n> ")
         terminal.press("\x04")
 
-        # then
         assert await asyncio.wait_for(chatting, 60) == 0
         await terminal.shows("Bye!")
         assert "\x1b" not in terminal.drawn

@@ -64,13 +64,10 @@ async def test_each_line_is_a_message_and_each_answer_is_printed(
 async def test_an_answer_is_printed_before_the_next_line_is_sent(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
-    # given
     numbers = [f"line {number}" for number in range(80)]
 
-    # when
     code, printed = await talk(echo, you, "\n".join(numbers).encode(), tmp_path)
 
-    # then
     assert code == 0
     assert printed.split("\n\n") == [f"you said {number}" for number in numbers[:-1]] + [
         f"you said {numbers[-1]}\n"
@@ -101,17 +98,14 @@ async def test_what_was_told_before_the_first_line_is_printed(
 
 
 async def test_a_reader_that_went_away_ends_the_chat_quietly(echo: EchoBot, you: Person) -> None:
-    # given
     reading, writing = os.pipe()
     os.close(reading)
 
-    # when
     with os.fdopen(writing, "w", encoding="utf-8") as stdout:
         code = await chat(
             you, settled=echo.settled, keyboard=KEYS, stdin=io.StringIO("/new\n"), stdout=stdout, tty=False
         )
 
-    # then
     assert code == 1
 
 
@@ -125,7 +119,6 @@ def test_a_chat_that_is_ended_from_outside_leaves_no_traceback(monkeypatch: pyte
     async def take_one(stdin: TextIO) -> str:
         return await anext(lines(stdin))
 
-    # when
     with os.fdopen(reading, encoding="utf-8") as stdin:
         said = asyncio.run(take_one(stdin))
         os.close(writing)
@@ -134,22 +127,18 @@ def test_a_chat_that_is_ended_from_outside_leaves_no_traceback(monkeypatch: pyte
                 thread.join(5)
                 assert not thread.is_alive()
 
-    # then
     assert said == "line"
     assert died == []
 
 
 async def test_an_input_that_breaks_has_ended(echo: EchoBot, you: Person) -> None:
-    # given
     class Broken(io.StringIO):
         def read(self, size: int | None = -1, /) -> str:
             raise OSError(5, "Input/output error")
 
-    # when
     stdout = io.StringIO()
     code = await chat(you, settled=echo.settled, keyboard=KEYS, stdin=Broken(), stdout=stdout, tty=False)
 
-    # then
     assert code == 0
 
 

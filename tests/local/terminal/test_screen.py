@@ -125,12 +125,10 @@ async def test_it_opens_with_what_this_is_and_what_to_do_first(echo: EchoBot, yo
 
 async def test_six_letters_are_shown_and_sent_as_emojis(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
-        # when
         terminal.press("abc")
         await terminal.shows("🍎🍌🍇 · · ·")
         terminal.press("def\r")
 
-        # then
         await terminal.shows("❯ 🍎🍌🍇🍓🍒🍍")
         await terminal.shows("● you said 🍎🍌🍇🍓🍒🍍")
         assert echo.heard == ["🍎🍌🍇🍓🍒🍍"]
@@ -153,7 +151,6 @@ async def test_help_adds_the_letters(echo: EchoBot, you: Person) -> None:
 
 async def test_tab_completes_commands_and_names(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
-        # when
         terminal.press("/n")
         await terminal.shows("Start a game")
         terminal.press("\t\r")
@@ -162,26 +159,22 @@ async def test_tab_completes_commands_and_names(echo: EchoBot, you: Person) -> N
         await terminal.shows("🍓 · · · · ·")
         terminal.press("\r")
 
-        # then
         await terminal.shows("you said 🍓")
         assert echo.heard == ["/new", "🍓"]
 
 
 async def test_tab_completes_the_words_after_new(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
-        # when
         terminal.press("/new pegs ha")
         await terminal.shows("hard")
         terminal.press("\t\r")
 
-        # then
         await terminal.shows("you said /new pegs hard")
         assert echo.heard == ["/new pegs hard"]
 
 
 async def test_letters_that_are_no_guess_are_explained_here_and_not_sent(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
-        # when
         terminal.press("abxdez\r")
         await terminal.shows("This game has no letters x and z. Use a-h.")
         terminal.press("bad\r")
@@ -189,7 +182,6 @@ async def test_letters_that_are_no_guess_are_explained_here_and_not_sent(echo: E
         terminal.press("abcdef\r")
         await terminal.shows("you said 🍎🍌🍇🍓🍒🍍")
 
-        # then
         assert echo.heard == ["🍎🍌🍇🍓🍒🍍"]
 
 
@@ -211,7 +203,6 @@ async def test_control_d_ends_it_cleanly(echo: EchoBot, you: Person) -> None:
 
 async def test_control_c_clears_the_line_and_twice_leaves(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, chatting):
-        # when
         terminal.press("never sent\x03")
         await terminal.shows("Press Ctrl-C again to quit")
         terminal.press("hi\r")
@@ -219,7 +210,6 @@ async def test_control_c_clears_the_line_and_twice_leaves(echo: EchoBot, you: Pe
         assert not chatting.done()
         terminal.press("\x03\x03")
 
-        # then
         assert await asyncio.wait_for(chatting, 60) == 0
         assert echo.heard == ["hi"]
 
@@ -228,7 +218,6 @@ async def test_the_hint_of_control_c_goes_when_something_is_typed_or_time_passes
     echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with seated(echo, you) as (terminal, chatting):
-        # when
         terminal.press("\x03")
         await terminal.shows("Press Ctrl-C again to quit")
         terminal.forget()
@@ -240,16 +229,13 @@ async def test_the_hint_of_control_c_goes_when_something_is_typed_or_time_passes
         await terminal.shows("Press Ctrl-C again to quit")
         assert not chatting.done()
 
-    # given
     monkeypatch.setattr("codemojex.local.terminal.screen._LEAVING_S", 1.0)
     monkeypatch.setattr("codemojex.local.terminal.screen._REDRAWN_S", 0.05)
     async with seated(echo, you) as (terminal, _):
-        # when
         terminal.press("\x03")
         await terminal.shows("Press Ctrl-C again to quit")
         terminal.forget()
 
-        # then
         await terminal.shows("Enter sends")
 
 
@@ -257,13 +243,11 @@ async def test_a_number_presses_a_button_and_of_an_edit_only_the_news_are_shown(
     echo: EchoBot, you: Person
 ) -> None:
     async with seated(echo, you) as (terminal, _):
-        # when
         terminal.press("offer go no\r")
         await terminal.shows("│ [1 go]  [2 no]")
         await terminal.shows("· Type a number to press its button.")
         terminal.press("2\r")
 
-        # then
         await terminal.shows("❯ [no]")
         await terminal.shows("· pressed no")
         await terminal.shows("✎ now no")
@@ -333,16 +317,13 @@ async def test_no_line_is_wider_than_the_terminal(echo: EchoBot, you: Person, co
 
 
 async def test_no_color_means_no_colour(echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch) -> None:
-    # given
     coloured = re.compile(r"\x1b\[[0-9;]*(?:3[0-7]|9[0-7]|38;5)[0-9;]*m")
     async with seated(echo, you) as (terminal, _):
         assert coloured.search(terminal.drawn)
 
-    # when
     monkeypatch.setenv("NO_COLOR", "1")
     async with seated(echo, you) as (terminal, _):
         terminal.press("hi\r")
         await terminal.shows("you said hi")
 
-        # then
         assert coloured.search(terminal.drawn) is None

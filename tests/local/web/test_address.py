@@ -40,10 +40,8 @@ async def test_where_the_port_is_taken_the_page_gets_another_port_and_another_ke
     kept = tmp_path / "page.key"
     first = await _url(kept)
     with socket.create_server(("127.0.0.1", recall(kept).port)):
-        # when
         second = await _url(kept)
 
-    # then
     assert first.split("/")[2] != second.split("/")[2]
     assert first.split("/")[3] != second.split("/")[3]
     with held(recall(kept).port):

@@ -12,7 +12,6 @@ from codemojex.local.web import People, Storage
 
 
 async def test_people_groups_messages_and_reactions_come_back(tmp_path):
-    # given
     path = tmp_path / "page.json"
     before = People(LocalTelegram())
     before.settle()
@@ -23,13 +22,11 @@ async def test_people_groups_messages_and_reactions_come_back(tmp_path):
     said = await bo.say(group, "in the group")
     await ada.react(said, "🔥", where=group)
 
-    # when
     Storage(before, path).save()
     after = People(LocalTelegram(before.telegram.token))
     Storage(after, path).restore()
     after.settle()
 
-    # then
     assert [(each.id, each.name) for each in after.people.values()] == [
         (each.id, each.name) for each in before.people.values()
     ]
@@ -62,14 +59,12 @@ async def test_what_the_bot_said_is_the_bots_in_the_next_run_too(tmp_path):
             await bot.set_message_reaction(ada.id, asked.message_id, "👍")
         Storage(before, path).save()
 
-    # when
     async with LocalTelegram() as second:
         after = People(second)
         Storage(after, path).restore()
         async with Bot(second.token, base_url=f"{second.url}/bot") as bot:
             await bot.edit_message_text("hello again", ada.id, answer.message_id)
 
-        # then
         shown = after.people[ada.id].messages[-1]
         assert (shown.text, shown.sender_id) == ("hello again", second.world.bot.id)
         chat = second.world.chats[ada.id]
@@ -80,21 +75,17 @@ async def test_what_the_bot_said_is_the_bots_in_the_next_run_too(tmp_path):
     "left", [b"", bytes(9), b"{", b"[]", b'{"people": [[]], "groups": []}', b'{"people": "?"}']
 )
 async def test_a_file_nobody_can_read_is_no_obstacle(tmp_path, left):
-    # given
     path = tmp_path / "page.json"
     path.write_bytes(left)
     crowd = People(LocalTelegram())
 
-    # when
     Storage(crowd, path).restore()
     crowd.settle()
 
-    # then
     assert [each.name for each in crowd.people.values()] == ["Ada", "Bo", "Cy"]
 
 
 async def test_it_is_saved_as_things_happen_and_at_the_end(tmp_path, monkeypatch):
-    # given
     monkeypatch.setattr("codemojex.local.web.storage._SAVE_EVERY_S", 0.01)
     path = tmp_path / "page.json"
     crowd = People(LocalTelegram())
@@ -102,7 +93,6 @@ async def test_it_is_saved_as_things_happen_and_at_the_end(tmp_path, monkeypatch
     ada, *_ = crowd.people.values()
     keeping = asyncio.create_task(Storage(crowd, path).keep())
 
-    # when
     await ada.send("first")
     async with asyncio.timeout(60):
         while not (path.exists() and "first" in path.read_text("utf-8")):
@@ -111,7 +101,6 @@ async def test_it_is_saved_as_things_happen_and_at_the_end(tmp_path, monkeypatch
     keeping.cancel()
     await asyncio.gather(keeping, return_exceptions=True)
 
-    # then
     assert "last words" in path.read_text("utf-8")
 
 

@@ -9,25 +9,21 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 
 
 async def test_ada_types_guesses_and_cracks_it(desk):
-    # given
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
 
-    # when
     await ada.says("/new classic")
     await expect(ada.keyboard()).to_be_visible()
     await ada.says(NEAR)
     await ada.sees("560/600")
     await ada.says(SECRET)
 
-    # then
     await ada.sees("cracked!")
     await expect(ada.message("cracked!").get_by_role("group", name="Buttons")).to_have_count(0)
 
 
 async def test_ada_puts_a_guess_together_with_buttons_and_cracks_it(desk, game):
-    # given
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new classic")
@@ -36,7 +32,6 @@ async def test_ada_puts_a_guess_together_with_buttons_and_cracks_it(desk, game):
     # when: faster than any answer comes
     await ada.presses(*SECRET, "✅")
 
-    # then
     await ada.sees("cracked!")
     await expect(ada.log.locator("[aria-busy]")).to_have_count(0)
     assert len(await game.app.store.read(_guesses)) == 1
@@ -50,24 +45,20 @@ def _guesses(tx):
 
 
 async def test_what_a_tap_did_stands_in_a_toast_and_in_the_message_while_the_focus_stays(desk):
-    # given
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new classic")
     banana = ada.keyboard().get_by_role("button", name="banana")
 
-    # when
     await banana.focus()
     await ada.page.keyboard.press("Enter")
 
-    # then
     await ada.toasted("🍌")
     await ada.sees("🍌⬜")
     await expect(banana).to_be_focused()
 
 
 async def test_the_keyboard_is_enough_to_play(desk):
-    # given
     ada = await desk.window("Ada")
     key = ada.page.keyboard
 
@@ -96,24 +87,20 @@ async def test_the_keyboard_is_enough_to_play(desk):
     await key.press("ArrowLeft")
     await key.press("Enter")
 
-    # then
     await ada.sees("cracked!")
 
 
 async def test_the_palette_writes_the_symbols_of_the_running_game(desk):
-    # given
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new easy animals")
     await expect(ada.keyboard().get_by_role("button", name="dog")).to_be_visible()
 
-    # when
     await ada.page.get_by_role("button", name="Emojis of the game").click()
     palette = ada.page.get_by_role("group", name="Emojis of the game")
     await palette.get_by_role("button", name="fox").click()
     await palette.get_by_role("button", name="dog").click()
 
-    # then
     await expect(ada.text).to_have_value("🦊🐶")
     await expect(palette.get_by_role("button")).to_have_count(8)
     await expect(palette.locator(".used")).to_have_count(2)

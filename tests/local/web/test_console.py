@@ -20,7 +20,6 @@ CONTRASTS = (
 
 async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: str, queue: str) -> None:
     async with emq.connect(valkey_url) as conn, console.serving(console.Site(conn, [queue])) as address:
-        # given
         make, wrong = Maker(conn, queue), []
         for _ in range(3):
             await make.dead()
@@ -62,7 +61,6 @@ async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: s
             page.get_by_text("Permanently remove").locator("..").get_by_role("button", name="Remove").click()
         )
 
-        # then
         await expect(page.get_by_text("No dead letters.")).to_be_visible()
         assert len(await make.members(make.keys.pending)) == 3
         await page.close()

@@ -14,18 +14,15 @@ TEXT = (
 
 
 async def test_names_titles_and_texts_are_shown_literally(desk, crowd):
-    # given
     ada = next(iter(crowd.people.values()))
     mallory = crowd.meet(NAME)
     group = crowd.gather(TITLE, mallory, [ada])
     said = await mallory.say(group, TEXT)
     await mallory.say(group, "look", reply_to=said)
 
-    # when
     tab = await desk.window("Ada")
     await tab.opens(TITLE)
 
-    # then
     message = tab.log.locator(f'[data-id="{said.message_id}"]')
     await expect(message.locator(".text")).to_have_text(TEXT.replace("\u202e", ""))
     await expect(message.locator(".who bdi")).to_have_text(NAME)
@@ -51,25 +48,20 @@ async def test_no_link_leads_to_a_script_whatever_the_entities_say(desk, crowd, 
     ]
     game.telegram.world.keep(chat, Message(said.raw | {"entities": entities}))
 
-    # when
     tab = await desk.window("Ada")
     message = tab.log.locator(f'[data-id="{said.message_id}"]')
 
-    # then
     await expect(message.locator(".text")).to_have_text("press here, or there")
     await expect(message.get_by_role("link")).to_have_count(0)
 
 
 async def test_the_browser_itself_refuses_markup_made_from_text(desk):
-    # given
     tab = await desk.window("Ada")
 
-    # when
     refused = await tab.page.evaluate(
         "() => { try { document.body.innerHTML = '<b>x</b>'; return ''; } catch (error) { return error.name; } }"
     )
 
-    # then
     assert refused == "TypeError"
     assert any("TrustedHTML" in said for said in desk.wrong)
     desk.wrong.clear()

@@ -72,12 +72,10 @@ async def _play(tab):
 @pytest.mark.parametrize("size", [DESKTOP, PHONE, NARROW], ids=["desktop", "phone", "narrow"])
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 async def test_a_round_fits_and_can_be_read(desk, tmp_path, size, scheme):
-    # given
     ada = await desk.window("Ada", size=size, scheme=scheme)
     await ada.shot(tmp_path / "list.png")
     phone = size is not DESKTOP
 
-    # when
     await _play(ada)
     private = await ada.shot(tmp_path / "private.png")
     if phone:
@@ -90,7 +88,6 @@ async def test_a_round_fits_and_can_be_read(desk, tmp_path, size, scheme):
     await ada.sees("560")
     group = await ada.shot(tmp_path / "group.png")
 
-    # then
     assert await ada.page.evaluate(TOO_WIDE) == []
     assert await ada.log.evaluate("log => log.scrollHeight - log.scrollTop - log.clientHeight") < 2
     for selector, least in READ.items():
@@ -110,7 +107,6 @@ async def _is_in_sight(locator):
 
 @pytest.mark.parametrize("size", [DESKTOP, PHONE], ids=["desktop", "phone"])
 async def test_a_row_of_many_people_says_that_it_goes_on_and_keeps_add_in_sight(desk, crowd, size):
-    # given
     for _ in range(6):
         crowd.meet()
     page = (ada := await desk.window("Ada", size=size)).page
@@ -118,54 +114,42 @@ async def test_a_row_of_many_people_says_that_it_goes_on_and_keeps_add_in_sight(
         page.locator(each) for each in ("#people", ".people-more.after", ".people-more.before")
     )
 
-    # then
     await expect(after).to_be_visible()
     await expect(before).to_be_hidden()
     assert await _is_in_sight(page.locator("#newcomer"))
 
-    # when
     await after.click()
 
-    # then
     await expect(before).to_be_visible()
 
     # when: somebody at the far end is chosen
     await ada.becomes("Ivo")
 
-    # then
     await expect(after).to_be_hidden()
     assert await _is_in_sight(page.get_by_role("radio", name="Ivo"))
     assert await row.evaluate("row => row.scrollLeft + row.clientWidth >= row.scrollWidth - 1")
 
 
 async def test_a_phone_shows_the_emojis_of_the_game_once(desk):
-    # given
     ada = await desk.window("Ada", size=PHONE)
     await _play(ada)
     await expect(ada.keyboard()).to_be_visible()
 
-    # when
     await ada.page.get_by_role("button", name="Emojis of the game").click()
 
-    # then
     await expect(ada.page.get_by_role("button", name="banana")).to_have_count(1)
     await expect(ada.log.get_by_role("button", name="banana")).to_have_count(0)
 
-    # when
     await ada.page.get_by_role("button", name="Emojis of the game").click()
 
-    # then
     await expect(ada.keyboard()).to_be_visible()
 
 
 async def test_a_finger_finds_every_button_on_a_phone(desk):
-    # given
     ada = await desk.window("Ada", size=NARROW)
 
-    # when
     await _play(ada)
 
-    # then
     for button in await ada.page.locator("button.key:visible, .bar button:visible").all():
         box = await button.bounding_box()
         assert box is not None
@@ -174,16 +158,13 @@ async def test_a_finger_finds_every_button_on_a_phone(desk):
 
 
 async def test_the_colours_follow_the_machine_until_one_chooses(desk):
-    # given
     ada = await desk.window("Ada", scheme="dark")
     page = ada.page
     background = "() => getComputedStyle(document.body).backgroundColor"
     dark = await page.evaluate(background)
 
-    # when
     await page.emulate_media(color_scheme="light")
 
-    # then
     light = await page.evaluate(background)
     assert light != dark
 
@@ -200,26 +181,21 @@ async def test_the_colours_follow_the_machine_until_one_chooses(desk):
 
 
 async def test_nothing_moves_for_those_who_asked_for_that(desk):
-    # given
     ada = await desk.window("Ada")
     await ada.page.emulate_media(reduced_motion="reduce")
 
-    # when
     await ada.starts()
     await ada.says("/new classic")
     key = ada.keyboard().get_by_role("button", name="apple 🍎")
     await expect(key).to_be_visible()
 
-    # then
     assert await key.evaluate("each => parseFloat(getComputedStyle(each).transitionDuration)") <= 0.001
 
 
 async def test_everything_one_can_press_has_a_name(desk):
-    # given
     ada = await desk.window("Ada")
     await _play(ada)
 
-    # when
     nameless = await ada.page.evaluate(
         "() => [...document.querySelectorAll('button, a, input, textarea, select')]"
         ".filter((each) => each.checkVisibility())"
@@ -227,6 +203,5 @@ async def test_everything_one_can_press_has_a_name(desk):
         ".map((each) => each.outerHTML)"
     )
 
-    # then
     assert nameless == []
     assert await ada.page.locator("h1, h2, main, nav, aside, [role=log]").count() >= 5

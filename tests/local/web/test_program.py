@@ -67,7 +67,6 @@ def _wait_for(url, words):
 
 
 def test_a_page_is_announced_in_one_line_and_everything_is_there_the_next_time(short_folder):
-    # given
     with _run(short_folder, "--secret", SECRET) as first:
         line = first.stdout.readline()
         (url,) = re.findall(r"http://127\.0\.0\.1:\d+/[\w-]+/", line)
@@ -81,10 +80,8 @@ def test_a_page_is_announced_in_one_line_and_everything_is_there_the_next_time(s
         session = _get(f"{launch['url']}api/session", Authorization=f"tma {launch['init_data']}")
         assert (session["player"]["name"], session["game"]["kind"]) == ("Ada", "solo")
 
-        # when
         _ended(first)
 
-    # then
     assert line.startswith("codemojex: open http://")
     assert [person["name"] for person in state["people"]] == ["Ada", "Bo", "Cy"]
     port = int(re.findall(r"127\.0\.0\.1:(\d+)", line)[0])
@@ -98,25 +95,20 @@ def test_a_page_is_announced_in_one_line_and_everything_is_there_the_next_time(s
 
 
 def test_it_composes_with_the_other_options_and_keeps_nothing_when_asked_to(short_folder):
-    # given
     words = ("--ephemeral", "--keyboard", "easy", "--mode", "pegs", "--theme", "animals")
     with _run(short_folder, *words) as run:
         (url,) = re.findall(r"http\S+/", run.stdout.readline())
 
-        # when
         state = _get(f"{url}state")
         _ended(run)
 
-    # then
     assert len(state["symbols"]["keys"]) == 8
     assert state["symbols"]["names"][state["symbols"]["keys"][0]] == "dog"
     assert list(short_folder.iterdir()) == []
 
 
 def test_an_option_that_cannot_work_is_one_sentence_here_too(short_folder):
-    # when
     run = codemojex_here("play", "--web", "--mode", "chess", home=short_folder, stdin="")
 
-    # then
     assert run.returncode == 1
     assert run.stderr.count("\n") == 1

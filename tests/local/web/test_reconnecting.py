@@ -14,7 +14,6 @@ from tests.ports import held
 
 
 async def test_what_was_said_while_the_connection_was_gone_is_there_once_and_in_order(desk, crowd, site):
-    # given
     bo = list(crowd.people.values())[1]
     group = next(iter(crowd.groups.values()))
     ada = await desk.window("Ada")
@@ -27,14 +26,12 @@ async def test_what_was_said_while_the_connection_was_gone_is_there_once_and_in_
             site.cut()
         await asyncio.sleep(0.02)
 
-    # then
     words = ada.log.locator(".text").filter(has_text="word")
     await expect(words).to_have_text([f"word {number}" for number in range(12)])
     await expect(ada.page.locator("#banner")).to_be_hidden()
 
 
 async def test_a_page_that_missed_too_much_begins_anew(desk, crowd, site):
-    # given
     bo = list(crowd.people.values())[1]
     group = next(iter(crowd.groups.values()))
     ada = await desk.window("Ada")
@@ -47,7 +44,6 @@ async def test_a_page_that_missed_too_much_begins_anew(desk, crowd, site):
     for _ in range(2_100):
         site.feed.put("deleted", chat=group.id, id=0)
 
-    # then
     await ada.sees("word 7")
     words = await ada.log.locator(".text").filter(has_text="word").all_inner_texts()
     assert words == [f"word {number}" for number in range(8)]
@@ -55,21 +51,16 @@ async def test_a_page_that_missed_too_much_begins_anew(desk, crowd, site):
 
 
 async def test_a_stopped_game_is_said_to_be_stopped(desk, site):
-    # given
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
 
-    # when
     await site.stop()
 
-    # then
     await expect(ada.page.locator("#banner")).to_contain_text("Offline: the game was stopped")
 
-    # when
     await ada.says("hello?")
 
-    # then
     await ada.toasted("cannot be reached")
     await expect(ada.text).to_have_value("hello?")
 
@@ -82,7 +73,6 @@ async def test_a_page_comes_back_by_itself_when_the_game_is_started_again(browse
         desk = Desk(browser, site.url)
         ada = await desk.window("Ada", size=PHONE)
 
-        # when
         await site.stop()
 
         # then: it says so there, too, and goes on saying it
@@ -98,7 +88,6 @@ async def test_a_page_comes_back_by_itself_when_the_game_is_started_again(browse
             for number in range(12):
                 await telegram.people[min(telegram.people)].say(group, f"word {number}")
 
-            # then
             assert again.url == site.url
             await expect(ada.page.locator("#banner")).to_be_hidden()
             await ada.opens("Code breakers")

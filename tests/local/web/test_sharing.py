@@ -11,7 +11,6 @@ LONG = "<blockquote expandable>" + "\n".join(f"guess {n}" for n in range(1, 9)) 
 
 
 async def test_a_result_is_shared_by_the_bots_name_and_by_its_button(desk, game):
-    # given
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new")
@@ -21,44 +20,35 @@ async def test_a_result_is_shared_by_the_bots_name_and_by_its_button(desk, game)
     await ada.says("/share")
     await ada.sees("Can you beat me")
 
-    # when
     await ada.keyboard().get_by_role("link", name="Send to a friend").click()
     await ada.page.get_by_role("menu").get_by_role("menuitem", name="Code breakers").click()
 
-    # then
     assert "start=c_" in await ada.text.input_value()
 
-    # when
     await ada.text.fill("@codemojex_bot ")
     await ada.page.get_by_role("button", name="Invite a friend to the daily puzzle").click()
 
-    # then
     await expect((await ada.sees("today's emoji code")).get_by_text("via codemojex")).to_be_visible()
 
 
 async def test_pins_pictures_and_folded_quotes_are_seen(desk, game):
-    # given
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
     (person,) = [each for each in game.telegram.people.values() if each.name == "Ada"]
 
-    # when
     async with client(game.telegram) as bot:
         board = await bot.send_message(person.id, f"The board\n{LONG}", parse_mode="HTML")
         await board.pin()
         await bot.send_photo(person.id, png(300, 200), caption="A picture", has_spoiler=True)
 
-    # then
     await expect(ada.page.get_by_role("button", name="Pinned message")).to_contain_text("The board")
     await ada.log.get_by_role("button", name="Show all").click()
     await expect(ada.log.get_by_role("button", name="Show less")).to_be_visible()
     await ada.log.get_by_role("button", name="Hidden picture; press to show").click()
     await expect(ada.log.get_by_role("img", name="Picture")).to_be_visible()
 
-    # when
     async with client(game.telegram) as bot:
         await bot.delete_message(person.id, board.message_id)
 
-    # then
     await expect(ada.page.get_by_role("button", name="Pinned message")).to_be_hidden()

@@ -23,12 +23,10 @@ def _last(crowd, window):
 
 
 async def test_who_comes_and_goes_is_said_in_words(crowd):
-    # given
     ada, bo, cy = crowd.people.values()
     group = next(iter(crowd.groups.values()))
     said = []
 
-    # when
     for act in (
         lambda: group.leave(bo),
         lambda: group.join(bo),
@@ -41,7 +39,6 @@ async def test_who_comes_and_goes_is_said_in_words(crowd):
         act()
         said.append(_last(crowd, group)["service"])
 
-    # then
     assert said == [
         "Bo left the group",
         "Bo joined the group",
@@ -54,12 +51,10 @@ async def test_who_comes_and_goes_is_said_in_words(crowd):
 
 
 async def test_a_forward_says_where_it_comes_from(crowd):
-    # given
     ada, bo, _ = crowd.people.values()
     said = await bo.send("mine")
     channel = crowd.telegram.channel("News", [ada])
 
-    # when
     await ada.forward(said)
     by_name = _last(crowd, ada)
     await ada.forward(said, hidden=True)
@@ -67,43 +62,35 @@ async def test_a_forward_says_where_it_comes_from(crowd):
     await ada.forward(await ada.say(channel, "post"))
     of_channel = _last(crowd, ada)
 
-    # then
     assert [each["forwarded"] for each in (by_name, hidden, of_channel)] == ["Bo", "Bo", "News"]
 
 
 async def test_a_reply_quotes_the_beginning_of_what_it_answers(crowd):
-    # given
     ada, *_ = crowd.people.values()
     said = await ada.send("x" * 1_000)
 
-    # when
     await ada.send("yes", reply_to=said)
 
-    # then
     assert _last(crowd, ada)["reply"] == {"id": said.message_id, "name": "Ada", "text": "x" * 160}
 
 
 async def test_a_pinned_message_stands_above_the_chat_as_long_as_it_is_pinned(crowd):
-    # given
     ada, *_ = crowd.people.values()
     feed = Feed(crowd.telegram)
     await ada.send("/start")
 
-    # when
     async with client(crowd.telegram) as bot:
         board = await bot.send_message(ada.id, "Fruit, 4 of 6\nmore")
         await board.pin()
         said, shown = _last(crowd, ada)["service"], rendering.private(crowd.telegram, ada)["pinned"]
         await board.unpin()
 
-    # then
     assert (said, shown) == ("codemojex pinned “Fruit, 4 of 6”", [board.message_id])
     told = [entry["ids"] for entry in feed.since(0) or [] if entry["kind"] == "pinned"]
     assert told == [[board.message_id], []]
 
 
 async def test_a_file_that_is_gone_is_shown_as_gone(crowd):
-    # given
     ada, *_ = crowd.people.values()
     await ada.send("hi")
     async with client(crowd.telegram) as bot:
@@ -114,31 +101,25 @@ async def test_a_file_that_is_gone_is_shown_as_gone(crowd):
     again = People(LocalTelegram())
     gone = rendering.message(again.telegram, ada.messages[-1])
 
-    # then
     assert here["document"]["here"]
     assert (here["document"]["name"], here["document"]["bytes"], here["text"]) == ("mine.json", 2, "yours")
     assert not gone["document"]["here"]
 
 
 async def test_a_chat_is_given_by_its_newest_messages(crowd):
-    # given
     ada, *_ = crowd.people.values()
     for number in range(rendering.SHOWN_MESSAGES + 3):
         await ada.send(f"word {number}")
 
-    # when
     shown = rendering.private(crowd.telegram, ada)["messages"]
 
-    # then
     assert len(shown) == rendering.SHOWN_MESSAGES
     assert shown[0]["text"] == "word 3"
 
 
 async def test_names_are_cut_and_never_empty(crowd):
-    # when
     names = [crowd.meet(name).name for name in ("  ", "x" * 100, " Ann ")]
     titles = [crowd.gather(title, next(iter(crowd.people.values())), []).name for title in (" ", "Ours")]
 
-    # then
     assert names == ["Dee", "x" * 64, "Ann"]
     assert titles == ["Group of Ada", "Ours"]

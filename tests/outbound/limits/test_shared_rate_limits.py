@@ -76,18 +76,15 @@ async def test_a_chat_gets_from_many_what_it_gets_from_one(real_server_url: str,
                 granted += 1
         took_s = time.monotonic() - began
 
-    # then
     rate = BUDGETS.of(chat_id)
     assert rate.burst <= granted <= rate.burst + rate.per_second * took_s
 
 
 async def test_a_flood_wait_that_one_is_told_is_kept_by_all(real_server_url: str) -> None:
     async with sharing(real_server_url, 2) as (told, other):
-        # when
         told.hold(7, 30.0)
         await told.close()
 
-        # then
         permit = await ask(other, 7)
         assert 0 < permit.wait_s <= 30.0
         assert (permit.granted, permit.bot_wide) == (False, False)
@@ -105,12 +102,10 @@ async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_anothe
         assert await second.permit(2, Priority.BULK) is None
         assert (second.limit(), second.rate() > 0) == (None, True)
 
-        # when
         for chat_id in range(10):
             first.refused(chat_id, 40.0)
         await first.close()
 
-        # then
         assert isinstance(await second.permit(3, Priority.BULK), Delayed)
         assert await second.permit(4, Priority.REPLY) is None
         assert (first.backoffs, second.limit()) == (1, SAFE_RATE)
@@ -123,29 +118,24 @@ async def test_four_notifiers_stay_below_one_ceiling(desk: Desk, real_server_url
     refs = await desk.tell_all([(person.id, "hello") for person in people])
     desk.tg._api.budgets = TelegramBudgets(time.time, global_limit=30)
 
-    # when
     async with sharing(real_server_url, 4, desk.bot.id) as all_of_them:
         options = NotifierOptions(Budgets(overall=Rate.smooth(25)))
         notifiers = [desk.notifier(options, clock=Clock(), shared=each) for each in all_of_them]
         async with at_work(*notifiers):
             await desk.settled(*refs)
 
-    # then
     assert [request for request in desk.tg.requests if request.status == 429] == []
     assert sum(notifier.counts.messages for notifier in notifiers) == 50
 
 
 async def test_a_queue_server_that_is_away_stops_no_message(desk: Desk, real_server_url: str) -> None:
-    # given
     ada = await desk.person()
     proxy = FaultProxy(real_server_url)
     await proxy.start()
     async with sharing(proxy.url, 1, desk.bot.id) as (shared,), at_work(desk.notifier(shared=shared)):
-        # when
         await proxy.close()
         ref = await desk.tell(ada.id, "hello")
 
-        # then
         desk.clock.advance(60.0)
         await desk.settled(ref)
 

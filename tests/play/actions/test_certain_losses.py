@@ -119,13 +119,11 @@ async def test_nothing_improves_on_a_certain_loss_and_it_stays_in_the_stats(runn
         at_best = change(START, 0, puzzle, Attempt(missed + 1, cracked=True))
         assert at_best < 0
 
-        # when
         sequence = [first, *dice.choices(names, k=dice.randrange(5))]
         for name in sequence:
             await table.moves(kind)[name]()
         result = await table.finish()
 
-        # then
         stats = await runner.run(table.player, records.statistics)
         assert result.moved is not None, sequence
         assert result.moved <= at_best, sequence

@@ -34,10 +34,8 @@ from tests.play.makers import (
 
 
 async def test_a_guess_becomes_a_row_with_everything_operators_ask_for(table):
-    # when
     receipt = await table.guess(NEAR, message_id=77, update_id=900_001)
 
-    # then
     row = (await table.guesses())[0]
     assert (row.id, row.game_id, row.player_id) == (receipt.id, table.game.id, ADA.id)
     assert (row.chat_id, row.message_id, row.update_id) == (ADA.id, 77, 900_001)
@@ -52,13 +50,10 @@ async def test_the_payload_names_the_game_and_nothing_secret(table):
 
 
 async def test_the_same_message_again_gets_the_first_receipt_and_costs_nothing(table):
-    # given
     first = await table.guess(NEAR, message_id=11)
 
-    # when
     again = await table.guess(NEAR, message_id=11)
 
-    # then
     assert (again.id, again.number, again.duplicate) == (first.id, 1, True)
     assert not first.duplicate
     assert len(await table.guesses()) == 1
@@ -66,14 +61,11 @@ async def test_the_same_message_again_gets_the_first_receipt_and_costs_nothing(t
 
 
 async def test_the_same_message_after_the_end_still_gets_its_first_receipt(table):
-    # given
     first = await table.guess(NEAR, message_id=11)
     await table.give_up()
 
-    # when
     again = await table.guess(NEAR, message_id=11)
 
-    # then
     assert (again.id, again.duplicate, again.game_id) == (first.id, True, table.game.id)
 
 
@@ -117,28 +109,22 @@ async def test_a_closed_game_takes_no_guess(table):
 
 
 async def test_a_game_whose_time_is_up_takes_no_guess_even_before_it_is_settled(store):
-    # given
     table = await seat(store, minutes=1)
     await table.guess(NEAR, seconds=59.9)
 
-    # when
     with pytest.raises(GameOver):
         await table.guess(FAR, seconds=60)
 
-    # then
     assert len(await table.guesses()) == 1
 
 
 async def test_the_guess_after_the_last_one_is_refused_with_the_limit(store):
-    # given
     table = await seat(store, limits=Limits(alone=2, per_second=0))
     assert [(await table.guess(wrong)).number for wrong in WRONG[:2]] == [1, 2]
 
-    # when
     with pytest.raises(OutOfGuesses) as refusal:
         await table.guess(SECRET)
 
-    # then
     assert refusal.value.limit == 2
     assert len(await table.guesses()) == 2
 
@@ -159,7 +145,6 @@ async def test_each_player_of_a_group_has_guesses_of_their_own(store):
 async def test_the_same_guess_again_is_refused_with_what_its_mode_has_shown_and_costs_nothing(
     store, mode, shown
 ):
-    # given
     table = await group(store, mode=mode)
     await table.guess(FAR, ADA)
     first = await table.guess(NEAR, ADA)
@@ -171,7 +156,6 @@ async def test_the_same_guess_again_is_refused_with_what_its_mode_has_shown_and_
     with pytest.raises(AlreadyTried) as late:
         await table.guess(NEAR, ADA)
 
-    # then
     told = [(each.value.number, each.value.total, each.value.exact) for each in (early, late)]
     assert told == [(2, None, None), (2, shown[0], shown[1])]
     assert late.value.misplaced == shown[2]
@@ -179,16 +163,13 @@ async def test_the_same_guess_again_is_refused_with_what_its_mode_has_shown_and_
 
 
 async def test_what_others_tried_and_what_was_tried_in_an_earlier_game_may_be_tried(store):
-    # given
     table = await group(store)
     await table.guess(NEAR, ADA)
     assert (await table.guess(NEAR, BO)).number == 1
     await table.settle(EndReason.CLOCK)
 
-    # when
     again = await group(store)
 
-    # then
     assert (await again.guess(NEAR, ADA, message_id=99)).number == 1
 
 
@@ -251,28 +232,22 @@ async def test_one_players_flood_is_not_anothers(store):
 
 
 async def test_an_id_that_exists_already_is_minted_again(table, monkeypatch):
-    # given
     first = await table.guess(NEAR)
     ids = iter([first.id, first.id])
     monkeypatch.setattr(makers, "mint", lambda namespace: next(ids, None) or mint(namespace))
 
-    # when
     second = await table.guess(FAR)
 
-    # then
     assert second.id != first.id
     assert [row.id for row in await table.guesses()] == [first.id, second.id]
 
 
 async def test_guesses_at_once_are_admitted_one_after_another(store):
     """Ordinals have no gaps or twins, and ids and numbers follow them."""
-    # given
     table = await group(store)
 
-    # when
     await asyncio.gather(*(table.guess(wrong, who) for wrong in WRONG[:7] for who in (ADA, BO, CY)))
 
-    # then
     found = await table.guesses()
     assert [row.ordinal for row in found] == list(range(1, 22))
     assert [row.id for row in found] == sorted(row.id for row in found)
@@ -284,16 +259,13 @@ async def test_guesses_at_once_are_admitted_one_after_another(store):
 async def test_a_guess_that_races_the_end_is_scored_or_refused(store):
     """Whichever comes first, no guess is left in a closed game without a score."""
     for round_ in range(12):
-        # given
         table = await seat(store, [makers.Person(6_000_000_000 + round_, "Di")])
         person = makers.Person(6_000_000_000 + round_, "Di")
 
-        # when
         outcome, _ = await asyncio.gather(
             table.guess(NEAR, person), table.settle(EndReason.CLOCK), return_exceptions=True
         )
 
-        # then
         found = await table.guesses()
         assert isinstance(outcome, GameOver) or len(found) == 1
         assert all(row.scored_at is not None for row in found)
@@ -330,7 +302,6 @@ def test_admit_is_an_alias_of_submit_many():
 
 
 async def test_each_of_many_guesses_is_judged_as_if_those_before_it_were_written(store):
-    # given
     table = await group(store, limits=Limits(group=3, per_second=0))
     day = await puzzle(store)
     day.messages = table.messages

@@ -21,12 +21,10 @@ async def _ask(table, **about) -> str:
 
 
 async def test_two_workers_with_one_question_give_one_answer(table):
-    # given
     job = await _ask(table)
     again = await _ask(table)
     said = Draft(ADA.id, "coach_waits", {})
 
-    # when
     told = await asyncio.gather(
         *(
             table.store.transact(lambda tx: coaching.answer(tx, job, said, mint, table.at(6)))
@@ -34,7 +32,6 @@ async def test_two_workers_with_one_question_give_one_answer(table):
         )
     )
 
-    # then
     assert again == job
     assert sorted(map(len, told)) == [0, 1]
     assert await table.store.read(lambda tx: coaching.waiting(tx, 10)) == []
@@ -46,10 +43,8 @@ async def test_a_question_holds_only_the_answers_that_were_told(table):
     await table.score(await table.guess(NEAR))
     await table.guess(FAR)
 
-    # when
     asked = await table.store.read(coaching_asked(await _ask(table)))
 
-    # then
     assert [(each.symbols, each.points) for each in asked.told] == [(NEAR, 560)]
     assert asked.question.helps
 
@@ -62,10 +57,8 @@ async def test_who_was_helped_while_they_played_stays_marked(table):
     await table.settle(EndReason.GAVE_UP)
     other = await _ask(table, helps=False)
 
-    # when
     helped = await table.store.read(lambda tx: coaching.helped(tx, [table.game.id]))
 
-    # then
     assert other != job
     assert helped == {(table.game.id, ADA.id)}
 

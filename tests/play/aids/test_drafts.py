@@ -64,7 +64,6 @@ async def test_a_key_that_is_not_there_is_refused(table, key):
 
 
 async def test_with_pins_only_the_other_positions_are_gathered(table):
-    # given
     for position in (1, 2):
         await table.store.transact(
             lambda tx, position=position: drafts.pin(
@@ -72,23 +71,18 @@ async def test_with_pins_only_the_other_positions_are_gathered(table):
             )
         )
 
-    # when
     draft = await _tap(table, 0, 1, 2, 3, 4, 5, 6)
 
-    # then
     assert draft.symbols == tuple(SECRET[2:])
     receipt, _ = await _submit(table)
     assert [(row.id, row.symbols) for row in await table.guesses()] == [(receipt.id, SECRET)]
 
 
 async def test_a_submitted_draft_is_a_guess_and_begins_anew_in_the_next_version(table):
-    # given
     draft = await _tap(table, 0, 1, 2, 3, 4, 5)
 
-    # when
     receipt, next_ = await _submit(table)
 
-    # then
     [row] = await table.guesses()
     assert (row.id, row.symbols, row.message_id) == (receipt.id, SECRET, -(draft.id * 10_000))
     assert (next_.symbols, next_.version) == ((), 1)
@@ -98,17 +92,14 @@ async def test_a_submitted_draft_is_a_guess_and_begins_anew_in_the_next_version(
 
 @pytest.mark.parametrize("tap", [0, "del", "clear"])
 async def test_a_button_of_an_earlier_version_changes_nothing(table, tap):
-    # given
     await _tap(table, 0, 1, 2, 3, 4, 5)
     await _submit(table)
     await _tap(table, 0, version=1)
 
-    # when
     for version in (0, 2):
         with pytest.raises(StaleDraft):
             await _tap(table, tap, version=version)
 
-    # then
     [draft] = await rows(table.store, schema.drafts)
     assert (draft.symbols, draft.version) == ("🍎", 1)
 
@@ -121,15 +112,12 @@ async def test_a_submit_that_is_tapped_many_times_at_once_is_one_guess(table):
 
 
 async def test_shared_buttons_submit_each_players_own_draft_once(store):
-    # given
     table = await group(store)
     await _tap(table, 0, 1, 2, 3, 4, 5, version=None, person=ADA)
     await _tap(table, 5, 4, 3, version=None, person=BO)
 
-    # when
     outcomes = await asyncio.gather(*(_submit(table, None) for _ in range(4)), return_exceptions=True)
 
-    # then
     assert sum(isinstance(outcome, Empty) for outcome in outcomes) == 3
     assert [(row.player_id, row.symbols) for row in await table.guesses()] == [(ADA.id, SECRET)]
     assert (await _tap(table, 2, version=None, person=BO)).symbols == tuple("🍍🍒🍓🍇")
@@ -143,12 +131,10 @@ async def test_with_every_position_pinned_a_second_tap_on_shared_buttons_is_no_s
             lambda tx, at=position, s=symbol: drafts.pin(tx, table.game, table.ada, at, s, table.at(1))
         )
 
-    # when
     outcomes = [await _submit(table, None)]
     with pytest.raises(StaleDraft):
         await _submit(table, None)
 
-    # then
     assert [row.id for row in await table.guesses()] == [outcomes[0][0].id]
 
     # and other pins make another guess

@@ -129,7 +129,6 @@ async def test_a_hint_costs_sixty_of_the_best_when_players_are_ranked(store):
     # when: and with two it is worth less
     await _ask(table, ADA)
 
-    # then
     board = await _board(table, ADA.id)
     assert [(row.name, row.rank, row.best, row.hints) for row in board.rows] == [
         ("Bo", 1, 480, 0), ("Ada Lovelace", 2, 560, 2), ("Cy", 3, 240, 0),
@@ -144,26 +143,21 @@ async def test_equal_after_hints_the_earlier_guess_stands_above(store, first):
     await _ask(table, ADA)
     entries = [(NEAR, ADA), ("🍎🍌🍇🍓🍒🥝", BO)]
 
-    # when
     await table.score(*await table.admit(*sorted(entries, key=lambda entry: entry[1] != first)))
 
-    # then
     board = await _board(table)
     assert sorted(row.best for row in board.rows) == [500, 560]
     assert board.rows[0].player_id == first.id
 
 
 async def test_who_has_paid_all_points_for_hints_is_not_placed(store):
-    # given
     table = await group(store)
     await _ask(table, ADA)
     await _ask(table, ADA)
     little = "🍓🥝🍋🍉🍈🍐"  # 40
 
-    # when
     await table.score(*await table.admit((little, ADA), (MISS, CY), (little, BO)))
 
-    # then
     board = await _board(table, ADA.id)
     assert [(row.player_id, row.rank, row.best) for row in board.rows] == [
         (BO.id, 1, 40), (ADA.id, None, 40), (CY.id, None, 0),
@@ -184,10 +178,8 @@ async def test_a_crack_wins_whatever_its_hints(store):
     await _ask(table, ADA)
     await table.score(*await table.admit((NEAR, BO), (SECRET, ADA)))
 
-    # when
     settled = await table.settle()
 
-    # then
     assert settled.winner_id == ADA.id
     finishes = {row.player_id: row for row in await rows(store, schema.finishes)}
     assert [(finishes[p.id].points, finishes[p.id].rank, finishes[p.id].won) for p in (ADA, BO)] == [

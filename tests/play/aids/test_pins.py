@@ -75,17 +75,14 @@ async def test_each_player_of_a_game_has_their_own(store):
 
 
 async def test_pins_end_with_the_game(store):
-    # given
     table = await seat(store, minutes=1)
     await _pin(table, 3, C)
 
-    # when
     with pytest.raises(GameOver):
         await _pin(table, 1, A, seconds=60)
     await table.settle(seconds=60)
     table.game = await store.read(lambda tx: games.game(tx, table.game.id))
 
-    # then
     with pytest.raises(GameOver):
         await _pin(table, 1, A, seconds=1)
     again = await seat(store)

@@ -85,11 +85,9 @@ async def _where(store, person=ADA, at=T0, tz="UTC"):
 
 
 async def test_everybody_gets_the_same_game_on_a_day(store):
-    # when
     first = await _today(store, ADA)
     second = await _today(store, BO, T0 + timedelta(hours=3), secret=2)
 
-    # then
     assert first.id == second.id
     assert (first.mode, first.level, first.guess_limit, first.closes_at) == (Mode.PEGS, Level.EASY, 10, None)
     assert (first.secret, first.theme) == (None, daily.theme_of(DAY))
@@ -134,12 +132,10 @@ async def _due(store, now, tz="UTC"):
 
 
 async def test_a_day_is_due_to_be_closed_after_its_grace_and_only_once(store):
-    # given
     game = await _today(store)
     await _today(store, at=MIDNIGHT)
     due = MIDNIGHT + daily.GRACE
 
-    # then
     assert await _due(store, due - timedelta(seconds=1)) == []
     assert await _due(store, due) == [game.id]
 
@@ -176,11 +172,9 @@ async def test_the_earliest_crack_wins_when_the_day_is_over(store):
     await _finish(store, game, ADA, misses=2)
     await _finish(store, game, BO)
 
-    # when
     due = MIDNIGHT + daily.GRACE
     await store.transact(lambda tx: settlement.settle(tx, game.id, due, mint))
 
-    # then
     [row] = await rows(store, schema.games)
     assert (row.winner_id, row.closed_reason) == (ADA.id, "cracked")
     assert {guess.late for guess in await rows(store, schema.guesses)} == {False}
@@ -214,14 +208,12 @@ async def test_the_puzzle_may_be_left(store):
 
 
 async def test_who_is_in_a_link_room_plays_there_and_in_the_puzzle_first(store):
-    # given
     def enter(tx):
         return members.open_link(tx, seen(tx, ADA, T0), T0, random.Random(1))
 
     link = await store.transact(enter)
     await _today(store)
 
-    # then
     assert (await _where(store)).id == link.id
     await _begin(store)
     assert (await _where(store)).kind is RoomKind.DAILY
@@ -237,7 +229,6 @@ async def test_who_has_finished_plays_elsewhere(store, how):
 
 
 async def test_a_guess_for_a_day_that_is_closed_is_told_so_and_goes_nowhere_else(store):
-    # given
     game = await _today(store)
     await _begin(store)
     await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint))
@@ -257,14 +248,11 @@ async def _shared(store, person=ADA, day=DAY):
 
 
 async def test_a_finished_puzzle_is_shared_as_counts_without_symbols(store):
-    # given
     game = await _today(store)
     await _finish(store, game, misses=2)
 
-    # when
     shared = await _shared(store)
 
-    # then
     assert (shared.day, shared.limit, shared.cracked) == (DAY, 10, True)
     assert shared.guesses == ((1, 4), (1, 4), (5, 0))
     assert (shared.streak, shared.best_streak) == (1, 1)
@@ -299,7 +287,6 @@ async def test_nothing_is_shared_while_a_guess_waits_for_its_score(store):
 
     receipt = await store.transact(admit)
 
-    # then
     assert await _shared(store) is None
     await store.transact(lambda tx: scores.score(tx, [receipt.id], T0, mint))
     assert (await _shared(store)).streak == 1
@@ -311,7 +298,6 @@ async def test_a_day_shared_later_tells_the_streak_as_of_then(store):
         at = T0 + timedelta(days=n)
         await _finish(store, await _today(store, at=at), at=at)
 
-    # then
     assert (await _shared(store, day="2026-12-02")).streak == 2
     assert (await _shared(store, day=DAY)).streak == 1
 

@@ -54,14 +54,11 @@ async def test_a_clock_asked_for_is_not_given(store):
 
 
 async def test_the_date_of_the_message_decides_however_late_it_arrives(store):
-    # given
     table = await puzzle(store)
     midnight = T0.replace(hour=0) + timedelta(days=1)
 
-    # when
     late = await _send(table, midnight - timedelta(seconds=1), now=midnight + timedelta(minutes=9))
 
-    # then
     assert late.number == 1
     for sent in (midnight, T0.replace(hour=0) - timedelta(seconds=1)):
         with pytest.raises(DayOver) as refusal:
@@ -93,31 +90,25 @@ async def test_a_closed_puzzle_says_that_its_day_is_over(store):
 
 
 async def test_who_has_cracked_it_cannot_guess_again_not_even_before_the_score(store):
-    # given
     table = await puzzle(store)
     crack = await table.guess(SECRET, ADA)
 
-    # when
     with pytest.raises(AlreadySolved):
         await table.guess(NEAR, ADA)
     await table.score(crack)
     with pytest.raises(AlreadySolved):
         await table.guess(NEAR, ADA)
 
-    # then
     assert len(await table.guesses()) == 1
     assert (await table.guess(SECRET, BO)).number == 1
 
 
 async def test_a_crack_is_told_at_once_and_ends_nothing_for_the_others(store):
-    # given
     table = await puzzle(store)
     receipts = await table.admit((NEAR, BO), (SECRET, ADA), (FAR, BO), (SECRET, CY))
 
-    # when
     batch = await table.score(*receipts)
 
-    # then
     assert batch.to_settle == set()
     assert await table.settle() is None
     assert (await table.row()).state == "open"
@@ -153,16 +144,13 @@ async def test_who_uses_every_guess_has_finished_the_day_too(store):
 @pytest.mark.parametrize("order", [(0, 1), (1, 0)])
 @pytest.mark.parametrize("last", [FAR, SECRET])
 async def test_the_day_is_finished_once_in_whatever_order_scores_come(store, order, last):
-    # given
     table = await puzzle(store, limits=TWO)
     receipts = await table.admit((NEAR, ADA), (last, ADA))
 
-    # when
     for n in order:
         await table.score(receipts[n])
         await table.score(receipts[n])
 
-    # then
     told = [(data["cracked"], len(data["guesses"])) for _, data in await _told(table, "daily_done")]
     assert told == [(last == SECRET, 2)]
 
@@ -174,11 +162,9 @@ async def test_a_result_counts_the_finishers_and_those_who_did_better(store):
     await table.score(*await table.admit(*[(guess, each) for each in crowd for guess in (NEAR, SECRET)]))
     before = {(data["players"], data["ahead"]) for _, data in await _told(table, "daily_done")}
 
-    # when
     await table.score(*await table.admit((SECRET, ADA)))
     await table.score(*await table.admit((NEAR, BO), (FAR, BO)))
 
-    # then
     told = {id: (data["players"], data["ahead"]) for id, data in await _told(table, "daily_done")}
     assert (before, told[ADA.id], told[BO.id]) == ({(9, 0)}, (10, 0), (11, 10))
     assert [(row.guesses, row.players) for row in await rows(store, schema.tallies)] == [
@@ -201,10 +187,8 @@ async def test_scores_at_the_same_time_never_miss_that_a_player_has_finished(cro
         receipts = await table.admit(*[(wrong, person) for person in people for wrong in WRONG[:4]])
         random.Random(round_).shuffle(receipts)
 
-        # when
         await asyncio.gather(*(table.score(*receipts[n::4]) for n in range(4)))
 
-        # then
         done = [chat_id for chat_id, _ in await _told(table, "daily_done")]
         assert sorted(done[-3:]) == [person.id for person in people]
         assert len(done) == 3 * (round_ + 1)
@@ -218,10 +202,8 @@ async def test_when_the_day_is_over_the_earliest_crack_has_won_and_who_was_not_t
     first, *others = await table.admit((SECRET, BO), (SECRET, CY), (NEAR, ADA))
     await table.score(*others)
 
-    # when
     settled = await table.settle(EndReason.DAY_OVER)
 
-    # then
     row = await table.row()
     assert (settled.winner_id, row.winner_id, row.winning_guess_id) == (BO.id, BO.id, first.id)
     ended = dict(await _told(table, "ended"))
@@ -270,16 +252,13 @@ async def test_nothing_of_an_open_puzzle_tells_its_secret_to_who_is_not_through(
 
 @pytest.mark.parametrize("size", [1, 60])
 async def test_a_batch_of_a_puzzle_takes_the_same_few_statements_whatever_its_size(store, size, statements):
-    # given
     people = [Person(8_400_000_000 + n, "Di") for n in range(20)]
     table = await puzzle(store, people)
     receipts = await table.admit(*[(WRONG[n // 20], people[n % 20]) for n in range(size)])
 
-    # when
     with statements(store) as sent:
         await table.score(*receipts)
 
-    # then
     assert len(sent) <= 6
 
 

@@ -40,18 +40,15 @@ async def _remind(store, now=EVENING, limit=5):
 
 
 async def test_everybody_hears_of_it_once_however_many_look(store):
-    # given
     await _want(store, *CROWD)
     assert await _remind(store, EVENING - timedelta(seconds=2)) == []
 
-    # when
     told = []
     while found := await asyncio.gather(*(_remind(store) for _ in range(3))):
         told += [chat_id for each in found for chat_id in each]
         if not any(found):
             break
 
-    # then
     assert sorted(told) == [person.id for person in CROWD]
 
 
@@ -66,15 +63,12 @@ async def test_only_a_backlog_of_bulk_messages_postpones_reminders(store, priori
 
 
 async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
-    # given
     await _want(store, ADA)
     await _remind(store)
 
-    # when
     [notice] = await store.read(lambda tx: outbox.waiting(tx, ADA.id, 9))
     [taken] = await store.transact(lambda tx: outbox.sending(tx, [notice], EVENING))
 
-    # then
     assert (notice.spent, taken.spent) == (False, True)
 
 
@@ -87,10 +81,8 @@ async def test_the_usual_hour_follows_when_somebody_plays(store):
 
     await store.transact(choose)
 
-    # when
     told = await _remind(store, T0.replace(hour=13))
 
-    # then
     assert told == [ADA.id]
     [row] = await rows(store, schema.reminders)
     assert row.due_at == T0.replace(hour=13) + timedelta(days=1)
@@ -135,13 +127,11 @@ async def test_a_reminder_keeps_its_local_time_when_the_clocks_change(store, zon
 async def test_a_player_who_has_played_during_their_own_day_is_not_reminded(
     store, zone, played_hours_before, reminded
 ):
-    # given
     await _want_in(store, zone, at_minute("2026-12-02", 12 * 60, zone))
     due = await _due(store)
     at = due - timedelta(hours=played_hours_before)
     await store.transact(lambda tx: streaks.record(tx, [Finish(ADA.id, 4, at, Run(at.date(), 1))]))
 
-    # when / then
     assert bool(await _remind(store, due)) is reminded
     assert await _due(store) == due + timedelta(days=1)
 
@@ -156,10 +146,8 @@ async def test_an_offset_stored_by_an_earlier_release_keeps_working(store):
 
     await store.transact(stored)
 
-    # when
     chosen = await store.read(lambda tx: reminders.chosen(tx, ADA.id, due, "UTC"))
 
-    # then
     assert chosen == reminders.Reminder(due, False, 20 * 60, "UTC-05:00", zone_known=True)
     assert await _remind(store, due) == [ADA.id]
     assert await _due(store) == due + timedelta(days=1)

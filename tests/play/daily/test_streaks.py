@@ -38,11 +38,9 @@ async def test_days_are_the_same_streak_in_whatever_order_they_are_written_down(
     # given: the fourth day is missed, and written down by nobody
     days = ["2026-12-30", "2026-12-31", "2027-01-01", "2027-01-03", "2027-01-04"]
 
-    # when
     for day in random.Random(3).sample(days * 2, 10):
         await store.transact(lambda tx, day=day: finish_days(tx, ADA.id, day))
 
-    # then
     found = await rows(store, schema.days)
     assert [(row.day, row.streak) for row in found] == list(zip(days, range(1, 6), strict=True))
     assert {row.freeze for row in found} == {None, "2027-01-02"}
@@ -60,7 +58,6 @@ async def test_who_never_finished_a_day_has_no_streak(store, ada):
 
 
 async def test_a_calendar_says_what_each_day_was(store, ada):
-    # given
     await store.transact(
         lambda tx: finish_days(
             tx, ADA.id, "2026-11-01", "2026-12-01", "2026-12-02", "2026-12-04", "2026-12-07"
@@ -95,14 +92,11 @@ async def _score(store, id):
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))))
 async def test_three_days_whose_scores_come_in_any_order_are_a_streak_of_three(store, order):
-    # given
     ids = [await _crack(store, day) for day in range(3)]
 
-    # when
     for n in order:
         await _score(store, ids[n])
 
-    # then
     assert await _streak(store, "2026-12-03") == Streak(3, 3)
 
 
@@ -113,9 +107,7 @@ async def test_a_late_score_closes_a_gap_and_gives_the_freeze_back(store):
         await _score(store, ids[day])
     before = await _streak(store, "2026-12-06")
 
-    # when
     await _score(store, ids[1])
 
-    # then
     assert (before, await _streak(store, "2026-12-06")) == (Streak(2, 2), Streak(2, 3))
     assert await _violations(store) == {"day_not_closed_in_time"}

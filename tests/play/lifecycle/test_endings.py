@@ -56,14 +56,11 @@ async def test_a_group_is_told_in_the_chat_it_is_now(store):
 
 
 async def test_friends_are_told_each_in_their_own_chat_how_they_did(store):
-    # given
     table = await circle(store)
     await table.score(*await table.admit((NEAR, ADA), (FAR, BO), (SECRET, BO)))
 
-    # when
     await table.settle()
 
-    # then
     ended = await _ended(table)
     assert {
         id: (data["you_won"], data["best"], data["guesses"], data["rank"], data["of"])
@@ -73,7 +70,6 @@ async def test_friends_are_told_each_in_their_own_chat_how_they_did(store):
 
 
 async def test_who_has_left_is_told_if_they_played_and_not_otherwise(store):
-    # given
     table = await circle(store, (ADA, BO, CY, DI))
     await table.guess(NEAR, BO)
     for person in (BO, CY):
@@ -81,10 +77,8 @@ async def test_who_has_left_is_told_if_they_played_and_not_otherwise(store):
             lambda tx, person=person: members.leave(tx, table.people[person.id], table.at(2))
         )
 
-    # when
     await table.settle(EndReason.CLOCK)
 
-    # then
     assert set(await _ended(table)) == {ADA.id, BO.id, DI.id}
 
 
@@ -113,28 +107,23 @@ async def test_a_room_of_several_outlives_anybodys_last_guess(store, gather):
 
 
 async def test_a_board_is_shown_a_last_time_above_the_end(store):
-    # given
     table = await group(store)
     card = await store.transact(lambda tx: cards.board_card(tx, table.game.id, GROUP))
     shown = update(schema.cards).where(schema.cards.c.id == card).values(message_id=44)
     await store.transact(lambda tx: tx.execute(shown))
     await table.score(await table.guess(SECRET, BO))
 
-    # when
     settled = await table.settle()
 
-    # then
     told = await rows(store, schema.notices)
     assert [(row.kind, row.card_id) for row in told] == [("card", card), ("result", None), ("ended", None)]
     assert [ref.id for ref in settled.notices] == [row.id for row in told]
 
 
 async def test_how_each_player_ended_is_written_down_and_counts_for_the_seasons(store):
-    # given
     table = await group(store)
     await table.score(*await table.admit((NEAR, ADA), (SECRET, BO), (NEAR, CY)))
 
-    # when
     await table.settle()
 
     # then: Cy came too late
@@ -156,5 +145,4 @@ async def test_a_season_counts_by_the_zone_of_the_days(store):
         )
     )
 
-    # then
     assert "2027-01" in {row.period for row in await rows(store, schema.seasons)}

@@ -39,16 +39,13 @@ async def _group(store, chat_id=OLD, **options):
 
 
 async def test_the_room_keeps_its_game_and_settings_under_the_new_id(store):
-    # given
     table = await _group(store)
     these = {"language": "ru", "mode": "blind", "level": "hard"}
     for name, word in these.items():
         await store.transact(lambda tx, it=(SHARED[name], word): preferences.choose(tx, OLD, *it))
 
-    # when
     moved = await _move(store)
 
-    # then
     assert moved is not None
     room = await _enter(store, NEW)
     assert room.id == table.room.id
@@ -77,10 +74,8 @@ async def test_the_new_chat_may_be_met_before_the_move_is_told(store):
     table = await _group(store)
     await _enter(store, NEW, "Fruit, large")
 
-    # when
     await _move(store)
 
-    # then
     room = await _enter(store, NEW)
     assert room.id == table.room.id
     assert len(await rows(store, schema.rooms)) == 1
@@ -88,31 +83,25 @@ async def test_the_new_chat_may_be_met_before_the_move_is_told(store):
 
 
 async def test_a_game_that_was_opened_in_the_new_chat_only_goes_on(store):
-    # given
     first = await _group(store)
     await first.settle(games.EndReason.GAVE_UP)
     second = await _group(store, NEW)
 
-    # when
     await _move(store)
 
-    # then
     [room] = await rows(store, schema.rooms)
     assert {row.room_id for row in await rows(store, schema.games)} == {room.id}
     assert (await second.row()).state == "open"
 
 
 async def test_of_two_open_games_the_old_chats_goes_on_and_the_other_is_settled_and_told(store):
-    # given
     kept = await _group(store)
     other = await _group(store, NEW)
     await kept.admit((NEAR, ADA))
     await other.admit((FAR, BO))
 
-    # when
     moved = await _move(store)
 
-    # then
     ended = await other.row()
     assert ((await kept.row()).state, ended.state, ended.closed_reason) == ("open", "closed", "moved")
     assert ended.room_id == kept.room.id
@@ -129,10 +118,8 @@ async def test_what_waits_is_told_under_the_new_id_and_replies_to_nothing(store)
     told, waits = await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
     await store.transact(lambda tx: outbox.sent(tx, [told.id], 8, T0))
 
-    # when
     moved = await _move(store)
 
-    # then
     assert [(ref.id, ref.chat_id) for ref in moved.notices] == [(waits.id, NEW)]
     found = {row.id: (row.chat_id, row.reply_to) for row in await rows(store, schema.notices)}
     assert found == {told.id: (OLD, 7), waits.id: (NEW, None)}
@@ -155,10 +142,8 @@ async def test_the_board_of_the_open_game_is_shown_anew(store):
     shown = update(schema.cards).values(message_id=5, shown_at=T0)
     await store.transact(lambda tx: tx.execute(shown))
 
-    # when
     moved = await _move(store)
 
-    # then
     [row] = await rows(store, schema.cards)
     assert (row.id, row.chat_id, row.message_id, row.shown_at) == (card, NEW, None, None)
     [notice] = await rows(store, schema.notices)
@@ -167,7 +152,6 @@ async def test_the_board_of_the_open_game_is_shown_anew(store):
 
 
 async def test_seasons_of_both_ids_are_added_up(store):
-    # given
     def season(scope, games):
         values = {"scope": scope, "period": "all", "player_id": ADA.id}
         return schema.seasons.insert().values(**values, wins=1, games=games)
@@ -176,10 +160,8 @@ async def test_seasons_of_both_ids_are_added_up(store):
     for scope, played in ((OLD, 3), (NEW, 4), (0, 5)):
         await store.transact(lambda tx, s=scope, g=played: tx.execute(season(s, g)))
 
-    # when
     await _move(store)
 
-    # then
     found = [(row.scope, row.games, row.wins) for row in await rows(store, schema.seasons)]
     assert found == [(NEW, 7, 2), (0, 5, 1)]
 
@@ -196,33 +178,27 @@ async def test_what_was_told_once_is_not_told_again(store):
 
 
 async def test_a_guess_after_the_move_may_have_the_message_id_of_one_before_it(store):
-    # given
     table = await _group(store)
     before = await table.guess(NEAR, message_id=5)
     await _move(store)
 
-    # when
     after = await table.guess(SECRET, BO, message_id=5, chat_id=NEW)
     again = await table.guess(NEAR, message_id=5)
 
-    # then
     assert (after.duplicate, again.duplicate, again.id) == (False, True, before.id)
     assert [row.symbols for row in await table.guesses()] == [NEAR, SECRET]
 
 
 @pytest.mark.parametrize("turn", range(3))
 async def test_told_by_several_at_once_it_moves_once(store, turn):
-    # given
     table = await _group(store)
     await table.admit((NEAR, ADA))
     drafts = [Draft(OLD, "text", {"text": "hello"})]
     await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
 
-    # when
     moves = await asyncio.gather(*(_move(store) for _ in range(4)), _enter(store, NEW), _enter(store, OLD))
     await _move(store)
 
-    # then
     assert sum(moved is not None for moved in moves[:4]) >= 1
     [room] = await rows(store, schema.rooms)
     assert (room.id, room.chat_id) == ((await table.row()).room_id, NEW)
@@ -235,12 +211,10 @@ async def test_a_message_from_before_the_move_that_arrives_after_it_plays_the_sa
     table = await _group(store)
     await _move(store)
 
-    # when
     room = await _enter(store, OLD)
     receipt = await table.guess(NEAR, message_id=7, chat_id=OLD)
     await table.score(receipt)
 
-    # then
     assert (room.id, room.chat_id) == (table.room.id, NEW)
     assert [row.id for row in await table.guesses()] == [receipt.id]
     assert {(row.chat_id, row.reply_to) for row in await rows(store, schema.notices)} == {(NEW, None)}
@@ -249,14 +223,11 @@ async def test_a_message_from_before_the_move_that_arrives_after_it_plays_the_sa
 
 
 async def test_a_move_there_and_back_loses_nothing(store):
-    # given
     table = await _group(store)
     await _move(store)
 
-    # when
     await _move(store, NEW, OLD)
 
-    # then
     room = await _enter(store, OLD)
     assert (room.id, room.chat_id) == (table.room.id, OLD)
     assert (await _enter(store, NEW)).id == room.id

@@ -40,10 +40,8 @@ async def test_only_a_guess_above_everything_before_it_is_a_new_best(store):
     ]
     other = await table.guess(NEAR, BO)
 
-    # when
     await table.score(other, *receipts)
 
-    # then
     told = {notice.guess_id: data["new_best"] for notice, data in await _notices(table)}
     assert [told[receipt.id] for receipt in receipts] == [False, True, False, False, True, False, False]
     assert told[other.id] is True
@@ -56,10 +54,8 @@ async def test_a_tie_in_a_later_batch_is_no_new_best(table):
 
 
 async def test_scores_out_of_order_never_claim_a_best_that_the_player_saw_beaten(table):
-    # given
     first, second, third = [await table.guess(symbols) for symbols in (MISS, FAR, NEAR)]
 
-    # when
     await table.score(third)
     await table.score(first, second)
 
@@ -85,9 +81,7 @@ async def test_a_result_the_sweep_tells_knows_what_came_before_it(table):
     await table.guess(FAR)
     await table.store.transact(lambda tx: scores.score_rest(tx, [table.game.id], table.at(5)))
 
-    # when
     await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint))
 
-    # then
     told = [data["new_best"] for _, data in await _notices(table)]
     assert told == [True, False, False]

@@ -35,13 +35,10 @@ async def _notices(table, **where):
 
 
 async def test_a_scored_guess_has_its_points_and_its_notice(table):
-    # given
     receipt = await table.guess(NEAR, message_id=42)
 
-    # when
     batch = await table.score(receipt)
 
-    # then
     row = (await table.guesses())[0]
     assert (row.points, row.exact, row.misplaced, row.scored_at) == (560, 4, 2, table.at(5))
     assert (batch.scored, batch.already, batch.missing, batch.to_settle) == ([receipt.id], [], [], set())
@@ -59,15 +56,12 @@ async def test_a_scored_guess_has_its_points_and_its_notice(table):
 
 
 async def test_scoring_the_same_guesses_again_changes_nothing(table):
-    # given
     receipts = [await table.guess(NEAR), await table.guess(FAR)]
     await table.score(*receipts)
     before = await table.guesses(), await _notices(table)
 
-    # when
     batch = await table.score(*receipts, seconds=99)
 
-    # then
     assert (batch.scored, batch.notices) == ([], [])
     assert batch.already == sorted(receipt.id for receipt in receipts)
     assert (await table.guesses(), await _notices(table)) == before
@@ -85,14 +79,11 @@ async def test_an_empty_batch_is_fine(table):
 
 
 async def test_many_workers_that_score_the_same_guesses_score_each_once(store):
-    # given
     table = await group(store)
     receipts = [await table.guess(wrong, who) for wrong in WRONG[:4] for who in (ADA, BO, CY)]
 
-    # when
     batches = await asyncio.gather(*(table.score(*receipts, seconds=5 + n) for n in range(5)))
 
-    # then
     scored = [id for batch in batches for id in batch.scored]
     assert sorted(scored) == sorted(receipt.id for receipt in receipts)
     assert len(await _notices(table)) == len(receipts)
@@ -117,13 +108,11 @@ async def test_a_blind_notice_tells_nothing_about_points(store):
 
 async def test_a_result_is_told_in_the_rooms_chat_under_its_present_id(store):
     """A group that became a supergroup has another id than when the guess was admitted."""
-    # given
     table = await group(store)
     receipt = await table.guess(NEAR, message_id=7)
     moved = update(schema.rooms).where(schema.rooms.c.id == table.room.id).values(chat_id=GROUP - 1)
     await store.transact(lambda tx: tx.execute(moved))
 
-    # when
     await table.score(receipt)
 
     # then: the message it would answer is not in the new chat
@@ -138,26 +127,20 @@ async def test_a_composed_guess_has_no_message_to_answer(table):
 
 
 async def test_best_and_rank_are_as_of_the_batch(store):
-    # given
     table = await group(store)
     await table.score(await table.guess(FAR, ADA), await table.guess(NEAR, BO))
 
-    # when
     await table.score(await table.guess(MISS, ADA))
 
-    # then
     _, data = (await _notices(table))[-1]
     assert (data["total"], data["best"], data["rank"], data["of"]) == (0, 240, 2, 2)
 
 
 async def test_a_crack_is_told_by_the_settlement_not_by_the_score(table):
-    # given
     crack = await table.guess(SECRET)
 
-    # when
     batch = await table.score(crack)
 
-    # then
     assert (batch.notices, batch.to_settle) == ([], {table.game.id})
     assert (await table.guesses())[0].points == 600
     assert await _notices(table) == []
@@ -175,14 +158,11 @@ async def test_a_guess_admitted_after_a_crack_waits_for_the_settlement_too(store
 
 
 async def test_the_last_guess_alone_asks_for_settlement_in_whatever_order_scores_come(store):
-    # given
     table = await seat(store, limits=Limits(alone=3, per_second=0))
     first, second, third = [await table.guess(wrong) for wrong in WRONG[:3]]
 
-    # when
     batch = await table.score(third)
 
-    # then
     assert batch.to_settle == {table.game.id}
     assert (await table.score(first, second)).to_settle == {table.game.id}
 
@@ -194,14 +174,11 @@ async def test_the_last_guess_of_one_player_does_not_end_a_groups_game(store):
 
 @pytest.mark.parametrize("size", [1, 60])
 async def test_a_batch_takes_the_same_few_statements_whatever_its_size(store, size):
-    # given
     tables = [await seat(store, [person], limits=Limits(alone=99, per_second=0)) for person in (ADA, BO, CY)]
     receipts = [await tables[n % 3].guess(WRONG[n], (ADA, BO, CY)[n % 3]) for n in range(size)]
 
-    # when
     with sent_by(store) as sent:
         batch = await tables[0].score(*receipts)
 
-    # then
     assert len(batch.scored) == size
     assert len([text for text, _ in sent if not text.startswith("BEGIN")]) <= 6

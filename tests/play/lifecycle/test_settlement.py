@@ -37,14 +37,11 @@ async def _told(table):
 
 
 async def test_a_crack_wins_and_the_game_is_closed(table):
-    # given
     crack = await table.guess(SECRET)
     await table.score(crack)
 
-    # when
     settled = await table.settle()
 
-    # then
     row = await table.row()
     assert (row.state, row.closed_reason, row.closed_at) == ("closed", "cracked", table.at(6))
     assert (row.winner_id, row.winning_guess_id) == (ADA.id, crack.id)
@@ -68,13 +65,10 @@ async def test_the_first_admitted_crack_wins_even_if_its_id_sorts_last(store, mo
 
 
 async def test_the_winner_is_told_the_score_then_the_ending(table):
-    # given
     await table.score(await table.guess(NEAR), await table.guess(SECRET))
 
-    # when
     settled = await table.settle()
 
-    # then
     told = await _told(table)
     assert [(kind, data.get("total")) for kind, _, data in told] == [
         ("result", 560), ("result", 600), ("ended", None),
@@ -111,16 +105,13 @@ async def test_an_unknown_game_is_nothing_to_settle(store):
 
 
 async def test_an_earlier_crack_that_is_scored_later_wins(store):
-    # given
     table = await group(store)
     first = await table.guess(SECRET, BO)
     second = await table.guess(SECRET, ADA)
     await table.score(second)
 
-    # when
     settled = await table.settle()
 
-    # then
     assert settled.winner_id == BO.id
     assert [(row.id, row.points, row.late) for row in await table.guesses()] == [
         (first.id, 600, False), (second.id, 600, True),
@@ -128,17 +119,14 @@ async def test_an_earlier_crack_that_is_scored_later_wins(store):
 
 
 async def test_guesses_after_the_winner_are_late_and_do_not_count(store):
-    # given
     table = await group(store)
     await table.guess(NEAR, ADA)
     await table.guess(SECRET, BO)
     await table.guess(NEAR, CY)
     await table.score(*[row.id for row in await table.guesses()])
 
-    # when
     await table.settle()
 
-    # then
     told = await _told(table)
     assert [(kind, data.get("late")) for kind, _, data in told] == [
         ("result", False), ("result", False), ("late", True), ("ended", None),
@@ -156,11 +144,9 @@ async def test_a_late_guess_whose_result_waits_to_be_sent_is_told_to_be_late(sto
     await table.score(sent, waits)
     await store.transact(lambda tx: _send(tx, table, sent))
 
-    # when
     await table.score(crack)
     await table.settle()
 
-    # then
     by_guess = {row.guess_id: row for row in await rows(store, schema.notices) if row.guess_id}
     assert by_guess[waits.id].kind == "late"
     assert json.loads(by_guess[waits.id].data)["late"] is True
@@ -174,13 +160,10 @@ def _send(tx, table, receipt):
 
 
 async def test_a_give_up_ends_the_game_without_a_winner(table):
-    # given
     await table.score(await table.guess(NEAR))
 
-    # when
     settled = await table.give_up()
 
-    # then
     row = await table.row()
     assert (row.closed_reason, row.winner_id, row.winning_guess_id) == ("gave_up", None, None)
     assert settled.cause is EndReason.GAVE_UP
@@ -212,14 +195,11 @@ async def test_nothing_to_give_up_when_no_game_runs(table):
 
 
 async def test_the_clock_ends_a_game_when_its_time_is_up_and_not_before(store):
-    # given
     table = await seat(store, minutes=1)
     await table.score(await table.guess(NEAR))
 
-    # when
     early, due = await table.settle(seconds=59), await table.settle(seconds=60)
 
-    # then
     assert early is None
     assert (due.cause, due.winner_id) == (EndReason.CLOCK, None)
 

@@ -24,15 +24,12 @@ async def _leave(table, *people):
 
 
 async def test_a_vote_of_one_in_three_is_counted_and_a_second_ends_the_game(store):
-    # given
     table = await group(store)
     for person in (ADA, BO, CY):
         await table.guess(NEAR, person)
 
-    # when
     first, second = await table.give_up(ADA), await table.give_up(CY)
 
-    # then
     assert first == Vote(votes=1, needed=2)
     assert isinstance(second, SettledGame)
     assert (second.cause, (await table.row()).closed_reason) == (EndReason.GAVE_UP, "gave_up")
@@ -57,17 +54,14 @@ async def test_whoever_joins_the_game_counts_from_then_on(store):
 
 
 async def test_the_same_vote_again_counts_once(store):
-    # given
     table = await group(store)
     await table.guess(NEAR, ADA)
     await table.guess(NEAR, BO)
     await table.give_up(ADA)
 
-    # when
     with pytest.raises(VoteCounted) as refusal:
         await table.give_up(ADA)
 
-    # then
     assert (refusal.value.votes, refusal.value.needed) == (1, 2)
     assert (await table.row()).state == "open"
 
@@ -184,15 +178,12 @@ async def test_a_crack_that_was_admitted_before_the_last_vote_wins(store):
 
 async def test_votes_at_once_end_the_game_once(store):
     """Whichever comes last sees the other ones; the vote after the end finds no game."""
-    # given
     table = await group(store)
     for person in (ADA, BO, CY):
         await table.guess(NEAR, person)
 
-    # when
     outcomes = await asyncio.gather(*(table.give_up(p) for p in (ADA, BO, CY)), return_exceptions=True)
 
-    # then
     assert sum(isinstance(outcome, SettledGame) for outcome in outcomes) == 1
     assert outcomes.count(Vote(1, 2)) == 1
     assert sum(isinstance(outcome, NothingToGiveUp) for outcome in outcomes) == 1

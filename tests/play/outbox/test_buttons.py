@@ -59,13 +59,10 @@ def test_what_is_no_button_of_a_game_is_none(data: str | None) -> None:
 def test_a_keyboard_has_equal_rows_of_at_most_six_symbols_and_the_actions_below(
     level: Level, rows: list[int]
 ) -> None:
-    # given
     keys = keyboard(level=level)
 
-    # when
     shown = key_rows(7, keys, None)["inline_keyboard"]
 
-    # then
     assert [len(row) for row in shown] == rows
     symbols = [button["text"] for row in shown[:-1] for button in row]
     assert symbols == list(keys.chars)

@@ -27,25 +27,19 @@ async def notify_outage(table, seconds: float, limit: int = 10) -> list[int]:
 
 
 async def test_a_guess_that_waits_is_told_of_once_however_often_somebody_looks(table):
-    # given
     await table.guess(seconds=1)
 
-    # when
     told = [await notify_outage(table, seconds) for seconds in (2, 5, 6, 60)]
 
-    # then
     assert told == [[], [ADA.id], [], []]
 
 
 async def test_guesses_that_come_later_in_the_same_outage_are_not_told_of_again(table):
-    # given
     await table.guess(seconds=1)
     await notify_outage(table, 5)
 
-    # when
     await table.guess(NEAR[::-1], BO, seconds=6)
 
-    # then
     assert await notify_outage(table, 20) == []
 
 
@@ -56,18 +50,14 @@ async def test_the_next_outage_is_told_of_again(table):
     await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id], table.at(7)))
     assert await notify_outage(table, 20) == []
 
-    # when
     await table.guess(NEAR[::-1], seconds=30)
 
-    # then
     assert await notify_outage(table, 40) == [ADA.id]
 
 
 async def test_guesses_that_were_scored_meanwhile_are_not_told_of(table):
-    # given
     await table.score(await table.guess(seconds=1), seconds=2)
 
-    # then
     assert await notify_outage(table, 10) == []
 
 
@@ -76,10 +66,8 @@ async def test_more_chats_than_fit_come_with_the_next_look(table):
     for n in range(3):
         await table.guess(f"{NEAR[n:]}{NEAR[:n]}", seconds=1, chat_id=GROUP + n)
 
-    # when
     told = [await notify_outage(table, 5, limit=2) for _ in range(3)]
 
-    # then
     assert [len(chats) for chats in told] == [2, 1, 0]
     assert sorted(told[0] + told[1]) == sorted(GROUP + n for n in range(3))
 
@@ -92,15 +80,12 @@ async def test_more_chats_than_fit_come_with_the_next_look(table):
     ],
 )
 async def test_what_they_are_told_counts_their_guesses(table, language, one, more):
-    # given
     texts = texts_in(language)
     await table.guess(seconds=1)
     await table.guess(NEAR[::-1], seconds=1)
 
-    # when
     await notify_outage(table, 5)
 
-    # then
     [notice] = [row for row in await rows(table.store, schema.notices) if row.kind == "safe"]
     assert more in texts.notice("safe", json.loads(notice.data))
     assert one in texts.notice("safe", {"guesses": 1})

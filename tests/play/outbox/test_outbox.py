@@ -30,7 +30,6 @@ async def _do(store, fn, *args, **named):
 
 
 async def test_a_notice_waits_with_everything_that_was_written(store):
-    # when
     ref = await _do(
         store,
         outbox.write,
@@ -43,7 +42,6 @@ async def test_a_notice_waits_with_everything_that_was_written(store):
         reply_to=8,
     )
 
-    # then
     [notice] = await _waiting(store, TWO)
     assert (notice.id, notice.chat_id, notice.thread_id, notice.reply_to) == (ref.id, TWO, 7, 8)
     assert (notice.kind, notice.data, notice.created_at) == ("text", {"text": "Zoë 🍎"}, T0)
@@ -64,28 +62,22 @@ async def test_nothing_to_write_is_fine(store):
 
 
 async def test_a_guess_gets_one_notice_however_often_it_is_written(table):
-    # given
     receipt = await table.guess(NEAR)
     draft = Draft(ADA.id, "result", {}, guess_id=receipt.id)
 
-    # when
     first = await _do(table.store, outbox.write_many, mint, T0, [draft, Draft(ADA.id, "text", {})])
     again = await _do(table.store, outbox.write_many, mint, T0, [draft])
 
-    # then
     assert (len(first), again) == (2, [])
     assert len(await rows(table.store, schema.notices, guess_id=receipt.id)) == 1
 
 
 async def test_a_send_is_counted_before_it_is_made(store):
-    # given
     await _write(store, ONE)
     seen = await _waiting(store)
 
-    # when
     [taken] = await _do(store, outbox.sending, seen, T0)
 
-    # then
     assert (taken.id, taken.sends, taken.sending_at) == (seen[0].id, 1, T0)
     assert await _waiting(store) == [taken]
 
@@ -98,16 +90,13 @@ async def test_of_two_senders_that_saw_the_same_notice_one_takes_it(store):
 
 
 async def test_a_sent_notice_waits_no_more_and_its_guess_is_told(table):
-    # given
     receipts = await table.admit((NEAR, ADA), (FAR, ADA))
     await table.score(*receipts)
     seen = await _waiting(table.store, ADA.id)
     await _do(table.store, outbox.sending, seen, table.at(6))
 
-    # when
     await _do(table.store, outbox.sent, [seen[0].id], 4711, table.at(7))
 
-    # then
     first, second = await table.guesses()
     assert (first.told_at, second.told_at) == (table.at(7), None)
     row = (await rows(table.store, schema.notices, id=seen[0].id))[0]
@@ -136,15 +125,12 @@ async def test_a_lost_answer_counts_as_told_and_says_so(table):
 
 
 async def test_a_send_that_surely_did_not_leave_is_given_back(store):
-    # given
     await _write(store, ONE)
     seen = await _waiting(store)
     await _do(store, outbox.sending, seen, T0)
 
-    # when
     await _do(store, outbox.release, [seen[0].id], 1, T0, 0)
 
-    # then
     assert await _waiting(store) == seen
 
 
@@ -165,10 +151,8 @@ async def test_what_is_dropped_with_a_chat_is_marked_at_its_guesses_and_told_one
     told, _ = await _waiting(table.store, ADA.id)
     await _do(table.store, outbox.sent, [told.id], 5, table.at(7))
 
-    # when
     await _do(table.store, outbox.drop_chat, ADA.id, "blocked", table.at(8))
 
-    # then
     assert [guess.dropped_at for guess in await table.guesses()] == [None, table.at(8)]
 
 

@@ -30,13 +30,10 @@ async def _enter(store, chat):
 
 
 async def test_a_player_met_again_keeps_the_first_meeting_and_takes_the_new_name(store):
-    # given
     await _seen(store, ADA)
 
-    # when
     again = await _seen(store, Person(ADA.id, "Countess", language="en-GB"), LATER)
 
-    # then
     assert (again.name, again.created_at, again.seen_at) == ("Countess", T0, LATER)
     [row] = await rows_of(store, schema.players)
     assert (row.first_name, row.last_name, row.username, row.language) == ("Countess", None, None, "en-GB")
@@ -48,15 +45,12 @@ async def test_ids_beyond_32_bits_are_kept_whole(store):
 
 
 async def test_a_player_who_blocked_the_bot_is_reachable_again_once_they_write(store):
-    # given
     await _seen(store, ADA)
     await store.transact(lambda tx: players.unreachable(tx, ADA.id, LATER))
     assert (await rows_of(store, schema.players))[0].unreachable_at == LATER
 
-    # when
     await _seen(store, ADA, LATER)
 
-    # then
     assert (await rows_of(store, schema.players))[0].unreachable_at is None
 
 
@@ -94,16 +88,13 @@ async def _known(store, *marks):
 
 
 async def test_an_update_is_known_by_its_id_and_a_message_by_its_own_id_too(store):
-    # given
     mark = UpdateKey(900_001, "message", ADA.id, 11)
     await store.transact(lambda tx: updates.record(tx, mark, "handled", T0))
 
-    # when
     other_id, other_chat = UpdateKey(900_009, "message", ADA.id, 11), UpdateKey(900_010, "message", GROUP, 11)
     edit, same_id = UpdateKey(900_011, "edited_message"), UpdateKey(900_001, "edited_message")
     known = await _known(store, mark, other_id, other_chat, edit, same_id)
 
-    # then
     assert [known.has(m) for m in (mark, other_id, other_chat, edit, same_id)] == [
         True, True, False, False, True,
     ]  # fmt: skip
@@ -128,7 +119,6 @@ async def test_a_whole_batch_is_asked_about_at_once(store):
 
 
 async def test_an_update_that_another_transaction_dealt_with_starts_the_transaction_over(store):
-    # given
     await store.transact(lambda tx: updates.record(tx, UpdateKey(1, "message", ADA.id, 11), "handled", T0))
     tries = []
 
@@ -136,22 +126,18 @@ async def test_an_update_that_another_transaction_dealt_with_starts_the_transact
         tries.append(updates.seen(tx, [UpdateKey(2, "message", ADA.id, 11)]))
         updates.record(tx, UpdateKey(2, "message", ADA.id, 11), "handled", T0)
 
-    # when
     with pytest.raises(StoreDown) as down:
         await store.transact(record, attempts=2)
 
-    # then
     assert isinstance(down.value.__cause__, TryAgain)
     assert len(tries) == 2
     assert tries[1].has(UpdateKey(2, "message", ADA.id, 11))
 
 
 async def test_poison_is_kept_whatever_is_in_it(store):
-    # when
     raw = '{"text": "' + "\x00\ud83d" + "x" * 200_000
     await store.transact(lambda tx: updates.poisoned(tx, 7, "ValueError('\x00')", raw, T0))
 
-    # then
     [row] = await rows_of(store, schema.poison)
     assert (row.update_id, row.at) == (7, T0)
     assert len(row.raw) == 100_000

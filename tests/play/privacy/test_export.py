@@ -24,13 +24,10 @@ async def _exported(store, player_id, most=500):
 
 
 async def test_everything_about_a_person_is_handed_out_as_plain_json(store):
-    # given
     _, solo = await live(store)
 
-    # when
     told = await _exported(store, ZED.id)
 
-    # then
     [about] = told["player"]
     assert (about["id"], about["username"], about["locale"]) == (ZED.id, "zedquux", "ru")
     assert [row["symbols"] for row in told["guesses"]] == [NEAR, NEAR, FAR, MISS]
@@ -78,10 +75,8 @@ async def test_an_export_that_an_older_version_has_begun_goes_on(store):
     await live(store)
     older = "[5, [1, 1]]"
 
-    # when
     page = await store.read(lambda tx: export(tx, ZED.id, older))
 
-    # then
     assert len(page.rows["guesses"]) == 4
 
 

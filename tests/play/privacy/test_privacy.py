@@ -116,25 +116,19 @@ async def live(store):
 
 
 async def test_nothing_in_any_table_holds_who_was_forgotten(store):
-    # given
     await live(store)
     assert any(word in row for row in await _everything(store) for word in WORDS)
 
-    # when
     await _forget(store)
 
-    # then
     assert [row for row in await _everything(store) if any(word in row for word in WORDS)] == []
 
 
 async def test_a_finished_game_keeps_the_guesses_of_somebody_without_a_name(store):
-    # given
     crowd, _ = await live(store)
 
-    # when
     await _forget(store)
 
-    # then
     guessed = await crowd.guesses()
     assert [row.symbols for row in guessed] == [NEAR, FAR]
     assert is_pseudonym(guessed[0].player_id)
@@ -161,12 +155,10 @@ async def test_a_game_of_a_group_goes_on_and_can_be_won_by_others(store):
     crowd = await group(store, (ZED, BO, CY))
     await crowd.admit((NEAR, ZED), (FAR, BO))
 
-    # when
     await _forget(store)
     await crowd.score(await crowd.guess(SECRET, BO))
     await crowd.settle()
 
-    # then
     row = await crowd.row()
     assert (row.closed_reason, row.winner_id) == ("cracked", BO.id)
     assert [guess.symbols for guess in await crowd.guesses()] == [NEAR, FAR, SECRET]
@@ -174,14 +166,11 @@ async def test_a_game_of_a_group_goes_on_and_can_be_won_by_others(store):
 
 
 async def test_a_crack_that_waited_for_its_score_ends_the_game_as_nobodys(store):
-    # given
     crowd = await group(store, (ZED, BO))
     await crowd.admit((SECRET, ZED))
 
-    # when
     forgotten = await _forget(store)
 
-    # then
     row = await crowd.row()
     assert (row.state, row.closed_reason, is_pseudonym(row.winner_id)) == ("closed", "cracked", True)
     assert {ref.chat_id for ref in forgotten.notices} == {GROUP}
@@ -205,10 +194,8 @@ async def test_guesses_with_friends_and_of_the_day_stay_and_nothing_waits_for_no
 
     puzzle = await store.transact(open_both)
 
-    # when
     await _forget(store)
 
-    # then
     assert len(await rows(store, schema.guesses, game_id=puzzle.id)) == 2
     assert [row.player_id for row in await rows(store, schema.members)] == [BO.id]
     for row in await rows(store, schema.notices):
@@ -234,7 +221,6 @@ async def test_who_comes_back_is_somebody_new(store):
 
 async def test_a_guess_composed_after_somebody_was_forgotten_is_not_taken_for_theirs(store):
     """A composed guess is known by its draft's number, so that number must never be given again."""
-    # given
     crowd = await group(store, (ZED, BO))
     zeds = await crowd.store.transact(
         lambda tx: drafts.tap(tx, crowd.game, crowd.people[ZED.id], 0, None, T0)
@@ -242,10 +228,8 @@ async def test_a_guess_composed_after_somebody_was_forgotten_is_not_taken_for_th
     await crowd.guess(NEAR, ZED, message_id=zeds.message_id)
     await _forget(store)
 
-    # when
     bos = await crowd.store.transact(lambda tx: drafts.tap(tx, crowd.game, crowd.people[BO.id], 0, None, T0))
 
-    # then
     assert bos.message_id != zeds.message_id
     assert not (await crowd.guess(FAR, BO, message_id=bos.message_id)).duplicate
 
@@ -269,17 +253,14 @@ def test_a_pseudonym_is_no_id_that_telegram_gives():
 
 @pytest.mark.parametrize("name", ["a", "%", "_", '"', "&amp;", "🍌", "classic"])
 async def test_a_strange_name_is_forgotten_without_harm_to_what_others_wait_for(store, name):
-    # given
     strange = Person(ZED.id, name)
     crowd = await group(store, (strange, BO))
     await crowd.score(*await crowd.admit((NEAR, strange), (FAR, BO)))
     hello = Draft(BO.id, "text", {"text": "a null & a % of _"})
     await store.transact(lambda tx: outbox.write_many(tx, mint, T0, [hello]))
 
-    # when
     await _forget(store, strange)
 
-    # then
     waiting = [json.loads(row.data) for row in await rows(store, schema.notices)]
     assert [told.get("symbols") for told in waiting] == [list(NEAR), list(FAR), None]
     assert waiting[2]["text"] == "a null & a % of _"
@@ -303,10 +284,8 @@ async def test_a_long_history_is_forgotten_bit_by_bit_and_as_wholly(store, monke
     crowd, _ = await live(store)
     privacy_worker = await _asks(store, RequestKind.FORGET)
 
-    # when
     await privacy_worker.once()
 
-    # then
     left = [row for row in await _everything(store) if any(word in row for word in WORDS)]
     assert [row.partition(":")[0] for row in left] == ["notices"]
     assert "You are forgotten" in left[0]
@@ -323,10 +302,8 @@ async def test_what_was_asked_for_goes_on_in_another_process_where_it_was(store)
     await first.once()
     assert len(await rows(store, schema.requests)) == 1
 
-    # when
     second = PrivacyWorker(store, lambda _: None, lambda id: mark_of(id, b"key"), clock=lambda: LATER)
     await second.once()
 
-    # then
     assert await rows(store, schema.requests) == []
     assert await rows(store, schema.players, id=ZED.id) == []

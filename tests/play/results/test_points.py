@@ -111,12 +111,10 @@ async def test_concurrent_sweeps_count_the_previous_releases_results_exactly_onc
     undo = delete(schema.points), delete(schema.totals), update(schema.finishes).values(counted=False)
     await crowd.transact(lambda tx: [tx.execute(statement) for statement in undo])
 
-    # when
     async def sweep():
         while await crowd.read(points.is_behind):
             await crowd.transact(lambda tx: points.catch_up(tx, TZ, 3))
 
     await asyncio.gather(sweep(), sweep(), sweep())
 
-    # then
     assert (await rows(crowd, schema.points), await rows(crowd, schema.totals)) == expected

@@ -63,7 +63,6 @@ async def test_a_game_that_ends_is_a_finish_for_everybody_who_guessed(store):
     # given, when
     table = await play(await group(store), (NEAR, ADA), (MISS, BO), (FAR, ADA))
 
-    # then
     found = {row.player_id: row for row in await rows(store, schema.finishes)}
     assert set(found) == {ADA.id, BO.id}
     ada, bo = found[ADA.id], found[BO.id]
@@ -80,11 +79,9 @@ async def test_a_game_that_ends_is_a_finish_for_everybody_who_guessed(store):
 
 
 async def test_who_cracks_it_alone_goes_up_and_who_gives_up_goes_down(store):
-    # when
     won = await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
     lost = await play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
 
-    # then
     up, down = (await moved(store, won))[ADA.id], (await moved(store, lost))[ADA.id]
     assert up > 0 > down
     for period in (MONTH, EVER):
@@ -92,30 +89,24 @@ async def test_who_cracks_it_alone_goes_up_and_who_gives_up_goes_down(store):
 
 
 async def test_a_hint_counts_as_a_guess(store):
-    # given
     plain = await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
     helped = await seat(store, [BO])
     hint = {"game_id": helped.game.id, "player_id": BO.id, "number": 1, "symbol": "🍎", "asked_at": T0}
     await store.transact(lambda tx: tx.execute(insert(schema.hints).values(hint)))
 
-    # when
     await play(helped, (SECRET, BO), cause=None)
 
-    # then
     assert (await moved(store, helped))[BO.id] == (await moved(store, plain))[ADA.id]
 
 
 async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
-    # given
     table = await seat(store)
     asked = {"game_id": table.game.id, "player_id": ADA.id, "job_id": mint("JOB"), "helped": True}
     asked |= {"thread_id": 0, "asked_at": T0, "answered_at": T0}
     await store.transact(lambda tx: tx.execute(insert(schema.coachings).values(asked)))
 
-    # when
     await play(table, (SECRET, ADA), cause=None)
 
-    # then
     assert await moved(store, table) == {ADA.id: 0}
     assert await season(store, ADA) == (1, 1, START)
     await play(await seat(store), (SECRET, ADA), cause=None)
@@ -129,7 +120,6 @@ async def test_in_a_group_it_counts_who_was_first_and_no_rating_moves(store):
         await play(await group(store), (NEAR, ADA), (FAR, BO), cause=cause)
     await play(await seat(store, (ADA,), chat=ChatRef(OTHER, "supergroup", "Nuts")), (FAR, ADA))
 
-    # then
     assert await moved(store, first) == {ADA.id: None, BO.id: None}
     for period in (MONTH, EVER):
         assert await season(store, BO, GROUP, period) == (3, 1, None)
@@ -143,7 +133,6 @@ async def test_among_friends_whoever_was_not_through_loses_nothing(store):
     table = await circle(store, limits=Limits(alone=10, per_second=0))
     await play(table, *((wrong, ADA) for wrong in WRONG[:10]), (FAR, CY), (SECRET, BO), cause=None)
 
-    # then
     found = await moved(store, table)
     assert found[BO.id] > 0 > found[ADA.id]
     assert found[CY.id] is None
@@ -175,12 +164,10 @@ async def test_a_game_counts_for_the_month_in_which_it_was_over_however_late_it_
         await table.score(*[row.id for row in await table.guesses()], seconds=late)
         assert await table.settle(seconds=late) is not None
 
-    # then
     assert {row.period for row in await rows(store, schema.seasons)} == {MONTH, EVER}
 
 
 async def test_with_the_tenth_game_they_have_a_place_among_everybody_and_are_asked_once(store):
-    # given
     async def at(games):
         await seen_with(store, ADA, games)
         await play(await seat(store), (SECRET, ADA), cause=None)
@@ -188,7 +175,6 @@ async def test_with_the_tenth_game_they_have_a_place_among_everybody_and_are_ask
         asked = [row for row in await rows(store, schema.notices) if row.kind == "ranked"]
         return row.ranked, len(asked)
 
-    # when, then
     assert await at(PROVISIONAL - 2) == (False, 0)
     assert await at(PROVISIONAL - 1) == (True, 1)
     assert await at(PROVISIONAL) == (True, 1)
@@ -202,15 +188,12 @@ async def test_who_has_agreed_to_be_named_is_not_asked(store):
 
 
 async def test_a_rating_that_is_not_what_its_games_moved_is_found(store):
-    # given
     await play(await seat(store), (FAR, ADA), (SECRET, ADA), cause=None)
     await play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
     assert await _found(store) == []
 
-    # when
     await store.transact(lambda tx: tx.execute(update(schema.seasons).values(rating=1_999)))
 
-    # then
     assert await _found(store) == ["season_not_the_sum"]
 
 
@@ -240,10 +223,8 @@ async def test_games_of_the_same_players_that_end_at_once_are_all_counted(store)
         table.messages = _message_ids
         await table.score(*await table.admit((FAR, ADA), (SECRET, ADA)))
 
-    # when
     await asyncio.gather(*(table.settle() for table in tables))
 
-    # then
     games, wins, rating = await season(store, ADA)
     both = [(await moved(store, table))[ADA.id] for table in tables[:2]]
     assert (games, wins, rating) == (2, 2, START + sum(both))

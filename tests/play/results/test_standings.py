@@ -34,11 +34,9 @@ async def _guess_at_random(table, seed):
 @pytest.mark.parametrize("seat", [group, puzzle])
 @pytest.mark.parametrize("seed", [1, 2])
 async def test_pegs_are_ranked_by_what_is_in_place_then_elsewhere_then_by_who_was_earlier(store, seat, seed):
-    # given
     table = await seat(store, CROWD, mode=Mode.PEGS)
     guesses = await _guess_at_random(table, seed)
 
-    # when
     told = {}
     for guess in sorted(guesses, key=lambda row: (-row.exact, -row.misplaced, row.ordinal)):
         told.setdefault(guess.player_id, (guess.exact, guess.misplaced))
@@ -46,7 +44,6 @@ async def test_pegs_are_ranked_by_what_is_in_place_then_elsewhere_then_by_who_wa
     await table.settle(EndReason.CLOCK)
     closed = await _board(table)
 
-    # then
     for board in (open_, closed):
         assert [(row.player_id, (row.exact, row.misplaced)) for row in board.rows] == list(told.items())
         assert [row.rank for row in board.rows] == list(range(1, len(CROWD) + 1))
@@ -58,11 +55,9 @@ async def test_the_best_of_a_day_is_the_guess_with_more_pegs_however_near_the_ot
     table = await puzzle(store, (ADA, BO), secret="🍍🍒🍇🍌🍎🍉")
     more, near = "🍎🍌🍇🍓🍒🍍", "🍋🍉🍎🍌🍇🍓"
 
-    # when
     await table.score(*await table.admit((near, BO), (more, ADA), (near, ADA)))
     await table.settle(EndReason.DAY_OVER)
 
-    # then
     ended = {row.chat_id: json.loads(row.data) for row in await rows(store, schema.notices, kind="ended")}
     assert [
         (ended[who.id]["exact"], ended[who.id]["misplaced"], ended[who.id]["rank"]) for who in (ADA, BO)
@@ -73,11 +68,8 @@ async def test_the_best_of_a_day_is_the_guess_with_more_pegs_however_near_the_ot
 
 
 async def test_an_open_blind_game_has_the_same_order_whatever_was_guessed(store):
-    # given
     table = await group(store, CROWD, mode=Mode.BLIND)
 
-    # when
     await _guess_at_random(table, 1)
 
-    # then
     assert [row.player_id for row in (await _board(table)).rows] == [person.id for person in CROWD]

@@ -35,10 +35,8 @@ async def _open(table, options=None, room=None):
 
 
 async def test_a_game_alone_has_the_guesses_of_its_level_and_no_clock(store):
-    # when
     table = await seat(store, level=Level.FIRST, secret=SECRET[:4], limits=Limits())
 
-    # then
     view = table.game
     assert (view.level, view.theme, view.places, view.closes_at) == (Level.FIRST, "fruit", 4, None)
     assert (len(view.keyboard.symbols), view.guess_limit) == (Level.FIRST.size, Level.FIRST.guesses)
@@ -71,13 +69,10 @@ async def test_a_fixed_secret_that_is_no_guess_is_refused(table, secret):
 
 
 async def test_a_drawn_secret_fits_its_commitment_and_its_keyboard(table):
-    # given
     await table.give_up()
 
-    # when
     view = await _open(table, GameOptions(level=Level.EASY, theme="animals"))
 
-    # then
     row = (await rows(table.store, schema.games, id=view.id))[0]
     assert verify(row.secret, row.nonce, view.commitment)
     assert set(row.secret) <= set(view.keyboard.chars) == set(row.keyboard)
@@ -92,7 +87,6 @@ async def test_a_second_game_in_the_room_is_refused_and_the_first_goes_on(table)
 
 
 async def test_who_wants_another_game_than_the_one_that_runs_is_told_how_to_have_it(store):
-    # given
     alone, together = await seat(store), await group(store)
     other = GameOptions(Level.EASY, Mode.CLASSIC, "animals", 15)
 
@@ -110,14 +104,11 @@ async def test_a_blind_game_opens_alone_and_in_a_group(store):
 
 
 async def test_two_who_open_at_once_open_one_game(store):
-    # given
     table = await group(store, [ADA, BO])
     await table.settle(EndReason.CLOCK)
 
-    # when
     outcomes = await asyncio.gather(*(_open(table) for _ in range(6)), return_exceptions=True)
 
-    # then
     opened = [outcome for outcome in outcomes if isinstance(outcome, games.GameView)]
     assert len(opened) == 1
     assert sum(isinstance(outcome, GameRunning) for outcome in outcomes) == 5
@@ -130,14 +121,11 @@ async def test_rooms_do_not_stand_in_each_others_way(store):
 
 
 async def test_the_latest_game_is_the_last_closed_one_with_secret_and_nonce(table):
-    # given
     assert await table.store.read(lambda tx: games.latest(tx, table.room)) is None
     await table.give_up()
 
-    # when
     latest = await table.store.read(lambda tx: games.latest(tx, table.room))
 
-    # then
     assert await table.store.read(lambda tx: games.running(tx, table.room)) is None
     assert (latest.secret, latest.nonce, latest.closed_reason) == (tuple(SECRET), NONCE, EndReason.GAVE_UP)
     assert verify(latest.secret, latest.nonce, latest.commitment)

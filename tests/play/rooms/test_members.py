@@ -92,14 +92,11 @@ async def test_a_code_that_no_room_has_is_refused_and_nobody_moves(store, code):
 
 
 async def test_joining_another_room_leaves_the_one_before(store):
-    # given
     first, second = await _open(store, ADA), await _open(store, BO, seed=2)
     await _join(store, CY, first.code)
 
-    # when
     await _join(store, ADA, second.code, LATER)
 
-    # then
     assert len(await _names(store, first)) == 1
     assert await _names(store, second) == ["Bo", "Ada Lovelace"]
     assert await store.read(lambda tx: members.joined(tx, ADA.id)) == second
@@ -126,13 +123,10 @@ async def test_a_room_that_nobody_is_in_and_nobody_has_played_in_is_gone(store):
 
 
 async def test_a_person_who_joins_two_rooms_at_once_is_in_one(store):
-    # given
     codes = [(await _open(store, who, seed=n)).code for n, who in enumerate((ADA, BO))]
 
-    # when
     await asyncio.gather(*(_join(store, CY, code) for code in codes * 3))
 
-    # then
     mine = await rows_of(store, schema.members, player_id=CY.id)
     assert sum(row.left_at is None for row in mine) == 1
 
@@ -151,14 +145,12 @@ class _Loaded:
 
 
 async def test_a_code_that_is_taken_is_drawn_again_and_never_shared(store):
-    # given
     def open_(tx, person):
         return members.open_link(tx, seen(tx, person, T0), T0, _Loaded())
 
     room = await store.transact(lambda tx: open_(tx, ADA))
     assert room.code == ALPHABET[:5] + ALPHABET[-1]
 
-    # then
     with pytest.raises(StoreDown):
         await store.transact(lambda tx: open_(tx, BO), attempts=1)
     assert await store.read(lambda tx: members.joined(tx, BO.id)) is None

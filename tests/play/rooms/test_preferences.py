@@ -48,17 +48,14 @@ async def test_a_choice_holds_until_another_is_made_and_leaves_the_others_alone(
 
 
 async def test_a_topic_has_what_was_chosen_there_and_else_what_the_group_has(store):
-    # given
     await _met(store)
     await _set(store, GROUP, "level", "hard")
     await _set(store, GROUP, "mode", "classic")
 
-    # when
     await _set(store, GROUP, "mode", "pegs", thread_id=7)
     await _set(store, GROUP, "clock", "45", thread_id=7)
     await _set(store, GROUP, "language", "ru", thread_id=7)  # one for the whole group
 
-    # then
     assert await _chosen(store, GROUP, 7) == {
         "level": "hard",
         "mode": "pegs",
@@ -118,15 +115,12 @@ async def test_a_chosen_language_goes_before_the_one_telegram_tells(store):
 
 
 async def test_a_group_speaks_the_language_of_whoever_was_first_until_it_chooses(store):
-    # given
     await _met(store)
     assert await _languages(store, GROUP) == {GROUP: "en"}
 
-    # when
     await store.transact(lambda tx: languages.adopt_language(tx, GROUP, IVAN.language))
     await store.transact(lambda tx: languages.adopt_language(tx, GROUP, ADA.language))
 
-    # then
     assert await _languages(store, GROUP) == {GROUP: "ru"}
     await _set(store, GROUP, "language", "en")
     assert await _languages(store, GROUP, ADA.id) == {GROUP: "en", ADA.id: "en"}
@@ -142,17 +136,14 @@ async def test_thousands_of_chats_are_asked_about_at_once(store):
 
 
 async def test_a_group_is_noted_with_its_title_and_is_reachable_once_it_is_heard_of(store):
-    # given
     await _met(store)
     await store.transact(lambda tx: rooms.unreachable(tx, GROUP, T0))
     await store.transact(lambda tx: rooms.unreachable(tx, -5, T0))
     [row] = await rows_of(store, schema.chats)
     assert (row.id, row.kind, row.title, row.unreachable_at) == (GROUP, "supergroup", "Fruit", T0)
 
-    # when
     await store.transact(lambda tx: rooms.enter(tx, ChatRef(GROUP, "supergroup", "Nuts", thread_id=7), T0))
 
-    # then
     [row] = await rows_of(store, schema.chats)
     assert (row.title, row.unreachable_at) == ("Nuts", None)
 

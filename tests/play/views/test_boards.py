@@ -38,13 +38,10 @@ async def _played(store, mode=Mode.CLASSIC):
 
 
 async def test_rank_is_best_then_the_earlier_guess_that_reached_it(store):
-    # given
     table = await _played(store)
 
-    # when
     board = await _board(table, ADA.id)
 
-    # then
     assert [(row.rank, row.name, row.best, row.guesses) for row in board.rows] == [
         (1, "Bo", 560, 1), (2, "Ada Lovelace", 560, 2), (None, "Cy", 0, 1),
     ]  # fmt: skip
@@ -69,15 +66,12 @@ async def test_a_guess_without_a_score_counts_as_a_guess_only(table):
 
 
 async def test_late_guesses_never_count(store):
-    # given
     table = await group(store)
     await table.admit((FAR, ADA), (SECRET, BO), (NEAR, ADA), (NEAR, CY))
     await table.settle(EndReason.CLOCK)
 
-    # when
     board = await _board(table)
 
-    # then
     assert [(row.rank, row.name, row.best) for row in board.rows] == [
         (1, "Bo", 600),
         (2, "Ada Lovelace", 240),
@@ -118,11 +112,9 @@ async def test_an_unknown_game_is_an_error(store):
 @pytest.mark.parametrize("mode", list(Mode))
 async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonce(store, mode):
     """The secret shares no symbol with any guess here, so any trace of it is a leak."""
-    # given
     table = await group(store, mode=mode, secret=OTHER)
     await table.score(*await table.admit((SECRET, ADA), (NEAR, BO), (FAR, CY)))
 
-    # when
     def look(tx):
         return [
             games.running(tx, table.room),
@@ -135,7 +127,6 @@ async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonc
 
     seen = [table.game, *await table.store.read(look)]
 
-    # then
     assert all(
         view.secret is None and view.nonce is None for view in (seen[0], seen[1], seen[3], seen[4].game)
     )
@@ -146,10 +137,8 @@ async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonc
 
 async def test_no_statement_behind_a_view_reads_a_secret_without_asking_whether_the_game_is_closed(store):
     """Read from the SQL that is really sent."""
-    # given
     table = await _played(store)
 
-    # when
     with sent_by(store) as sent:
         await _board(table, ADA.id)
         await _standing(table, ADA)
@@ -157,7 +146,6 @@ async def test_no_statement_behind_a_view_reads_a_secret_without_asking_whether_
         await table.store.read(lambda tx: games.latest(tx, table.room))
         await table.guess(MISS)
 
-    # then
     statements = [" ".join(statement.split()) for statement, _ in sent]
     reading = [text for text in statements if "secret" in text or "nonce" in text]
     assert len(reading) >= 4
@@ -186,7 +174,6 @@ async def test_a_name_that_changes_is_shown_as_it_is_now(store):
 async def test_many_who_look_at_a_crowded_board_share_one_reading_and_see_their_own_guesses(
     store, monkeypatch
 ):
-    # given
     monkeypatch.setattr(boards, "_CROWD", 1)
     table, kept = await group(store), {}
     await table.score(*await table.admit((NEAR, ADA)))
@@ -198,10 +185,8 @@ async def test_many_who_look_at_a_crowded_board_share_one_reading_and_see_their_
 
     first = await look(0)
 
-    # when
     await table.score(*await table.admit((FAR, ADA), (FAR, BO)))
 
-    # then
     soon, later = await look(14), await look(15)
     assert soon.rows is first.rows
     assert soon.mine.guesses == 2

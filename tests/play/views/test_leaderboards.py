@@ -57,13 +57,10 @@ async def here(store, period=Period.ALL, viewer=None):
 
 
 async def test_the_first_ten_and_the_own_place_behind_them_are_shown(store):
-    # given
     await write(store, numbered(*range(1_400, 1_550, 10)))
 
-    # when
     board = await everybody(store, viewer=3)
 
-    # then
     assert [(row.rank, row.player_id) for row in board.rows] == [(n, 16 - n) for n in range(1, 11)]
     assert board.mine == Leader(13, 3, "P3", 1_420)
     assert {row.name for row in board.rows} == {None}  # nobody has agreed to be named to others
@@ -114,10 +111,8 @@ async def test_a_group_is_ranked_by_ratings_then_by_who_was_first_there(store):
         await write(store, {1: None, 2: None, 3: None, 4: None}, scope=GROUP, period=period)
         await write(store, {5: None}, scope=GROUP, period=period, wins=2)
 
-    # when
     month, ever = await here(store, Period.MONTH), await here(store)
 
-    # then
     assert [(row.rank, row.player_id, row.rating, row.provisional, row.wins) for row in month.rows] == [
         (1, 2, 1_650, False, 0),
         (2, 1, 1_600, False, 0),

@@ -42,10 +42,8 @@ async def test_games_that_are_over_add_up(store):
     await _play(await group(store), (SECRET, ADA), (FAR, BO))
     await _play(await group(store), (FAR, ADA), (SECRET, BO))
 
-    # when
     ada, bo = await _stats(store), await _stats(store, BO)
 
-    # then
     [level] = ada.levels
     assert (dict(level.cracked), level.missed) == ({2: 1, 4: 1}, 1)
     assert (ada.games, ada.cracked, ada.fastest, ada.missing) == (3, 2, (2, level.level), 7)
@@ -60,20 +58,16 @@ async def test_the_fastest_of_equals_is_the_hardest():
 
 
 async def test_the_last_games_come_by_pages(store):
-    # given
     tables = [await _play(await seat(store), (SECRET, ADA), seconds=n) for n in range(6, 6 + PAGE + 1)]
 
-    # when
     first, more = await store.read(lambda tx: stats.history(tx, ADA.id, 1))
     rest, end = await store.read(lambda tx: stats.history(tx, ADA.id, 2))
 
-    # then
     assert [each.game_id for each in (*first, *rest)] == [table.game.id for table in reversed(tables)]
     assert (more, end, len(rest)) == (True, False, 1)
 
 
 async def test_a_game_is_shown_again_to_whoever_has_ended_it(store):
-    # given
     table = await _play(await group(store), (FAR, BO), (SECRET, BO))
     running = await seat(store, [BO])
     await running.score(*await running.admit((FAR, BO)))
@@ -81,10 +75,8 @@ async def test_a_game_is_shown_again_to_whoever_has_ended_it(store):
     told = schema.guesses.update().values(told_at=T0)
     await store.transact(lambda tx: tx.execute(told))
 
-    # when
     game, guesses = await store.read(lambda tx: stats.replay(tx, BO.id, table.game.id))
 
-    # then
     assert ("".join(game.secret), [guess.symbols for guess in guesses]) == (SECRET, [FAR, SECRET])
     for person, other in ((ADA, table), (BO, running), (BO, None)):
         id = 99 if other is None else other.game.id
