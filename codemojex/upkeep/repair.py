@@ -27,12 +27,12 @@ _IN_DATABASE = {
     "not_told_in_time": "wake the notifier",
 }
 _IN_QUEUE = {
-    audit.LOST: "enqueue the guess again",
-    audit.ASTRAY: "enqueue the guess again",
-    audit.SET_ASIDE: "requeue the dead job",
-    audit.NO_GUESS: "remove the dead job",
-    audit.LAPSED: "requeue jobs with expired leases",
-    audit.OVERDUE: "promote jobs that are due",
+    queue_audit.LOST: "enqueue the guess again",
+    queue_audit.ASTRAY: "enqueue the guess again",
+    queue_audit.SET_ASIDE: "requeue the dead job",
+    queue_audit.NO_GUESS: "remove the dead job",
+    queue_audit.LAPSED: "requeue jobs with expired leases",
+    queue_audit.OVERDUE: "promote jobs that are due",
     NOT_QUEUED: "mark the guess as enqueued",
 }
 
