@@ -14,7 +14,7 @@ from codemojex.play.outbox.outbox import Draft
 
 
 def answered(asked: OpenQuestion, seed: str) -> Draft:
-    """The answer to a question; it takes up to some seconds of work.
+    """Compute the reply to a coach request. This can take several seconds.
 
     Args:
         seed: makes help repeatable. A review depends only on the game, so the chat and the Mini App agree on it.
@@ -83,7 +83,7 @@ def _verdict(symbols: str, turn: Turn, verdict: Verdict) -> dict[str, Any]:
 
 
 def _cracking(turn: Turn) -> Answer:
-    """What is told of the code itself."""
+    """Return the feedback that a correct guess receives."""
     places = len(turn.guess)
     return Pegs(places, 0) if isinstance(turn.answer, Pegs) else Total(IN_PLACE * places)
 

@@ -37,16 +37,16 @@ class CoachRequests:
         self._woken = asyncio.Event()
 
     def wake(self) -> None:
-        """Somebody has asked."""
+        """Signal that a new request has been committed."""
         self._woken.set()
 
     def stop(self) -> None:
-        """Let `run` return."""
+        """Ask `run` to return."""
         self._stop.set()
         self._woken.set()
 
     async def run(self) -> None:
-        """Send until `stop`; an outage is waited out."""
+        """Enqueue requests until `stop` is called. The loop keeps running through outages."""
         failures = 0
         while not self._stop.is_set():
             self._woken.clear()
@@ -65,6 +65,6 @@ class CoachRequests:
             await rest(self._woken, _EVERY_S)
 
     async def _send(self) -> None:
-        """Those beyond the first go when these are answered."""
+        """Enqueue the first batch of unanswered requests. The rest follow once these are answered."""
         if jobs := await self._store.read(partial(coaching.waiting, limit=_AT_ONCE)):
             await self._lanes.enqueue_many(jobs)

@@ -30,14 +30,15 @@ log = structlog.get_logger(__name__)
 
 _BEAT_MS = 5_000  # this queue is mostly empty
 _DOWN_MS = 5_000
-_MOST_ATTEMPTS = 3  # a question that ends its worker each time is answered without counting
+# A request that keeps crashing its worker gets an apology after this many attempts.
+_MOST_ATTEMPTS = 3
 
 
 class CoachWorker:
-    """Answers questions one after the other, players in turn.
+    """Answers coach requests one at a time, round-robin across players.
 
     Args:
-        announce: has chats woken that have something to be told.
+        announce: wakes the chats of the given notices.
     """
 
     def __init__(
@@ -58,15 +59,15 @@ class CoachWorker:
 
     @property
     def worker(self) -> emq.Worker:
-        """The queue worker underneath, for its counters."""
+        """The underlying queue worker, which holds the counters."""
         return self._worker.worker
 
     async def run(self) -> None:
-        """Answer until `stop`; an outage of the queue or the database is waited out."""
+        """Answer requests until `stop` is called. The worker keeps running through queue and database outages."""
         await self._worker.run()
 
     def stop(self) -> None:
-        """Claim no more; `run` returns when the question in hand is answered."""
+        """Stop claiming requests. `run` returns once the current one is answered."""
         self._worker.stop()
 
     async def _answer(self, job: emq.HeldJob) -> emq.Outcome:
@@ -87,7 +88,7 @@ class CoachWorker:
         return emq.DONE
 
     async def _count(self, asked: OpenQuestion, job: emq.HeldJob) -> Draft:
-        """The answer; an apology where there is none to be had, so that nobody waits for ever."""
+        """Compute the reply. If that fails, return an apology, so that the player is not left waiting."""
         if job.attempt <= _MOST_ATTEMPTS:
             try:
                 return await asyncio.to_thread(answered, asked, job.id)

@@ -16,12 +16,12 @@ _LAST_BATCH_S = 1.0
 
 
 class Batcher(Generic[T, R]):
-    """Turns single calls into batches of at most ``most``, one batch at a time, in the order they came.
+    """Combines single calls into batches of at most ``most`` items, and runs one batch at a time, in order.
 
     Args:
-        serve: a result for each item, in order; or nothing is done and it raises.
-        is_outage: whether an error is no call's own fault. Any other sends the calls of its batch again, each alone, so
-            that one that cannot be served fails by itself.
+        serve: returns one result for each item, in order. If it raises, it must have had no effect.
+        is_outage: returns whether an error affects all calls alike. After any other error, each call of the batch is
+            retried separately, so that only the faulty one fails.
         interval_s: the minimum time between the starts of batches that are not full. Under load, it trades that much
             latency for fewer and larger batches. A call after a quiet interval is served at once.
     """
@@ -47,7 +47,10 @@ class Batcher(Generic[T, R]):
         return len(self._waiting)
 
     async def ask(self, item: T) -> R:
-        """The result for ``item``; an outage is raised to each of a batch, another error to whom it belongs."""
+        """Add ``item`` to a batch and return its result.
+
+        An outage is raised to every caller in the batch, and any other error only to the caller that caused it.
+        """
         answer: asyncio.Future[R] = asyncio.get_running_loop().create_future()
         self._waiting.append((item, answer))
         if self._serving is None or self._serving.done():
@@ -55,7 +58,7 @@ class Batcher(Generic[T, R]):
         return await answer
 
     async def close(self) -> None:
-        """Let the batch in flight end, for a moment; give up what is not served yet."""
+        """Cancel the calls that are still waiting, and give the batch in flight a moment to finish."""
         for _, answer in self._waiting:
             answer.cancel()
         self._waiting.clear()
@@ -87,7 +90,7 @@ class Batcher(Generic[T, R]):
                     answer.set_exception(error)
         except BaseException:
             for _, answer in batch:
-                answer.cancel()  # nobody else would end their wait
+                answer.cancel()  # otherwise the caller would wait forever
             raise
         else:
             for (_, answer), result in zip(batch, results, strict=True):

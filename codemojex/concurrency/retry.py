@@ -11,9 +11,9 @@ _DOUBLINGS = 40
 
 
 async def rest(stop: asyncio.Event, seconds: float) -> None:
-    """Sleep for so many seconds, or until ``stop`` is set."""
+    """Sleep for ``seconds``, or until ``stop`` is set."""
     with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(seconds):  # `wait_for` may forget that its task was cancelled
+        async with asyncio.timeout(seconds):  # `wait_for` can swallow a cancellation
             await stop.wait()
 
 
@@ -23,16 +23,16 @@ def should_log(times: int) -> bool:
 
 
 class Retry:
-    """How long to wait before each new try: up to twice as long as before, until something succeeds.
+    """Exponential backoff: the maximum delay doubles with each failure, and a success resets it.
 
-    Each pause is somewhere in the upper half of its length: those who failed together do not come back together.
+    Each delay is random, from half the maximum to the maximum, so that clients that failed together retry apart.
 
     Args:
-        first_s, longest_s: the longest first pause, and the longest of all.
-        dice: a number from 0 to 1.
+        first_s, longest_s: the maximum of the first delay, and of any delay.
+        dice: returns a random number from 0 to 1.
 
     Attributes:
-        failures: how many there were in a row.
+        failures: the number of consecutive failures.
     """
 
     def __init__(self, first_s: float, longest_s: float, dice: Callable[[], float] = random.random) -> None:
@@ -42,18 +42,18 @@ class Retry:
         self._dice = dice
 
     def next_s(self) -> float:
-        """Seconds to wait after one more failure."""
+        """Record a failure and return the seconds to wait before the next attempt."""
         longest = min(self._first_s * 2.0 ** min(self.failures, _DOUBLINGS), self._longest_s)
         self.failures += 1
         return longest * (0.5 + self._dice() / 2)
 
     async def pause(self, stop: asyncio.Event | None = None) -> None:
-        """Wait after one more failure, or until ``stop`` is set."""
+        """Record a failure and sleep for the delay, or until ``stop`` is set."""
         if stop is None:
             await asyncio.sleep(self.next_s())
         else:
             await rest(stop, self.next_s())
 
     def succeeded(self) -> None:
-        """The next failure starts small again."""
+        """Record a success, which resets the delay."""
         self.failures = 0

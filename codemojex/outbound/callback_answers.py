@@ -47,7 +47,7 @@ class CallbackAnswers:
         self._running: set[asyncio.Task[None]] = set()
 
     def answer(self, answers: Iterable[Answer]) -> None:
-        """Send these. Never waits and never fails."""
+        """Queue answers for sending. Never waits and never fails."""
         self._waiting.extend(answers)
         given_up = len(self._waiting) - self._bound
         for _ in range(given_up):
@@ -60,7 +60,7 @@ class CallbackAnswers:
         self._stir.set()
 
     async def run(self) -> None:
-        """Send until `stop`; those on their way may still arrive."""
+        """Send answers until `stop` is called, then give those in flight time to finish."""
         try:
             while not self._stopping.is_set():
                 self._stir.clear()
@@ -74,7 +74,7 @@ class CallbackAnswers:
             await asyncio.gather(*self._running, return_exceptions=True)
 
     def stop(self) -> None:
-        """Start no more; what waits is given up."""
+        """Stop sending. Answers that have not been started are discarded."""
         self._stopping.set()
         self._stir.set()
 
@@ -96,7 +96,7 @@ class CallbackAnswers:
                 data = cast(RequestData, FormData(form))
                 await self._bot.request.post(f"{self._bot.base_url}/{method}", data, **waits)
         except (TelegramError, TimeoutError) as error:
-            # Too old, or Telegram is away: the player taps again.
+            # The query has expired or Telegram is unavailable. The player can tap again.
             self.failed += 1
             log.debug("cannot answer a button tap", event_key="tap.answer_failed", error=trouble(error))
         else:
@@ -104,11 +104,11 @@ class CallbackAnswers:
 
 
 def _request(answer: Answer) -> tuple[str, dict[str, str]]:
-    """The method that gives an answer, and its parameters."""
+    """Return the Bot API method and the parameters that send an answer."""
     if isinstance(answer, Removal):
         return "deleteMessage", {"chat_id": str(answer.chat_id), "message_id": str(answer.message_id)}
     if isinstance(answer, Offers):
-        # Offers are somebody's own, and may be others after their next guess.
+        # The results are specific to the user and can change with their next guess.
         kept = {"is_personal": "true", "cache_time": "1"}
         return "answerInlineQuery", {
             "inline_query_id": answer.id,

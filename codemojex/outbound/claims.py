@@ -48,10 +48,10 @@ from emq import mint
 
 UNREACHABLE = "unreachable"
 
-# A language as it is written in the database -> what is said in it.
+# Maps a stored language code to the texts in that language.
 TextsByLanguage = Callable[[str], Texts]
 
-_BATCH = 500  # chats in one transaction
+_BATCH = 500  # chats per transaction
 _CLOSING_S = 1.0
 
 
@@ -60,11 +60,11 @@ class ClaimedMessage:
     """The next message of a chat.
 
     Attributes:
-        message: marked as being sent, and nobody else's for now; None when there is nothing to send.
-        more: whether the chat may have more to be told right after it.
-        wait_s: None, or seconds after which to look again, because another sender may be at it or a card has just
-            been shown.
-        send_by: monotonic seconds after which the message must not be handed to Telegram any more.
+        message: the message, which this process has claimed; None if there is nothing to send.
+        more: whether the chat may have another message ready right after this one.
+        wait_s: the seconds after which to check the chat again, if another sender has a message in flight or a card is
+            in its cooldown. Otherwise None.
+        send_by: the monotonic time after which the message must no longer be sent.
         deferred: the priority of the most urgent message that was left for a turn of lower priority.
     """
 
@@ -76,7 +76,7 @@ class ClaimedMessage:
 
 
 class Outbox:
-    """Takes messages out of the database and writes down what became of them, many chats at a time."""
+    """Claims messages from the database and records their outcomes, batching many chats into one transaction."""
 
     def __init__(
         self, store: Store, texts_for: TextsByLanguage, clock: Clock, options: NotifierOptions
@@ -110,10 +110,10 @@ class Outbox:
         return claimed
 
     async def settle(self, message: Outgoing, outcome: Outcome) -> None:
-        """Write down what became of a message; safe to repeat until it is written.
+        """Record the outcome of sending a message. Safe to repeat.
 
         Raises:
-            StoreDown: nothing is known to be written.
+            StoreDown: the outcome may not have been recorded.
         """
         await self._settling.ask((message, outcome))
 
@@ -125,10 +125,10 @@ class Outbox:
         """Return up to ``limit`` chats with pending messages and ids above ``after``, each with its priority.
 
         Args:
-            for_s: only those that have waited for so many seconds.
+            for_s: only include chats with a message that has been pending for at least this many seconds.
 
         Raises:
-            StoreDown: the database does not answer.
+            StoreDown: the database is unavailable.
         """
         since = None if for_s is None else self._clock.now() - timedelta(seconds=for_s)
         return await self._store.read(lambda tx: outbox.chats_waiting(tx, limit, after, since))
@@ -151,10 +151,10 @@ class Outbox:
             )
 
     async def in_doubt(self) -> bool:
-        """Whether a message waits that may have arrived.
+        """Return whether any pending message was sent before and may have arrived.
 
         Raises:
-            StoreDown: the database does not answer.
+            StoreDown: the database is unavailable.
         """
         return await self._store.read(outbox.in_doubt)
 
@@ -176,7 +176,7 @@ class Outbox:
             gone = sorted(id for id, chat in about.items() if not chat.reachable)
             for chat_id in gone:
                 outbox.drop_chat(tx, chat_id, UNREACHABLE, now)
-            # In one order everywhere, so that two notifiers never wait for each other's rows in a ring.
+            # Every notifier locks chats in the same order, to avoid deadlocks.
             there = sorted(set(about) - set(gone))
             selections: dict[int, ChatSelection] = {}
             deferred: dict[int, Priority | None] = {}
@@ -190,7 +190,7 @@ class Outbox:
                 deferred[chat_id] = found[len(due)].priority if len(due) < len(found) else None
                 selection.choose(due)
             draw(tx, list(selections.values()), now)
-            # Marked when all is read, which on a slow database takes a good part of the time there is to send them.
+            # Claim after all reads, which on a slow database would use up much of the time allowed for sending.
             late, marked_at = self._send_by(), self._clock.now()
             unmarked = [notice for selection in selections.values() for notice in selection.unmarked]
             mark(tx, unmarked, marked_at)
@@ -228,7 +228,7 @@ class Outbox:
         return [None] * len(card_ids)
 
     def _send_by(self) -> float:
-        """Until when what is marked now belongs to nobody else."""
+        """Return the monotonic deadline for sending a message that is claimed now."""
         return self._clock.monotonic() + self._send_within_s
 
     async def _settle_all(self, settled: Sequence[tuple[Outgoing, Outcome]]) -> list[None]:
@@ -237,7 +237,7 @@ class Outbox:
 
 
 def _finished(message: Outgoing, texts: Texts, taken_at: datetime) -> Outgoing:
-    """Return a message with the time of its claim, and as its reader gets it; see `Texts.shown`."""
+    """Return a message with its claim time set and its text adapted to the reader; see `Texts.shown`."""
     text, markup = texts.shown(message.text), texts.shown_keys(message.markup)
     return message._replace(text=Html(text), markup=markup, taken_at=taken_at)
 
@@ -245,7 +245,7 @@ def _finished(message: Outgoing, texts: Texts, taken_at: datetime) -> Outgoing:
 def settle(
     tx: Connection, settled: Sequence[tuple[Outgoing, Outcome]], now: datetime, tz: str = "UTC"
 ) -> None:
-    """Write down what became of messages; writing it twice changes nothing more.
+    """Record the outcomes of sending messages. Idempotent.
 
     Args:
         tz: DAILY_TZ.
@@ -256,7 +256,8 @@ def settle(
             arrived.append((message, outcome.message_id))
         else:
             others.append((message, outcome))
-    # First what may have to wait for somebody who writes a refresh, and who may want a guess that is told here.
+    # Record failures first. They may wait for a transaction that is writing a refresh, and that transaction may need a
+    # guess that marking a delivery would lock. The other order could deadlock.
     for message, outcome in sorted(others, key=_order):
         _not_sent(tx, message, outcome, now, tz)
     _sent(tx, arrived, now)
@@ -268,12 +269,12 @@ def _order(settled: tuple[Outgoing, Outcome]) -> tuple[bool, int]:
 
 
 def _sent(tx: Connection, arrived: Sequence[tuple[Outgoing, int | None]], now: datetime) -> None:
-    """These messages arrived, each with its number where that is known."""
+    """Record that these messages were delivered, each with its message id if that is known."""
     marked = outbox.sent_all(tx, {id: number for message, number in arrived for id in message.ids}, now)
     shown = [
         cards.Shown(message.card_id, message.chat_id, number, message.thread_id)
         for message, number in sorted(arrived, key=lambda each: each[0].chat_id)
-        # A player's own card does not rest, so that an edit of it need not be noted.
+        # A card in a private chat has no cooldown, so its edits need not be recorded.
         if message.card_id is not None and (message.chat_id < 0 or message.edits is None)
         # If this outcome was recorded before, another process may have moved the card since.
         if not marked.isdisjoint(message.ids)
@@ -288,7 +289,8 @@ def _not_sent(tx: Connection, message: Outgoing, outcome: NotArrived, now: datet
         case Unknown(counts_as_send=True) if message.attempt >= outbox.MOST_SENDS:
             outbox.sent(tx, message.ids, None, now, outbox.ANSWER_LOST)
         case Unknown():
-            # Who answers in Telegram's place has hardly passed it on: that uses up no repeat.
+            # A response from something other than Telegram is unlikely to mean delivery, so it does not use up the last
+            # attempt.
             doubtful = min(message.attempt, outbox.MOST_SENDS - 1)
             outbox.release(tx, message.ids, message.attempt, message.taken_at, doubtful)
         case Rejected(reason=reason):
@@ -301,7 +303,7 @@ def _not_sent(tx: Connection, message: Outgoing, outcome: NotArrived, now: datet
             _give_back(tx, message)
             migration.move_chat(tx, message.chat_id, new, now, mint, tz)
         case Vanished(reason=reason) if message.card_id is None or message.edits is None:
-            # A menu that its reader has deleted meanwhile, or a closed topic: nobody looks there for what it says.
+            # The player has deleted the menu or the topic is closed, so the message would not be read.
             outbox.failed(tx, message.ids, reason, now, refused=True)
         case Vanished():
             _give_back(tx, message)
@@ -310,7 +312,7 @@ def _not_sent(tx: Connection, message: Outgoing, outcome: NotArrived, now: datet
 
 
 def _give_back(tx: Connection, message: Outgoing) -> None:
-    """The message surely did not leave: its notices wait as if it had not been tried."""
+    """Undo the claim on a message that was certainly not sent, without counting the attempt."""
     if message.card_id is not None:
         cards.give_back(tx, message.ids, message.attempt, message.taken_at)
     outbox.release(tx, message.ids, message.attempt, message.taken_at, message.attempt - 1)

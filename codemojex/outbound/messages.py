@@ -26,7 +26,7 @@ log = structlog.get_logger(__name__)
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """A file, whole in memory."""
+    """A file to send, held in memory."""
 
     name: str
     content: bytes
@@ -34,7 +34,7 @@ class Document:
 
 @dataclass(frozen=True, slots=True)
 class Reaction:
-    """An emoji under somebody's message; worth a request only where there is nothing better to do."""
+    """An emoji reaction to a player's message. It is sent only if the rate limits have room to spare."""
 
     message_id: int
     emoji: str
@@ -74,20 +74,21 @@ class Housekeeping:
 
 
 class Outgoing(NamedTuple):
-    """One message: the notices it tells, how often they will have been sent with it, and how it looks.
+    """A rendered message, with the notices that it delivers and the claim on them.
 
     Attributes:
-        ids: notices, attempt: how often each was handed over, this time counted.
+        ids: the ids of the notices.
+        attempt: the number of times they have been sent, including this attempt.
         taken_at: when it was claimed, as stored in its notices. Together with ``attempt``, it identifies the claim.
-        reply_to: message in the same chat, None for none.
-        guess_ids: the guesses whose results it tells.
+        reply_to: the id of the message to reply to, if any.
+        guess_ids: the guesses whose results it delivers.
         card_id: the card it shows.
-        edits: the message that it takes the place of, like that which shows the card now; None: it is a new one.
-        replaces: a message that is taken away before this one is sent.
-        only_there: it is for its topic, and where that is closed or gone for nobody.
-        document, picture: sent with ``text`` under it.
-        reaction: what else may be done when this is told.
-        housekeeping: what is to be done then.
+        edits: the id of the message to edit, such as a card's current message; None to send a new one.
+        replaces: the id of a message to delete before this one is sent.
+        only_there: send it only to its topic, and drop it if that topic is closed or deleted.
+        document, picture: a file to send, with ``text`` as its caption.
+        reaction: an optional reaction to add after delivery.
+        housekeeping: the follow-up actions after delivery.
         celebrates: it announces its reader's win, and is sent with a message effect.
         silent: it is sent without a notification.
     """
@@ -124,24 +125,24 @@ class Outgoing(NamedTuple):
 
     @property
     def named(self) -> dict[str, str]:
-        """What a line in the log says of it."""
+        """The log fields that identify this message's notices and guesses."""
         return named(notice=self.ids, guess=self.guess_ids)
 
 
 @dataclass(frozen=True, slots=True)
 class Sent:
-    """Telegram has it; ``message_id`` is None when the answer does not say which message it became."""
+    """Telegram accepted the message. ``message_id`` is None if the response does not include it."""
 
     message_id: int | None
 
 
 @dataclass(frozen=True, slots=True)
 class Unsent:
-    """Telegram surely does not have it; it may go again.
+    """The message certainly did not arrive, and can be sent again.
 
     Attributes:
-        wait_s: Telegram's own word on how long this chat has to wait, or None: back off.
-        unreachable: no connection came about, so no other chat can be reached either.
+        wait_s: the flood wait that Telegram requested for this chat, or None to use exponential backoff.
+        unreachable: no connection could be made, so all other chats are affected too.
         reason: for the log.
     """
 
@@ -152,12 +153,12 @@ class Unsent:
 
 @dataclass(frozen=True, slots=True)
 class Expired:
-    """It was never handed over: this process was so slow that another may be sending the same by now."""
+    """The message was not sent because its claim expired, and another process may be sending it by now."""
 
 
 @dataclass(frozen=True, slots=True)
 class Delayed:
-    """It was not sent, because of a limit that this process shares with others.
+    """The message was not sent, because of a rate limit that this process shares with others.
 
     Attributes:
         wait_s: seconds until the chat may be written to again.
@@ -168,7 +169,7 @@ class Delayed:
 
 @dataclass(frozen=True, slots=True)
 class Unknown:
-    """Telegram may or may not have it.
+    """The message may or may not have arrived.
 
     Attributes:
         silent: there was no response at all.
@@ -188,28 +189,28 @@ class Unknown:
 
 @dataclass(frozen=True, slots=True)
 class Rejected:
-    """Telegram will never take this message."""
+    """Telegram rejected the message permanently."""
 
     reason: str
 
 
 @dataclass(frozen=True, slots=True)
 class Blocked:
-    """The chat takes nothing from this bot: blocked, kicked, deleted or never started."""
+    """The chat is unreachable: it blocked or removed the bot, was deleted, or never started the bot."""
 
     reason: str
 
 
 @dataclass(frozen=True, slots=True)
 class Moved:
-    """Telegram does not have it: the group became a supergroup, under another id."""
+    """The message was not sent, because the group has become a supergroup with the id ``chat_id``."""
 
     chat_id: int
 
 
 @dataclass(frozen=True, slots=True)
 class Vanished:
-    """Telegram does not have it: the message to be edited is gone, or cannot be edited, or its topic is closed."""
+    """The message was not sent, because the message to edit is deleted or uneditable, or the topic is closed."""
 
     reason: str
 
@@ -229,10 +230,10 @@ Markup = dict[str, Any] | None
 
 @dataclass(frozen=True, slots=True)
 class NextMessage:
-    """The head of a chat's outbox.
+    """The result of rendering a chat's oldest pending notices.
 
     Attributes:
-        message: what to send next, or None when nothing of it can be told.
+        message: the next message to send, or None if no notice could be rendered.
         unreadable: ids of the notices that this version cannot render.
     """
 
@@ -241,11 +242,11 @@ class NextMessage:
 
 
 def compose(waiting: Sequence[Notice], texts: Texts, now: datetime) -> NextMessage:
-    """Merge the head of ``waiting`` (one chat, in order) into one message within Telegram's limits.
+    """Merge a chat's oldest pending notices into one message that fits Telegram's limits.
 
-    Notices stay together when they go to the same topic, were sent equally often before (so that a repeated
-    message repeats nothing else) and fit. One with buttons ends its message, a document or a picture is one of its
-    own; only a lone notice is a reply. Answers in the same words, as to a flood, are said once.
+    Notices are merged if they have the same topic and the same number of earlier sends, so that a resent message
+    contains nothing new. A notice with buttons ends its message, and a document or picture is sent alone. Only an
+    unmerged notice is sent as a reply. Identical replies, such as those to a flood of commands, appear once.
     """
     message: Outgoing | None = None
     first: Notice | None = None
@@ -290,7 +291,7 @@ def render(notice: Notice, texts: Texts, now: datetime) -> Outgoing | None:
 
 
 def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
-    # A guess that was put together with buttons has no message: its number is below 0.
+    # A guess composed with buttons has no message to reply to, and has a negative message id.
     guess = notice.reply_to
     return Outgoing(
         chat_id=notice.chat_id,
@@ -319,7 +320,7 @@ def _is_win(notice: Notice) -> bool:
 
 
 def guesses_of(told: Sequence[Notice]) -> tuple[str, ...]:
-    """The guesses whose results these notices are."""
+    """Return the ids of the guesses whose results these notices deliver."""
     return tuple(notice.guess_id for notice in told if notice.guess_id is not None)
 
 
@@ -334,10 +335,10 @@ def _document(notice: Notice) -> Document | None:
 def _merged(
     message: Outgoing, first: Notice, notice: Notice, text: Html | None, markup: Markup
 ) -> Outgoing | None:
-    """``message`` with one more notice in it, or None when it has to wait for the next.
+    """Return ``message`` with ``notice`` appended, or None if the notice must wait for the next message.
 
     Args:
-        text: None when the message says it already.
+        text: the notice's text, or None if the message already contains it.
     """
     longer = message.text if text is None else Html(f"{message.text}{_GAP}{text}")
     alike = (notice.thread_id, notice.sends) == (first.thread_id, first.sends)

@@ -32,18 +32,18 @@ from codemojex.texts import Texts
 
 log = structlog.get_logger(__name__)
 
-HEAD = 50  # notices of a group looked at for one message
+HEAD = 50  # the maximum number of a group's notices to consider for one message
 
-_AT_ONCE = 2_000  # notices read by one statement
+_AT_ONCE = 2_000  # notices per query
 _LOOK_AGAIN = timedelta(seconds=1)
 _RELEASE = release_number(emq.__version__)
 
 
 class MessageGroup(NamedTuple):
-    """Notices that go one after another.
+    """Notices that must be delivered in order.
 
     Attributes:
-        card: the card that shows them; None: they are on none.
+        card: the card that displays them, or None if they are plain notices.
     """
 
     notices: list[Notice]
@@ -51,7 +51,7 @@ class MessageGroup(NamedTuple):
 
     @property
     def full(self) -> bool:
-        """True when there may be more of it."""
+        """Whether the group reached the size limit, and so may have more notices in the database."""
         return len(self.notices) == HEAD
 
     @property
@@ -74,7 +74,7 @@ def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[
 
 
 def _parted(waiting: Sequence[Waiting]) -> list[MessageGroup]:
-    """The head of what each card shows, and of what lies on none."""
+    """Group a chat's pending notices by card, keeping the oldest of each group."""
     groups: dict[int | None, MessageGroup] = {}
     for notice, card in waiting:
         group = groups.setdefault(None if card is None else card.id, MessageGroup([], card))
@@ -84,7 +84,7 @@ def _parted(waiting: Sequence[Waiting]) -> list[MessageGroup]:
 
 
 def _heads(tx: Connection, chat_id: int) -> list[MessageGroup]:
-    """The same of a chat in which more waits than is read at once."""
+    """Read each group with its own query, for a chat whose backlog did not fit in the batch query."""
     there = cards.waited_for(tx, chat_id)
     groups = [MessageGroup(outbox.waiting(tx, chat_id, HEAD, cards.shown_by(card)), card) for card in there]
     return [*groups, MessageGroup(outbox.waiting(tx, chat_id, HEAD, cards.apart_from(there)))]
@@ -92,10 +92,10 @@ def _heads(tx: Connection, chat_id: int) -> list[MessageGroup]:
 
 @dataclass(frozen=True, slots=True)
 class Timeouts:
-    """How long to wait for others.
+    """The delays that keep a chat's messages from being sent at once.
 
     Attributes:
-        abandoned: age at which a send without an outcome belongs to nobody any more.
+        abandoned: the age at which a claim without an outcome expires.
         budgets: how long a board is left alone after it was shown or moved.
     """
 
@@ -103,21 +103,21 @@ class Timeouts:
     budgets: Budgets
 
     def in_flight(self, notice: Notice, now: datetime) -> bool:
-        """True while whoever took the notice may still be sending it."""
+        """Return whether the sender that claimed a notice may still be sending it."""
         # A claim in the distant future was made before the clock was set back.
         return notice.sending_at is not None and abs(now - notice.sending_at) < self.abandoned
 
     def rest(self, card: Card) -> timedelta:
-        """How long a card is left alone; a player's own answers them at once."""
+        """Return the minimum time between updates of a card. A player's own card has none."""
         return timedelta(seconds=0 if card.kind is CardKind.COMPOSER else self.budgets.board_rest_s)
 
 
 class CardRequest(NamedTuple):
-    """A card that is to be shown.
+    """A card to render, with the notices that it will deliver.
 
     Attributes:
-        refreshes, results: what it tells; equally often handed over before.
-        waiting: how many notices of it wait in all.
+        refreshes, results: those notices, all with the same number of earlier sends.
+        waiting: the total number of the card's pending notices.
     """
 
     card: Card
@@ -129,15 +129,15 @@ class CardRequest(NamedTuple):
 
 @dataclass(slots=True)
 class ChatSelection:
-    """What one chat is sent next, chosen within a transaction.
+    """Selects one chat's next message within a transaction.
 
     Attributes:
-        chat: whom it is for, and what they have chosen.
-        wanted: the card to be shown next: `draw` does that, for many chats at once.
+        chat: the recipient and its settings.
+        wanted: the card to render next. `draw` renders the cards of many chats together.
         message: None when there is nothing to send now.
-        unmarked: notices of ``message`` not yet marked as being sent; `mark` does that, for many chats at once.
-        more: whether another look may find more at once.
-        waits: how long until what cannot go yet may go.
+        unmarked: the notices of ``message`` that are not claimed yet. `mark` claims those of many chats together.
+        more: whether another message may be ready immediately.
+        waits: the delays after which deferred messages may be ready.
     """
 
     tx: Connection
@@ -152,15 +152,15 @@ class ChatSelection:
     more: bool = False
     waits: list[timedelta] = field(default_factory=list)
     _left: list[MessageGroup] = field(default_factory=list)
-    _ending: frozenset[int | None] = frozenset()  # games whose end is still to be told
+    _ending: frozenset[int | None] = frozenset()  # games whose ending has not been delivered yet
 
     @property
     def wait_s(self) -> float | None:
-        """Seconds after which to look again though nobody wakes the chat."""
+        """The seconds after which to check the chat again without a wake-up, if at all."""
         return min(self.waits).total_seconds() if self.waits else None
 
     def choose(self, found: Sequence[MessageGroup]) -> None:
-        """Take the message of the first group that has one to send now, as far as that is no card."""
+        """Select the first group that can be sent now. A card is only requested here, and rendered by `show`."""
         self._left = list(found)
         self._ending = frozenset(
             notice.game_id for group in found for notice in group.notices if notice.kind == "ended"
@@ -168,7 +168,7 @@ class ChatSelection:
         self._go_on()
 
     def show(self, card: Card, views: Mapping[int, CardView]) -> None:
-        """Show the card that was wanted, whose notices are marked, or what else there is where it shows nothing."""
+        """Render the requested card, whose notices are now claimed. If it has nothing to show, try the next group."""
         wanted, self.wanted = self.wanted, None
         if wanted is not None:
             self._show(wanted, card, views)
@@ -187,7 +187,7 @@ class ChatSelection:
                 self._choose_card(group, group.card)
 
     def _close(self, group: MessageGroup) -> None:
-        """Count as told what was handed over for the last time and never answered."""
+        """Mark notices as delivered if their last allowed attempt got no response."""
         spent = [
             notice.id
             for notice in group.notices
@@ -226,7 +226,7 @@ class ChatSelection:
             return
         waiting = [notice for notice in group.notices if not notice.spent]
         if waiting:
-            # What may have arrived before is repeated alone.
+            # Notices that may already have arrived are resent separately from new ones.
             alike = [notice for notice in waiting if notice.sends == waiting[0].sends]
             refreshes = [notice for notice in alike if notice.card_id is not None]
             results = [notice for notice in alike if notice.card_id is None]
@@ -246,7 +246,7 @@ class ChatSelection:
         try:
             message = self._render(card, waiting, views[card.id])
         except render_cards.UNSHOWABLE as error:
-            # A card that cannot be shown must not keep back the results on it.
+            # Send the card's results as plain messages, so that a broken card does not hold them back.
             log.error(
                 "cannot render a game card",
                 event_key="card.render_failed",
@@ -283,7 +283,10 @@ class ChatSelection:
         return render_cards.show(self.tx, card, waiting, view, self.texts, self.now)
 
     def _await_other(self, group: MessageGroup) -> bool:
-        """Look again while another sender may be at it, who does not know of what came later; False: nobody is."""
+        """If another process is sending one of these notices, schedule a recheck and return True.
+
+        That process does not know about notices that were written after its claim.
+        """
         for notice in group.notices:
             if notice.sending_at is not None and self.patience.in_flight(notice, self.now):
                 abandoned_in = self.patience.abandoned - (self.now - notice.sending_at)
@@ -292,19 +295,20 @@ class ChatSelection:
         return False
 
     def _await_rest(self, card: Card) -> bool:
-        """Look again when the card has rested; False when it has."""
+        """If the card is in its cooldown, schedule a recheck for the end of it and return True."""
         rest = self.patience.rest(card)
         if card.shown_at is None or abs(self.now - card.shown_at) >= rest:  # the clock may have been set back
             return False
-        # Not longer than the rest, whatever the clock of the machine that showed it.
+        # Never wait longer than the cooldown, even if the last sender's clock is ahead.
         self.waits.append(min(rest, card.shown_at + rest - self.now))
         return True
 
 
 def draw(tx: Connection, selections: Sequence[ChatSelection], now: datetime) -> None:
-    """Show the cards that are wanted, and whatever is wanted next.
+    """Claim and render the requested cards, until no selection requests another.
 
-    Notices are marked before anything is read: whoever asked for a refresh has committed by then what it is about.
+    Notices are claimed before any card is read. The claim waits for the transaction that requested the refresh, so the
+    read sees that transaction's changes.
 
     Raises:
         TryAgain: another sender was faster.
@@ -313,7 +317,7 @@ def draw(tx: Connection, selections: Sequence[ChatSelection], now: datetime) -> 
         wanted = [each.wanted for each in wanting.values() if each.wanted is not None]
         mark(tx, [notice for each in wanted for notice in (*each.refreshes, *each.results)], now)
         shown = {each.card.id: each.card for each in wanted}
-        # What a player's own card tells is marked before it is sent, and that is enough; others have to rest.
+        # Claiming its notices is enough for a player's own card. Other cards also need their cooldown started.
         resting = [card for card in shown.values() if card.kind is not CardKind.COMPOSER]
         claimed = cards.claim(tx, resting, now) if resting else {}
         if len(claimed) != len(resting):
@@ -325,10 +329,10 @@ def draw(tx: Connection, selections: Sequence[ChatSelection], now: datetime) -> 
 
 
 def mark(tx: Connection, seen: Sequence[Notice], now: datetime) -> None:
-    """Mark all of these notices as being sent, or none.
+    """Claim all of these notices for sending, or none of them.
 
     Raises:
-        TryAgain: somebody else has one of them.
+        TryAgain: another sender has claimed one of them.
     """
     if len(outbox.sending(tx, seen, now)) != len(seen):
         raise TryAgain("another sender was faster")

@@ -49,21 +49,21 @@ log = structlog.get_logger(__name__)
 
 @dataclass(slots=True)
 class NoticeCounts:
-    """Since the notifier started; every number only grows.
+    """The counters of a notifier since it started. They never decrease.
 
     Attributes:
-        messages, notices: told, and how many notices those messages held.
-        edits: of those messages, edits of one sent before.
-        repeated: sends of something that may have arrived before.
-        unknown: answers lost.
-        unsent: sends that surely did not arrive, flood waits among them.
-        flood_waits: 429 answers.
-        overslept: messages that were not handed over because too much time had passed since they were taken.
-        rejected: messages Telegram will never take.
-        blocked: chats that take nothing from this bot.
-        moved: groups that answered under another id.
-        vanished: messages that could not be edited any more.
-        reactions: emojis put under messages.
+        messages, notices: the delivered messages, and the notices that they contained.
+        edits: the delivered messages that edited an earlier one.
+        repeated: resends of messages that may already have arrived.
+        unknown: sends whose response was lost.
+        unsent: sends that certainly did not arrive, including flood waits.
+        flood_waits: 429 responses.
+        overslept: messages that were not sent because their claim had expired.
+        rejected: messages that Telegram rejected permanently.
+        blocked: chats that turned out to be unreachable.
+        moved: groups that had moved to a new chat id.
+        vanished: messages that could no longer be edited.
+        reactions: reactions added to guesses.
     """
 
     messages: int = 0
@@ -81,7 +81,7 @@ class NoticeCounts:
     reactions: int = 0
 
     def note(self, chat_id: int, told: TurnResult) -> None:
-        """Count one turn."""
+        """Count and log the result of one send."""
         message = told.message
         self.repeated += message is not None and message.attempt > 1
         match told.outcome:
@@ -96,7 +96,7 @@ class NoticeCounts:
                 self.flood_waits += wait_s is not None
             case Expired():
                 self.overslept += 1
-                if self.overslept.bit_count() == 1:  # the 1st, 2nd, 4th, 8th …: it comes in storms
+                if self.overslept.bit_count() == 1:  # these come in bursts, so log only the 1st, 2nd, 4th …
                     log.warning(
                         "a message's claim expired before it was sent; retrying",
                         event_key="send.claim_expired",
@@ -139,16 +139,16 @@ class NoticeCounts:
                 )
 
 
-# After a lost answer the repeat is the last chance, so it should prove something: idle connections are kept for
-# 5 s, and past that a network that is down shows as a connection that cannot be made.
+# After a lost response only one resend is left, so it must not be lost on a dead connection. Idle connections are
+# closed after 5 s. After that, a network outage shows up as a failure to connect, which does not use up the attempt.
 REPEAT_AFTER_S = 6.0
 
 
 class Notifier:
-    """Tells players what the outbox holds for them.
+    """Delivers the outbox's pending notices to Telegram.
 
     Attributes:
-        sending, answering: how long that takes, see `Sender`.
+        sending, answering: latency histograms; see `Sender`.
         throttle: the current send rate and its limit.
     """
 
@@ -161,7 +161,7 @@ class Notifier:
         clock: Clock | None = None,
         shared: SharedBudgets | None = None,
     ) -> None:
-        """``shared``: the budgets of all who send with this bot's token; None: nobody else does."""
+        """Create a notifier. ``shared`` is None if no other process sends with this bot's token."""
         self.counts = NoticeCounts()
         self._options = options = options or NotifierOptions()
         self._clock = clock = clock or Clock()
@@ -194,13 +194,13 @@ class Notifier:
         self._stir.set()
 
     def reread(self) -> None:
-        """Look into the database now for chats that nobody woke. Never waits."""
+        """Poll the database now for chats that were never woken. Never waits."""
         self._schedule.overflowed = True
         self._refill_at = float("-inf")
         self._stir.set()
 
     def waiting(self) -> int:
-        """How many chats have, or may have, something to be told, as far as this notifier knows."""
+        """Return the number of chats that this notifier knows to have, or possibly have, pending messages."""
         return self._schedule.waiting() + self._schedule.overflowed
 
     def in_flight(self) -> int:
@@ -208,15 +208,15 @@ class Notifier:
         return len(self._turns) + self._housekeeper.in_flight()
 
     def away_s(self) -> float:
-        """For how many seconds Telegram has answered nobody, though something waits; 0 while it does."""
+        """Return the seconds for which Telegram has been unavailable, or 0 if it is up or nothing is pending."""
         since = self._telegram.since
         return 0.0 if since is None or not self.waiting() else self._clock.monotonic() - since
 
     async def run(self) -> None:
-        """Tell until `stop`; outages of Telegram and of the database are waited out.
+        """Deliver messages until `stop` is called. The notifier keeps running through Telegram and database outages.
 
         Raises:
-            TokenRefused: Telegram does not know this bot. What waits is kept.
+            TokenRefused: Telegram rejected the bot's token. Pending messages are kept.
         """
         try:
             while not self._stopping.is_set() and self._fatal is None:
@@ -230,24 +230,24 @@ class Notifier:
             raise self._fatal
 
     def stop(self) -> None:
-        """Start no more turns; `run` returns when the messages in flight are settled, or after the grace."""
+        """Stop starting sends. `run` returns once those in flight are settled, or after the grace period."""
         self._stopping.set()
         self._stir.set()
 
     async def _refill(self) -> None:
-        """Look for chats nobody woke: at first, now and then, and when those left out find room."""
+        """Poll for chats that were never woken: at startup, periodically, and when there is room after an overflow."""
         now = self._clock.monotonic()
         roomy = self._schedule.overflowed and self._schedule.waiting() <= self._options.held // 2
         if now < self._database.over_at or (now < self._refill_at and not roomy):
             return
         self._refill_at = now + self._options.refill_s
-        # Whoever has only begun to wait is woken, and may be another notifier's by now.
+        # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
         for_s = None if self._first_look or self._schedule.overflowed else self._options.refill_s
         # Cleared before the read: a chat woken during it either fits or sets it again.
         self._schedule.overflowed = False
         try:
             if self._first_look and await self._outbox.in_doubt():
-                self._telegram.doubt()  # who died left messages that can be sent but once more
+                self._telegram.doubt()  # a crashed sender left messages that have only one attempt left
             self._first_look = False
             found = await self._outbox.chats(self._options.held, self._seen_to, for_s)
         except StoreDown as error:
@@ -258,8 +258,8 @@ class Notifier:
             self._database.answered()
             for chat_id, priority in found.items():
                 self._schedule.wake([chat_id], priority)
-            # A full page means that there are more behind it; a last page, that some may have been left out
-            # before it meanwhile. Both are read when there is room again.
+            # After a full page there are more chats to read. After the last of several pages, chats with lower ids may
+            # have been missed in the meantime. In both cases, poll again when there is room.
             full = len(found) == self._options.held
             self._schedule.overflowed |= full or self._seen_to is not None
             self._seen_to = max(found) if full else None
@@ -285,7 +285,7 @@ class Notifier:
         return max(self._telegram.over_at, self._database.over_at)
 
     def _rest_s(self) -> float:
-        """Seconds until there is something to do without being stirred."""
+        """Return the seconds until the loop has work to do, unless it is woken earlier."""
         now, at = self._clock.monotonic(), max(self._refill_at, self._database.over_at)
         next_at = self._schedule.next_at()
         if next_at is not None and (now < self._out_until() or self._has_room(now)):
@@ -297,14 +297,14 @@ class Notifier:
         self._stir.set()
 
     async def _turn(self, chat_id: int) -> None:
-        """One message of one chat; whatever happens, the chat is given back to the rota."""
+        """Send one message to a chat, and return the chat to the schedule whatever the outcome."""
         told, began = TurnResult(None, None, more=True, wait_s=None), self._clock.monotonic()
         try:
             told = await self._sender.send_next(chat_id, self._schedule.priority(chat_id))
             if told.message is not None and (traced() or not isinstance(told.outcome, Sent)):
                 bind_contextvars(
                     **told.message.named
-                )  # a turn is a task of its own, and its context ends with it
+                )  # the context ends with this task
             self._learn(chat_id, told)
         except StoreLocked as error:
             log.warning(
@@ -319,7 +319,7 @@ class Notifier:
         except TokenRefused as error:
             self._fatal = error
         except Exception as error:
-            # A fault here must not end the telling of everybody else. Its text may quote a player.
+            # A bug here must not stop delivery to other chats. The error's text is not logged: it may quote a player.
             log.error(
                 "unexpected error while sending a chat's messages",
                 event_key="send.chat_failed",
@@ -337,14 +337,14 @@ class Notifier:
             )
 
     def _learn(self, chat_id: int, told: TurnResult) -> None:
-        """What this turn says about the chat, about Telegram and about the database."""
+        """Update the chat's schedule and the outage state of Telegram and the database from a send's result."""
         now = self._clock.monotonic()
         self._database.answered()
         match told.outcome:
             case None:
                 return
             case Expired():
-                pass  # nothing was asked of Telegram, and the chat is not to blame: it goes again at once
+                pass  # no request was made and the chat is not at fault, so retry at once
             case Delayed(wait_s=wait_s):
                 self._schedule.hold(chat_id, now + wait_s)
             case Unsent(unreachable=True, reason=reason):
@@ -363,7 +363,7 @@ class Notifier:
                 self._housekeeper.follow(told.message, told.outcome.message_id)
 
     def _heed(self, chat_id: int, answer: Outcome, now: float) -> None:
-        """What Telegram's own answer says about the chat."""
+        """Update the chat's schedule and the throttle from a response that came from Telegram."""
         match answer:
             case Unsent(wait_s=float(wait_s)):
                 self._flooded(chat_id, wait_s)
@@ -379,7 +379,7 @@ class Notifier:
                 self._schedule.well(chat_id)
 
     def _react(self, message: Outgoing, now: float) -> None:
-        """Put the emoji under a guess, where that costs nobody anything."""
+        """Add a reaction to a guess, unless that would delay a message."""
         if message.reaction is not None and self._schedule.spare(message.chat_id, now):
             self.counts.reactions += self._housekeeper.react(message.chat_id, message.reaction)
 
@@ -401,7 +401,7 @@ class Notifier:
             self._shared.hold(chat_id, wait_s)
 
     async def _finish(self) -> None:
-        """Let turns in flight come to their end within the grace, then let them go."""
+        """Wait up to the grace period for the sends in flight, cancel the rest, and close the components."""
         if self._turns:
             await asyncio.wait(set(self._turns), timeout=self._options.grace_s)
         left = set(self._turns)

@@ -24,7 +24,7 @@ class NotifierOptions:
             time in which a claimed message must be sent.
         refill_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
         grace_s: how long messages in flight may take after `stop`. It also covers a held message.
-        dice: 0 to 1, for pauses after failures.
+        dice: returns a random number from 0 to 1, for backoff jitter.
         tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
         app_links: set if cards should link to the Mini App.
     """

@@ -16,21 +16,21 @@ _FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 60.0
 
 
 def retry(dice: Callable[[], float]) -> Retry:
-    """How long one waits who writes to Telegram: a second after the first failure, a minute at most."""
+    """Return the backoff for sending, which starts at one second and grows to one minute."""
     return Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S, dice)
 
 
 class Outage:
-    """Failures in a row of a server that everybody needs: its beginning and its end are logged, once each.
+    """Tracks consecutive failures of a server that all chats depend on, and logs each outage's start and end.
 
     Times are the caller's monotonic seconds.
 
     Args:
-        server: its name in the log.
-        dice: 0 to 1, for the pauses.
+        server: the server's name in the log.
+        dice: returns a random number from 0 to 1, for backoff jitter.
 
     Attributes:
-        since: when it began; None where there is none.
+        since: when the outage began, or None if there is none.
         over_at: when to try again.
     """
 
@@ -51,7 +51,7 @@ class Outage:
         self._doubted = True
 
     def failed(self, now: float, reason: str) -> None:
-        """It did not answer: wait longer each time. What was under way when the wait began adds nothing."""
+        """Record a failure and back off further. Failures of calls that were already in flight are ignored."""
         if now < self.over_at:
             return
         if not self._retry.failures:
@@ -65,7 +65,7 @@ class Outage:
         self.over_at = now + self._retry.next_s()
 
     def answered(self) -> None:
-        """It answered."""
+        """Record a success, which ends the outage."""
         if self._retry.failures:
             log.info("sending resumed", event_key="send.server_recovered", server=self._server)
         self._doubted = False

@@ -72,7 +72,7 @@ class Uploads:
                 return await asyncio.to_thread(draw, card)
         except (
             Exception
-        ) as error:  # Pillow is imported on first use, so a lack of files can show as any error
+        ) as error:  # Pillow is imported on first use, so running out of file descriptors can raise anything
             log.warning(
                 "cannot draw a picture; sending its caption as text",
                 event_key="picture.draw_failed",

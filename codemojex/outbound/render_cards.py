@@ -18,12 +18,12 @@ from codemojex.texts import Texts
 
 log = structlog.get_logger(__name__)
 
-# What a row that this version cannot make sense of comes to.
+# The errors that rendering raises for a row that this version cannot interpret.
 UNSHOWABLE = (LookupError, TypeError, ValueError, AttributeError)
 
 
 def read(tx: Connection, cards: Collection[Card]) -> dict[int, CardView]:
-    """Read what these cards show; by card, without those of which that cannot be made out."""
+    """Return the view of each card by id, omitting cards that cannot be read."""
     try:
         return card_views(tx, cards)
     except UNSHOWABLE as error:
@@ -95,7 +95,7 @@ def page(waiting: Sequence[Notice]) -> int:
 def _post(
     tx: Connection, card: Card, waiting: Sequence[Notice], view: CardView, texts: Texts, now: datetime
 ) -> Outgoing | None:
-    """The puzzle of a day in a group: it stays where it is, and once its day is over nobody needs it anew."""
+    """Return the message that updates a group's daily post. It never moves, and is not resent once its day is over."""
     if card.message_id is None and not view.game.open:
         return None
     face = texts.post(post_view(tx, card, view.game, view.day or ""))

@@ -49,10 +49,10 @@ class ChatSchedule:
     A chat waits with the priority of its most urgent message, and has one turn at a time.
 
     Attributes:
-        budgets: the rates.
+        budgets: the rate limits.
         bound: the maximum number of chats in memory. The last quarter is reserved for replies.
-        dice: 0 to 1, for pauses after failures.
-        overflowed: True when an id did not fit; the database knows it. The caller reads it and clears it.
+        dice: returns a random number from 0 to 1, for backoff jitter.
+        overflowed: set when a chat did not fit and must be found in the database. The caller clears it.
         overall: the bot-wide budget.
     """
 
@@ -64,7 +64,7 @@ class ChatSchedule:
     _queued: dict[int, Priority] = field(default_factory=dict)  # each is in a lane or in `_later`
     _lanes: dict[Priority, OrderedDict[int, None]] = field(init=False)
     _later: dict[int, float] = field(default_factory=dict)
-    _revisits: set[int] = field(default_factory=set)  # later ones that any wake brings forward
+    _revisits: set[int] = field(default_factory=set)  # chats in `_later` that any wake-up makes due at once
     _times: list[tuple[float, int]] = field(default_factory=list)
     _busy: dict[int, Priority] = field(default_factory=dict)
     _again: dict[int, Priority] = field(default_factory=dict)
@@ -164,24 +164,24 @@ class ChatSchedule:
         self._prune(now)
 
     def hold(self, chat_id: int, until: float) -> None:
-        """Nothing goes to this chat before ``until``."""
+        """Send nothing to this chat before ``until``."""
         chat = self._chat(chat_id)
         chat.not_before = max(chat.not_before, until)
         chat.keeps_place = True
 
     def back_off(self, chat_id: int, now: float) -> None:
-        """A send failed for reasons of its own: wait longer each time."""
+        """Delay a chat after a failure that affects only this chat, for longer after each consecutive one."""
         chat = self._chat(chat_id)
         self.hold(chat_id, now + chat.retry.next_s())
 
     def well(self, chat_id: int) -> None:
-        """A send got an answer: the next failure starts small again."""
+        """Reset a chat's backoff, because Telegram responded to a send."""
         self._chat(chat_id).retry.succeeded()
 
     def move(self, old: int, new: int, now: float) -> None:
-        """A chat has got another id: what it was sent counts there, and it has its turn under it.
+        """Transfer a chat's rate limit and backoff to its new id, and queue it under that id.
 
-        One that moves on and on without ever taking a message waits longer each time.
+        A chat that keeps moving without accepting a message is delayed longer each time.
         """
         was, becomes = self._chat(old), self._chat(new)
         becomes.pace.join(was.pace)
@@ -194,7 +194,7 @@ class ChatSchedule:
         self.wake([new])
 
     def spare(self, chat_id: int, now: float) -> bool:
-        """Count one request more to a chat, if nobody will miss it: it is quiet there and nobody waits."""
+        """Count an optional request and return True, if the chat is quiet and no reply is waiting in any chat."""
         chat = self._chat(chat_id)
         quiet = chat.ready_at() <= now and chat.pace.used(now) <= 1.0
         if not quiet or self._lanes[Priority.REPLY] or self.overall.ready_at(Priority.REPLY) > now:
@@ -239,7 +239,7 @@ class ChatSchedule:
                 self._queue(chat_id, self._queued[chat_id])
 
     def _prune(self, now: float) -> None:
-        """Forget chats whose budgets are as good as new, now and then."""
+        """Discard the state of idle chats once enough of them have accumulated."""
         if len(self._chats) < self._prune_at:
             return
         for chat_id in [id for id, chat in self._chats.items() if self._forgettable(id, chat, now)]:

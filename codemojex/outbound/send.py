@@ -68,7 +68,7 @@ _CONFETTI = "5046509860389126442"  # the 🎉 effect; Telegram does not document
 
 
 class FormData:
-    """Parameters of a request, as text: what a `BaseRequest` reads of a `RequestData`."""
+    """Form parameters, with only those attributes of `RequestData` that a `BaseRequest` reads."""
 
     contains_files = False
     multipart_data: Mapping[str, Any] = {}
@@ -80,15 +80,15 @@ class FormData:
 async def request(
     bot: Bot, message: Outgoing, limit_s: float, *, markup: bool = True, uploads: Uploads | None = None
 ) -> int | None:
-    """Hand ``message`` to Telegram; the id of the message it became.
+    """Send or edit a message, and return its message id.
 
     Args:
-        limit_s: seconds.
-        markup: False says its text without bold and links.
-        uploads: the pictures that Telegram has already.
+        limit_s: the timeout.
+        markup: False sends plain text, without formatting or links.
+        uploads: the pictures that were already uploaded to Telegram.
 
     Raises:
-        telegram.error.TelegramError: as any call of python-telegram-bot.
+        telegram.error.TelegramError: the request failed.
     """
     said = message.text if markup else plain(message.text)
     if message.document is not None:
@@ -117,7 +117,7 @@ async def request(
         method, form["message_id"] = "editMessageText", str(message.edits)
     data = cast(RequestData, FormData(form))
     result = await bot.request.post(f"{bot.base_url}/{method}", data, **_waits(limit_s))
-    # Telegram answers True where an edit has no message to show.
+    # For some edits, Telegram returns True instead of the message.
     number = result.get("message_id") if isinstance(result, dict) else None
     return number if isinstance(number, int) else message.edits
 
@@ -131,7 +131,7 @@ async def _send_document(
 
 
 def _around(message: Outgoing, limit_s: float, *, markup: bool) -> dict[str, Any]:
-    """Everything about a message with a file but the file and its caption."""
+    """Return the arguments for sending a file, apart from the file and its caption."""
     how = _waits(limit_s) | {"parse_mode": ParseMode.HTML if markup else None}
     if message.markup:
         how["api_kwargs"] = {"reply_markup": message.markup}
@@ -143,7 +143,7 @@ def _around(message: Outgoing, limit_s: float, *, markup: bool) -> dict[str, Any
 
 
 def _waits(limit_s: float) -> dict[str, Any]:
-    # A connection that is not established in a quarter of the time is known not to have carried anything.
+    # Give up on connecting well before the overall timeout, because a failure to connect proves that nothing was sent.
     early, late = limit_s / 4, limit_s
     return {"connect_timeout": early, "pool_timeout": early, "read_timeout": late, "write_timeout": late}
 
@@ -157,19 +157,19 @@ def _place(message: Outgoing) -> dict[str, str]:
 
 
 async def take_away(bot: Bot, message: Outgoing, limit_s: float) -> NotArrived | None:
-    """Remove the message that ``message`` takes the place of, or at least its buttons.
+    """Delete the message that ``message`` replaces, or at least remove its buttons.
 
-    Before the new one is sent, so that a crash in between leaves no buttons behind: whoever sends it again finds
-    nothing to remove.
+    This happens before the new message is sent, so that a crash in between leaves no stale buttons. Repeating it is
+    harmless.
 
     Returns:
-        What the new message came to, where it is not to be sent now; None: go on.
+        None if the new message can be sent now, or else the outcome to record for it.
 
     Raises:
         TokenRefused: 401 or 404.
     """
     old = {"chat_id": str(message.chat_id), "message_id": str(message.replaces)}
-    for method in ("deleteMessage", "editMessageReplyMarkup"):  # one of more than two days stays
+    for method in ("deleteMessage", "editMessageReplyMarkup"):  # messages over two days old cannot be deleted
         try:
             async with asyncio.timeout(limit_s):
                 data = cast(RequestData, FormData(old))
@@ -191,7 +191,7 @@ async def take_away(bot: Bot, message: Outgoing, limit_s: float) -> NotArrived |
 _NO_TOPIC = ("topic_closed", "message thread not found")
 _NO_MEDIA = ("rights to send photos", "send_photos_forbidden", "send_media_forbidden")
 _VANISHED = (
-    *_NO_TOPIC,  # then it is sent anew, outside of the topic
+    *_NO_TOPIC,  # the card is then sent again outside the topic
     "message to edit not found",
     "message can't be edited",
     "message_id_invalid",
@@ -199,7 +199,7 @@ _VANISHED = (
 
 
 class TokenRefused(InvalidToken):
-    """Telegram does not know the bot's token; nothing can be sent until the operator sets another."""
+    """Telegram rejected the bot's token. Nothing can be sent until the operator sets a valid one."""
 
     def __init__(self) -> None:
         super().__init__(
@@ -209,13 +209,13 @@ class TokenRefused(InvalidToken):
 
 
 async def deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads | None = None) -> Outcome:
-    """Send ``message`` once; markup that Telegram cannot parse goes again as plain text, once.
+    """Send ``message`` and return the outcome. If Telegram cannot parse its markup, it is sent as plain text.
 
     A message for a closed or deleted topic goes to the chat itself. Where media is forbidden, a picture's text is sent.
     If Telegram rejects the Mini App's URL, the message is sent without that button.
 
     Args:
-        limit_s: seconds for all of it, from connecting to the answer; past it the answer counts as lost.
+        limit_s: the total timeout, from connecting to the response. After it, the outcome is `Unknown`.
 
     Raises:
         TokenRefused: 401 or 404.
@@ -266,7 +266,7 @@ def _without_app_buttons(markup: Mapping[str, Any] | None) -> dict[str, Any] | N
 
 
 def _goes_elsewhere(message: Outgoing) -> bool:
-    """Whether it can be read outside of its topic, too."""
+    """Return whether a message may be sent to the chat itself if its topic is unavailable."""
     return message.topic is not None and message.edits is None and not message.only_there
 
 
@@ -284,7 +284,7 @@ def _refused(error: BadRequest, message: Outgoing) -> Outcome:
 
 def _understood(error: TelegramError) -> NotArrived:
     if isinstance(error, InvalidToken):
-        raise TokenRefused from None  # its own text may carry the token
+        raise TokenRefused from None  # the original error may contain the token
     if isinstance(error, ChatMigrated):
         return Moved(error.new_chat_id)
     if isinstance(error, Forbidden):
@@ -320,13 +320,13 @@ async def probe(bot: Bot, limit_s: float, chat_id: int = 0) -> str | None:
 
 @dataclass(frozen=True, slots=True)
 class TurnResult:
-    """What a turn came to.
+    """The result of trying to send a chat's next message.
 
     Attributes:
-        message, outcome: what was sent and what Telegram said, both None when there was nothing to send; only the
-            message is None when Telegram was asked whether it hears, and did not say so.
-        more: whether the chat has more to be told.
-        wait_s: None, or seconds after which to look again though nobody wakes the chat.
+        message, outcome: the message and the outcome of sending it. Both are None if there was nothing to send. Only
+            the message is None if a probe failed before the claim.
+        more: whether the chat has more pending messages.
+        wait_s: the seconds after which to check the chat again without a wake-up, if at all.
         deferred: the priority of a message that is too low for this turn.
     """
 
@@ -341,8 +341,8 @@ class Sender:
     """Claims, sends and settles one message at a time for any chat.
 
     Attributes:
-        sending: from handing a message to Telegram to its answer.
-        answering: from the admission of a guess to Telegram's word that it has the message with the result.
+        sending: the time from the start of a request to Telegram's response.
+        answering: the time from the admission of a guess until Telegram accepts the message with its result.
     """
 
     def __init__(
@@ -371,7 +371,7 @@ class Sender:
 
         Raises:
             StoreDown: nothing was sent, and no attempt is used up.
-            TokenRefused: nothing was sent, and the message is given back.
+            TokenRefused: nothing was sent, and the claim is released.
         """
         probed = self._telegram.on or chat_id in self._failing
         # Before the claim, so that a crash during an outage leaves no message in doubt.

@@ -39,10 +39,10 @@ def notice_payload(chat_id: int, priority: Priority = Priority.REPLY) -> bytes:
 async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
     """Enqueue one job for each notice of ``refs`` into its chat's lane, under the notice's own id.
 
-    Call it when the notices are committed. A job that the server refuses is let go.
+    Call this after the notices are committed. A job that the server refuses is logged and discarded.
 
     Returns:
-        False when the queue may not have them all; the same refs may then be announced again.
+        False if some jobs may not have been enqueued. It is then safe to announce the same notices again.
     """
     if not refs:
         return True
@@ -67,7 +67,7 @@ async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
 
 
 class Waker:
-    """Announces notices in bursts: what comes while one burst is on its way goes in the next."""
+    """Enqueues wake-up jobs in bursts. Notices that arrive while one burst is in flight go in the next."""
 
     def __init__(self, lanes: emq.Lanes) -> None:
         self._lanes = lanes
@@ -77,7 +77,7 @@ class Waker:
         self._stopping = asyncio.Event()
 
     def announce(self, refs: Iterable[NoticeRef]) -> None:
-        """Say that these notices are committed. Never waits and never fails."""
+        """Buffer wake-ups for notices that are committed. Never waits and never fails."""
         for ref in refs:
             earlier = self._waiting.get(ref.chat_id)
             if earlier is not None:
@@ -87,7 +87,7 @@ class Waker:
         self._stir.set()
 
     async def run(self) -> None:
-        """Announce until `stop`, then once more what is left."""
+        """Enqueue wake-ups until `stop` is called, then try once to enqueue the remaining ones."""
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while not self._stopping.is_set():
             await self._stir.wait()
@@ -101,12 +101,12 @@ class Waker:
             pass
 
     def stop(self) -> None:
-        """Let `run` return after a last burst."""
+        """Ask `run` to flush the buffer and return."""
         self._stopping.set()
         self._stir.set()
 
     async def _flush(self) -> bool:
-        """One burst; what the queue may not have is kept, unless its chat has a later notice by now."""
+        """Enqueue one burst and return whether that succeeded. If not, buffer it again, keeping any newer notices."""
         burst = [self._waiting.pop(chat_id) for chat_id in list(self._waiting)[:_FLUSH]]
         landed = await announce(self._lanes, burst)
         if not landed:
@@ -117,16 +117,16 @@ class Waker:
 
 
 _BATCH = 200
-# A wake-up comes with a token that is heard at once, and nothing here is ever due later. Where the worker shares the
-# notifier's process this queue stays empty, so it is looked after seldom.
+# The heartbeat can be slow: a wake token wakes the worker at once, and these jobs are never scheduled for later. If the
+# scoring worker runs in the notifier's process, this queue is always empty.
 _BEAT_MS = 5_000
 
 
 class NoticeIntake:
     """Claims notice jobs and wakes their chats.
 
-    A job is completed as soon as its chat is woken: the notice itself lies in the database, where the
-    notifier finds it after a crash.
+    A job is completed as soon as its chat is woken. The notice itself is in the database, where the notifier finds it
+    after a crash.
     """
 
     def __init__(
@@ -140,15 +140,15 @@ class NoticeIntake:
 
     @property
     def worker(self) -> emq.Worker:
-        """The queue worker underneath, for its counters."""
+        """The underlying queue worker, which holds the counters."""
         return self._worker.worker
 
     async def run(self) -> None:
-        """Listen until `stop`; an outage of the queue is waited out."""
+        """Process wake-ups until `stop` is called. The worker keeps running through queue outages."""
         await self._worker.run()
 
     def stop(self) -> None:
-        """Claim no more; `run` returns when what is claimed is settled."""
+        """Stop claiming jobs. `run` returns once the claimed jobs are settled."""
         self._worker.stop()
 
     async def _wake_chats(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:

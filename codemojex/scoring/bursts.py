@@ -77,7 +77,7 @@ class _Buffer:
     waiting: dict[int, deque[GuessJob]] = field(default_factory=dict)
     landed: list[str] = field(default_factory=list)
     ids: set[str] = field(default_factory=set)
-    overflowed: bool = True  # rows of an earlier run may wait: read them first
+    overflowed: bool = True  # an earlier run may have left rows, so read the database first
 
 
 _LATELY_S = 30.0
@@ -205,7 +205,7 @@ class Bursts:
                     error=str(error),
                 )
                 await self._pause(limits.longest_wait_s)
-                self._arrived.set()  # nobody else comes to ask for them
+                self._arrived.set()  # nothing else would trigger the retry
                 return
             fresh = [row for row in rows if row.id not in buffer.ids]
             buffer.overflowed = buffer.overflowed or len(fresh) > room or len(rows) >= asked
@@ -264,8 +264,8 @@ class Bursts:
             elif isinstance(verdict, emq.Refused) and verdict.transient:
                 again.append(item)
             else:
-                # Nothing here can cure it; the row stays unqueued, where the sweep tries it again
-                # and `codemojex audit` shows it.
+                # Resending now would not help. The row stays unmarked, so the sweep retries it and `codemojex audit`
+                # reports it.
                 self.counts.refused += 1
                 refused.append(item.id)
                 log.error(
@@ -299,10 +299,10 @@ class Bursts:
                 part = ids[: self._limits.flush]
                 try:
                     marked = partial(enqueued_.mark_enqueued, ids=part, now=self._clock())
-                    # A mark that is lost costs a second enqueue, which the queue knows to be one.
+                    # No fsync is needed: a lost mark only causes another enqueue, which returns `duplicate`.
                     await self._store.transact(marked, durable=False)
                 except StoreDown:
-                    # Unmarked rows are only sent once more, and the queue answers `duplicate`.
+                    # At worst, unmarked rows are enqueued again, and the queue returns `duplicate`.
                     await retry.pause()
                     continue
                 retry.succeeded()

@@ -26,7 +26,7 @@ log = structlog.get_logger(__name__)
 
 _PLAYER = "PLR"
 _LOOK_S = 1.0
-_UNUSED_S = 600.0  # more than clocks differ, and than a process needs to start again
+_UNUSED_S = 600.0  # longer than any clock skew or process restart
 _SLOTS = 16_384
 
 
@@ -35,11 +35,11 @@ class GuessLanes:
 
     Args:
         conn: an open connector.
-        queue: the queue's name, which the first shard has, too.
-        shards: over how many queues this process spreads games.
+        queue: the queue's name, which is also the name of the first shard.
+        shards: the number of queues over which this process spreads games.
 
     Attributes:
-        queues: every shard that may hold guesses, as of the last look; those of this process first.
+        queues: every shard that may hold guesses, as of the last `look`. This process's shards come first.
     """
 
     def __init__(self, conn: emq.Connector, queue: str, shards: int = 1) -> None:
@@ -52,26 +52,26 @@ class GuessLanes:
 
     @classmethod
     async def of(cls, conn: emq.Connector, settings: Settings) -> GuessLanes:
-        """Those of a deployment, for whoever looks once.
+        """Return a deployment's lanes with the shards that are registered now, for one-off use.
 
         Raises:
-            EmqError: the queue does not answer, or refuses.
+            EmqError: the queue is unavailable or refused the call.
         """
         found = cls(conn, settings.guess_queue, settings.guess_shards)
         await found.look()
         return found
 
     def shard_of(self, job: GuessJob) -> int:
-        """Which of this process's shards a guess is sent to: the same for all of a game."""
+        """Return the index of the shard for a guess. All guesses of a game go to the same shard."""
         return job.game_id % len(self._lanes)
 
     async def enqueue_many(self, jobs: Sequence[GuessJob]) -> list[emq.Verdict]:
-        """Put guesses into their players' lanes, in one flush for each shard; a verdict each, in this order.
+        """Enqueue guesses in their players' lanes, with one call per shard, and return their verdicts in order.
 
-        A guess that waits outside of lanes, where earlier versions put them, is a duplicate and stays there.
+        Earlier versions enqueued guesses outside any lane. Such a job is reported as a duplicate and is not moved.
 
         Raises:
-            NotSent, Uncertain: send the same again.
+            NotSent, Uncertain: retry with the same jobs.
         """
         parts: dict[int, list[tuple[str, str, bytes]]] = {}
         for job in jobs:
@@ -83,39 +83,41 @@ class GuessLanes:
         return [next(verdicts[self.shard_of(job)]) for job in jobs]
 
     async def pause(self, player_id: int) -> bool:
-        """Score no more of a player's guesses until `resume`; they are admitted and wait. False when paused before.
+        """Stop scoring a player's guesses until `resume`, and return False if the player was already paused.
+
+        Their guesses are still admitted, and wait in the queue.
 
         Raises:
-            EmqError: the queue does not answer, or refuses.
+            EmqError: the queue is unavailable or refused the call.
         """
         return any([await queue.lanes.pause(lane_of(player_id)) for queue in self.queues])
 
     async def resume(self, player_id: int) -> bool:
-        """Score a player's guesses again. False when they were not paused.
+        """Resume scoring a player's guesses, and return False if the player was not paused.
 
         Raises:
-            EmqError: the queue does not answer, or refuses.
+            EmqError: the queue is unavailable or refused the call.
         """
         return any([await queue.lanes.resume(lane_of(player_id)) for queue in self.queues])
 
     async def waiting(self, player_id: int) -> int:
-        """How many guesses wait in a player's lanes."""
+        """Return the number of guesses that are waiting in a player's lanes."""
         return sum([await queue.lanes.depth(lane_of(player_id)) for queue in self.queues])
 
     async def paused(self) -> list[int]:
-        """The players who are paused, by id.
+        """Return the ids of the paused players, in ascending order.
 
         Raises:
-            EmqError: the queue does not answer, or refuses.
+            EmqError: the queue is unavailable or refused the call.
         """
         groups = await self._own[0].lanes.parked()
         return sorted(group_number(group) for group in groups if group.startswith(_PLAYER))
 
     async def look(self) -> None:
-        """Learn which shards there are.
+        """Update `queues` from the list of registered shards.
 
         Raises:
-            EmqError: the queue does not answer, or refuses.
+            EmqError: the queue is unavailable or refused the call.
         """
         own = {queue.name for queue in self._own}
         named = await self._conn.command("ZRANGE", self._key, 0, -1)
@@ -123,10 +125,10 @@ class GuessLanes:
         self.queues = [*self._own, *map(self._conn.queue, others)]
 
     async def announce(self) -> None:
-        """Let all processes know the shards of this one, unless there is only the one that each of them knows.
+        """Register this process's shards for the other processes. A single shard needs no registration.
 
         Raises:
-            EmqError: the queue does not answer, or refuses.
+            EmqError: the queue is unavailable or refused the call.
         """
         if len(self._own) == 1:
             return
@@ -139,10 +141,10 @@ class GuessLanes:
         await self._conn.command("ZADD", self._key, *named)
 
     async def drop_unused(self) -> None:
-        """Look no more into shards that nobody sends to and that are empty.
+        """Unregister the shards that are empty and that no process has registered recently.
 
         Raises:
-            EmqError: the queue does not answer, or refuses.
+            EmqError: the queue is unavailable or refused the call.
         """
         before = round(time.time() - _UNUSED_S)
         for name in await self._conn.command("ZRANGEBYSCORE", self._key, "-inf", before):
@@ -151,7 +153,7 @@ class GuessLanes:
                 await self._conn.command("ZREM", self._key, name)
 
     async def run(self) -> None:
-        """Name the shards of this process and learn of others, until `stop`; an outage is waited out."""
+        """Register this process's shards and discover others until `stop` is called, also through outages."""
         failures = 0
         while not self._stop.is_set():
             try:
@@ -170,11 +172,11 @@ class GuessLanes:
             await rest(self._stop, _LOOK_S)
 
     def stop(self) -> None:
-        """Let `run` return."""
+        """Ask `run` to return."""
         self._stop.set()
 
     async def _pause_like_the_first(self, queue: emq.Queue) -> None:
-        """Who is paused is so in a new shard, too, and nobody else from the last time it was used."""
+        """Pause exactly the same lanes as in the first shard, resuming any that are paused from an earlier use."""
         wanted, there = set(await self._own[0].lanes.parked()), set(await queue.lanes.parked())
         for group in wanted - there:
             await queue.lanes.pause(group)
@@ -183,9 +185,9 @@ class GuessLanes:
 
 
 def shard_names(queue: str, count: int) -> tuple[str, ...]:
-    """Names for so many shards, one in each of as many equal parts of a cluster's slots.
+    """Return ``count`` shard names, one in each of ``count`` equal ranges of a cluster's hash slots.
 
-    So they are spread evenly over as many primaries, or half or a third as many.
+    The shards are therefore spread evenly over any number of primaries that divides ``count``.
     """
     names: dict[int, str] = {}
     numbered = (f"{queue}.{number}" for number in itertools.count(1))
@@ -197,12 +199,12 @@ def shard_names(queue: str, count: int) -> tuple[str, ...]:
 
 
 def lane_of(player_id: int) -> str:
-    """The group of a player's guesses; of any Telegram id, and of the negative ones of forgotten players."""
+    """Return the name of a player's lane. The negative ids of forgotten players are valid too."""
     return emq.group(_PLAYER, player_id)
 
 
 def lane_or_none(namespace: str, number: int) -> str:
-    """The group of ``number``; for one that can have none a name that the queue refuses, at its place in a burst."""
+    """Return the lane name for ``number``, or "" if it is out of range, so that the queue refuses only that job."""
     try:
         return emq.group(namespace, number)
     except MalformedArgument:
@@ -210,7 +212,7 @@ def lane_or_none(namespace: str, number: int) -> str:
 
 
 def in_queue(jobs: Sequence[GuessJob], verdicts: Sequence[emq.Verdict]) -> list[str]:
-    """The ids of the guesses that the queue has, after `GuessLanes.enqueue_many`: a duplicate is there as well."""
+    """Return the ids of the guesses that `GuessLanes.enqueue_many` reported as enqueued or as duplicates."""
     return [
         job.id
         for job, verdict in zip(jobs, verdicts, strict=True)

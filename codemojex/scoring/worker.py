@@ -35,14 +35,14 @@ log = structlog.get_logger(__name__)
 
 _FIRST_WAIT_S = 0.1
 _LONGEST_WAIT_S = 3.0
-_LOCKED_MS = 5_000  # until a guess is claimed again that needs a row which somebody keeps
+_LOCKED_MS = 5_000  # the delay before retrying a guess whose rows another transaction has locked
 _LOOK_S = 1.0
-_SETTLED_AT_ONCE = 25  # games: their rows stay locked until the last of them is settled
+_SETTLED_AT_ONCE = 25  # games per transaction; their rows stay locked until it commits
 
 Announce = Callable[[Sequence[outbox.NoticeRef]], None]
 
 
-class _LeaseWent(Exception):  # it asks for another try
+class _LeaseWent(Exception):
     """A lease was lost during the transaction, which is rolled back and retried without that job."""
 
 
@@ -170,8 +170,8 @@ class ScoreWorker:
         while True:
             held = [job for job in jobs if job.lease.held]
             try:
-                # Nobody is told before another transaction has noted that, and its commit waits for this one, too. A
-                # score that a crash takes back is worked out again: the sweep finds the guess.
+                # No fsync is needed: a result is sent only after a later durable commit, which also flushes this one.
+                # If a crash loses the score, the sweep enqueues the guess again.
                 batch = await self._store.transact(
                     lambda tx, held=held: self._write(tx, held),  # type: ignore[misc]
                     durable=False,
@@ -191,7 +191,7 @@ class ScoreWorker:
             except StoreLocked:
                 raise
             except StoreDown as error:
-                # Failing the jobs would spend their attempts on somebody else's outage.
+                # Retry here, because failing the jobs would use up their attempts during the outage.
                 seconds = retry.next_s()
                 if should_log(retry.failures):
                     log.warning(
@@ -204,7 +204,7 @@ class ScoreWorker:
     def _write(self, tx: Connection, held: Sequence[emq.HeldJob]) -> scores.ScoredBatch:
         batch = scores.score(tx, [job.id for job in held], self._clock(), mint, self._tz)
         if not all(job.lease.held for job in held):
-            # Another worker may hold it by now: what a lapsed lease computed is not written.
+            # Another worker may hold the job by now, so do not commit work done under an expired lease.
             raise _LeaseWent
         return batch
 

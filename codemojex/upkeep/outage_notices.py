@@ -45,7 +45,7 @@ class OutageNotifier:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Look every second until `stop`."""
+        """Check for delayed guesses every second until `stop` is called."""
         while not self._stop.is_set():
             if self._is_troubled():
                 try:
@@ -59,11 +59,11 @@ class OutageNotifier:
             await rest(self._stop, _EVERY_S)
 
     def stop(self) -> None:
-        """Let `run` return after the look in hand."""
+        """Ask `run` to return after the current check."""
         self._stop.set()
 
     async def once(self) -> None:
-        """Tell the chats that have waited for longer than they would like, some at a time."""
+        """Notify one batch of the chats whose guesses the queue has not accepted in time."""
         now = self._clock()
         late = now - timedelta(seconds=_PATIENCE_S)
         refs = await self._store.transact(

@@ -35,11 +35,11 @@ log = structlog.get_logger(__name__)
 _EVERY_S = 5.0
 _SOON_S = 0.5
 _AT_ONCE = 100
-# A page has a fifth of the time at most, the others have the rest.
+# The pause after a page, as a multiple of its duration. Requests thus take at most a fifth of the database's time.
 _PAUSES = 4
-# One file of an export: some megabytes at most.
+# This limits each file of an export to a few megabytes.
 _ROWS_A_FILE = 10_000
-# Of a request that cannot be done, somebody has to read the log first.
+# A failed request probably needs an operator's attention, so it is retried rarely.
 _AGAIN_S = 600.0
 
 
@@ -70,16 +70,16 @@ class PrivacyWorker:
         self._failed: dict[tuple[int, str], float] = {}
 
     def wake(self) -> None:
-        """Somebody has asked for something."""
+        """Signal that a new request has been committed."""
         self._woken.set()
 
     def stop(self) -> None:
-        """Let `run` return after the page in hand."""
+        """Ask `run` to return after the current page."""
         self._stop.set()
         self._woken.set()
 
     async def run(self) -> None:
-        """Work whenever something is asked for, and look now and then for what another process left."""
+        """Process requests when woken, and poll periodically for those that another process left unfinished."""
         while not self._stop.is_set():
             self._woken.clear()
             try:
@@ -94,7 +94,7 @@ class PrivacyWorker:
             await rest(self._woken, _SOON_S if left else _EVERY_S)
 
     async def once(self) -> bool:
-        """Work on all there is until each is done or waits for a file to be sent; whether any is left."""
+        """Process requests until each is finished or waiting for a file to be sent. Return whether any remain."""
         while not self._stop.is_set():
             waiting = await self._store.read(partial(requests.pending, limit=_AT_ONCE))
             asked = [request for request in waiting if not self._has_failed(request)]
@@ -110,7 +110,7 @@ class PrivacyWorker:
         return failed_at is not None and time.monotonic() - failed_at < _AGAIN_S
 
     async def _work(self, request: Request) -> None:
-        """Do the next page of one request; one that fails keeps nobody else waiting."""
+        """Process the next page of a request. A failure is logged and does not delay other requests."""
         step = self._export if request.kind is RequestKind.EXPORT else self._forget
         try:
             await step(request)
@@ -126,7 +126,7 @@ class PrivacyWorker:
             )
 
     async def _export(self, request: Request) -> None:
-        """Put the next file together and send it."""
+        """Build the next file of an export and write it to the outbox."""
         told: dict[str, list[str]] = {}
         after, rows = request.after, 0
         while rows < _ROWS_A_FILE:
@@ -150,7 +150,7 @@ class PrivacyWorker:
         self._announce(await self._store.transact(hand_over))
 
     async def _forget(self, request: Request) -> None:
-        """Take away some of what there is, or all of the little that is left."""
+        """Delete the next page of a player's data, or finish the deletion if little remains."""
         now = self._clock()
 
         def take_away(tx: Connection) -> list[NoticeRef]:
@@ -168,7 +168,7 @@ class PrivacyWorker:
         self._announce(await self._paced(self._store.transact(take_away)))
 
     async def _paced(self, work: Awaitable[Any]) -> Any:
-        """Do a page, and then nothing for some times as long as it took."""
+        """Await ``work``, then pause for a multiple of the time that it took."""
         began = time.monotonic()
         done = await work
         await rest(self._stop, _PAUSES * (time.monotonic() - began))
@@ -176,6 +176,6 @@ class PrivacyWorker:
 
 
 def _packed(told: dict[str, list[str]]) -> str:
-    """Rows by subject as JSON, a line for each; compressed, as the outbox has it."""
+    """Return the rows as a JSON object by subject, one row per line, gzipped and base64-encoded for the outbox."""
     subjects = (f'"{subject}": [\n' + ",\n".join(rows) + "\n]" for subject, rows in told.items())
     return base64.b64encode(gzip.compress(("{\n" + ",\n".join(subjects) + "\n}").encode(), 1)).decode()

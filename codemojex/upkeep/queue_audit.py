@@ -47,12 +47,12 @@ PROMISES = {
 
 @dataclass(slots=True)
 class Differences:
-    """Where the queue and the database do not agree.
+    """The differences between the queues and the database.
 
     Attributes:
-        found: name of the promise -> ids of jobs, which are those of their guesses, or names of queues.
-        unmarked: guesses that the queue has and whose rows do not say so.
-        counts: how many jobs of guesses wait, are in hand and are set aside.
+        found: for each check, the ids of the jobs or the names of the queues that fail it. A job has its guess's id.
+        unmarked: guesses that are in the queue but not marked as enqueued in the database.
+        counts: the numbers of waiting, active and dead guess jobs.
     """
 
     found: dict[str, list[str]] = field(default_factory=dict)
@@ -61,7 +61,7 @@ class Differences:
 
     @property
     def violations(self) -> list[Violation]:
-        """Each promise that does not hold."""
+        """One violation for each failed check."""
         return [violation(name, PROMISES[name], ids) for name, ids in self.found.items() if ids]
 
 
@@ -72,14 +72,14 @@ async def compare(
     now: datetime,
     paused: Collection[int] = (),
 ) -> Differences:
-    """Hold the queues of guesses and of wake-ups against the database.
+    """Compare the guess queues and the wake-up queue with the database.
 
     Args:
-        lanes: where guesses wait.
-        paused: players whose guesses wait on purpose.
+        lanes: the guess queues.
+        paused: the players whose guesses are meant to wait.
 
     Raises:
-        StoreDown, emq.EmqError: one of them does not answer.
+        StoreDown, emq.EmqError: the database or the queue is unavailable.
     """
     found = Differences(counts={"in_queue": 0, "in_hand": 0, "set_aside": 0})
     await _waiting(found, store, lanes, now, paused)
@@ -101,7 +101,7 @@ async def compare(
 async def _waiting(
     found: Differences, store: Store, lanes: GuessLanes, now: datetime, paused: Collection[int]
 ) -> None:
-    """Where the jobs are of guesses that should have their score by now."""
+    """Look up the jobs of overdue guesses, and record those that are lost, orphaned or unmarked."""
     unmarked = set(await store.read(lambda tx: broken(tx, NOT_QUEUED, now, paused), long=True))
     late = sorted(unmarked.union(await store.read(lambda tx: broken(tx, NOT_SCORED, now, paused), long=True)))
     states = dict.fromkeys(late, State.ABSENT)
@@ -109,7 +109,7 @@ async def _waiting(
         for part in chunks(late, _PAGE):
             there = zip(part, await queue.admin.states(part), strict=True)
             states.update({id: state for id, state in there if state is not State.ABSENT})
-    # Who was scored since then has no job any more, and that is in order.
+    # A guess that was scored in the meantime correctly has no job.
     scored = await _scored(store, late)
     waiting = [id for id in late if scored.get(id) is False]
     found.found[LOST] = [id for id in waiting if states[id] is State.ABSENT]
@@ -119,9 +119,9 @@ async def _waiting(
 
 
 async def set_aside(store: Store, letters: DeadLetters) -> AsyncIterator[tuple[list[str], list[str]]]:
-    """Of the dead jobs of guesses, page by page: those that lack their score, and those that name no guess.
+    """Yield, for each page of dead letters, the ids of unscored guesses and the ids that match no guess.
 
-    The dead as they are now: those that come later are left for another look.
+    The scan is limited to the initial count, so later dead letters are left for the next call.
     """
     left, after = await letters.count(), ""
     while left > 0 and (page := await letters.browse(min(_PAGE, left), after=after)):
@@ -136,5 +136,5 @@ async def _scored(store: Store, ids: Sequence[str]) -> dict[str, bool]:
 
 
 def _long(ms: int | None) -> bool:
-    """Longer ago than a worker's beat can take."""
+    """Return whether an age is too great for a worker's heartbeat interval to explain."""
     return ms is not None and ms > _PATIENCE_MS

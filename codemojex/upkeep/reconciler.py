@@ -51,10 +51,10 @@ class Reconciler:
         self._announce = announce
 
     async def repair_notices(self, now: datetime) -> None:
-        """What was sent counts as told, what nobody will ever read is dropped, and chats that wait for long are woken.
+        """Mark sent results as delivered, clear stale claims and undeliverable notices, and wake overdue chats.
 
         Raises:
-            StoreDown: what was done until then stays done.
+            StoreDown: the database is unavailable; earlier repairs are kept.
         """
         told = await self._store.transact(lambda tx: sweep.count_told(tx, _BATCH))
         _warn_if_any("marked sent results as delivered", event_key="sweep.marked_delivered", count=told)
@@ -75,10 +75,10 @@ class Reconciler:
         self._announce(await self._overdue(now))
 
     async def repair_jobs(self, now: datetime) -> None:
-        """Every guess without a score has a job that somebody can claim, and chats that wait have their wake-up.
+        """Ensure that every unscored guess has a claimable job, and that every overdue chat has a wake-up.
 
         Raises:
-            StoreDown, emq.EmqError: what was done until then stays done.
+            StoreDown, emq.EmqError: a server is unavailable; earlier repairs are kept.
         """
         for queue in (*self._lanes.queues, self._wakeups):
             for move in (queue.reap, queue.promote):
@@ -88,16 +88,16 @@ class Reconciler:
         await self._lanes.drop_unused()
         await self._replace_astray(now)
         if late := await self._overdue(now):
-            # A wake-up that was set aside is a duplicate, and wakes nobody.
+            # Enqueueing a dead-lettered wake-up again would return `duplicate`, so it must be requeued.
             await self._wakeups.dead_letters.requeue_many([ref.id for ref in late])
 
     async def clear_astray(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
-        """Remove those that have a row and are in no set of their queue; which they were.
+        """Remove and return the orphaned jobs among these: those that have a row but are in none of the queue's sets.
 
-        Nobody would claim them, and whoever sends them again is told that they are duplicates.
+        No worker would claim such a job, and enqueueing it again would only return `duplicate`.
 
         Raises:
-            emq.EmqError: the queue does not answer.
+            emq.EmqError: the queue is unavailable.
         """
         found = []
         for queue in self._lanes.queues:
@@ -111,7 +111,7 @@ class Reconciler:
         return await self._store.read(lambda tx: sweep.overdue(tx, _BATCH, now))
 
     async def _revive(self) -> None:
-        """Let guesses wait again that were set aside without a score; remove jobs that name no guess."""
+        """Requeue dead-lettered guesses that have no score, and remove dead letters that match no guess."""
         revived = removed = 0
         for queue in self._lanes.queues:
             async for unscored, strangers in set_aside(self._store, queue.dead_letters):
@@ -127,7 +127,7 @@ class Reconciler:
         )
 
     async def _replace_astray(self, now: datetime) -> None:
-        """Send guesses again whose job nobody would claim, however many others wait before them."""
+        """Enqueue overdue guesses again if their jobs are orphaned, scanning the whole backlog."""
         after, replaced = "", 0
         while late := await self._store.read(
             lambda tx, after=after: sweep.unscored(tx, now - PATIENCE, _BATCH, after)  # type: ignore[misc]

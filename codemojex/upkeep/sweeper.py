@@ -41,7 +41,7 @@ _BATCH = 1_000
 _RESCHEDULED = 100  # in one transaction; some take a statement each
 _SELDOM = timedelta(minutes=10)
 _SHUTDOWN_S = 0.5
-# What the next round cures.
+# Transient errors, which the next sweep retries.
 _PASSING = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
 
 T = TypeVar("T")
@@ -67,7 +67,7 @@ class SweepIntervals:
 
 @dataclass(slots=True)
 class SweepCounts:
-    """What the sweep has mended since it started; every number only grows."""
+    """The counts of the sweep's repairs since it started. They never decrease."""
 
     requeued: int = 0
     settled: int = 0
@@ -78,12 +78,12 @@ class Sweeper:
     """Runs the sweep until stopped.
 
     Args:
-        announce: has chats woken that have something to be told.
-        reconciler: what else is put right, most of it every ten minutes.
-        opening: how games are made that begin by themselves.
+        announce: wakes the chats of the given notices.
+        reconciler: performs further repairs, most of them every ten minutes.
+        opening: the settings for creating scheduled games.
 
     Attributes:
-        last_good_at: when a pass last came to its end, monotonic seconds; None before the first.
+        last_good_at: the monotonic time at which the last successful sweep ended; None before the first.
     """
 
     def __init__(
@@ -107,7 +107,7 @@ class Sweeper:
         self._opening = opening or Opening()
         self._retention = Retention(store, pace.kept)
         self._stop = asyncio.Event()
-        # The queue last: while it does not answer, games end and players are told all the same.
+        # Steps that need the queue come late, so that games still end and players are notified during its outage.
         self._steps: list[tuple[Work, timedelta | None]] = [
             (self._reschedule, _SELDOM),
             (self._settle, None),
@@ -127,7 +127,7 @@ class Sweeper:
         self._taken_at: dict[Work, datetime] = {}
 
     async def run(self) -> None:
-        """Sweep at once, then on every beat, until `stop`; outages are waited out."""
+        """Sweep immediately and then at each interval until `stop` is called. Outages only delay the sweep."""
         failures = 0
         while not self._stop.is_set():
             try:
@@ -149,11 +149,11 @@ class Sweeper:
                 await self._restore_unreadable(self._clock())
 
     def stop(self) -> None:
-        """Let `run` return after the step in hand."""
+        """Ask `run` to return after the current step."""
         self._stop.set()
 
     async def once(self) -> None:
-        """One pass over everything that can be left behind."""
+        """Run each step that is due."""
         now = self._clock()
 
         async def take(step: Work) -> None:
@@ -181,7 +181,7 @@ class Sweeper:
         return every is None or taken_at is None or abs(now - taken_at) > every
 
     async def _each(self, items: Sequence[T], do: Callable[[T], Awaitable[None]]) -> None:
-        """Do something with each item until `stop`; one that fails holds up no other, and is raised at the end."""
+        """Process each item until `stop` is called. Continue after a failure, and raise the worst error at the end."""
         worst: Exception | None = None
         for item in items:
             if self._stop.is_set():
@@ -201,9 +201,9 @@ class Sweeper:
             log.warning("rescheduled work dated in the future", event_key="sweep.rescheduled", count=count)
 
     async def _tell(self, now: datetime) -> None:
-        """Give scored guesses their notices where a crash left none.
+        """Write the notices of scored guesses that a crash left without one.
 
-        Looked for without the lock of a write: while Telegram takes nothing, very many guesses wait to be told.
+        The first check takes no write lock, because it may scan a large backlog during a Telegram outage.
         """
         if not await self._store.read(sweep.left_untold):
             return
@@ -232,15 +232,15 @@ class Sweeper:
         self._announce(await self._store.transact(lambda tx: broadcasts.queue_batch(tx, mint, now)))
 
     async def _forget(self, now: datetime) -> None:
-        """Drop what was said to strangers."""
+        """Erase the data of people who are not registered players."""
         after: int | None = 0
         while after is not None and not self._stop.is_set():
-            # A part at a time: on SQLite everybody else waits for a transaction to end.
+            # Work in batches, because on SQLite a transaction blocks all other writers.
             look = partial(sweep.forget_strangers, limit=_BATCH, after=after)
             after = (await self._store.transact(look, long=True)).upto
 
     async def _count_points(self, now: datetime) -> None:
-        """Count the results that release 2272a5b wrote during a rolling upgrade."""
+        """Count the results that version 0.1.0 wrote during a rolling upgrade."""
         if await self._store.read(points.is_behind):
             await self._store.transact(lambda tx: points.catch_up(tx, self._pace.tz, _BATCH))
 
@@ -248,16 +248,16 @@ class Sweeper:
         await self._store.transact(migration.move_stranded_points)
 
     async def _requeue(self, now: datetime) -> None:
-        """Send guesses again that should have been scored by now; `duplicate` says one only waits.
+        """Enqueue overdue guesses again. The queue returns `duplicate` for those that it has not lost.
 
-        Those of paused players are not due: they go again, if they were lost, once somebody resumes them.
+        Guesses of paused players are not overdue. If they were lost, they are enqueued after the player is resumed.
         """
         cutoff = now - timedelta(seconds=self._pace.after_s)
         lost = await self._stuck(cutoff)
         paused = await self._lanes.paused() if lost else []
         lost = await self._stuck(cutoff, paused) if paused else lost
         if lost:
-            # What never gets its turn is soon among the oldest, so no more are looked at on every beat.
+            # An orphaned job soon becomes one of the oldest, so checking the first batch on each sweep is enough.
             await self._reconciler.clear_astray(lost)
         while lost and not self._stop.is_set():
             await self._send(lost, now)
@@ -277,7 +277,7 @@ class Sweeper:
                 guesses=found,
             )
         self.counts.requeued += found
-        # The stamp keeps a long backlog from being sent again on every beat.
+        # Updating the time keeps a long backlog from being resent on every sweep.
         await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, landed, now))
 
     async def _settle(self, now: datetime) -> None:
@@ -292,7 +292,7 @@ class Sweeper:
         await self._each(await self._store.read(lambda tx: sweep.unsettled(tx, now, self._pace.tz)), settle)
 
     async def _begin(self, now: datetime) -> None:
-        """Begin what begins by itself."""
+        """Start the scheduled games and posts that are due."""
 
         async def begin(what: Scheduled) -> None:
             take = partial(schedules.take, what=what, now=now, mint=mint, opening=self._opening)

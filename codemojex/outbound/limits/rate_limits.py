@@ -78,13 +78,13 @@ class Budgets:
         )
 
     def of(self, chat_id: int) -> Rate:
-        """The rate of one chat; groups and channels have negative ids."""
+        """Return a chat's rate limit. Groups and channels have negative ids."""
         return self.private if chat_id > 0 else self.group
 
 
 @dataclass(slots=True)
 class Pace:
-    """One budget in use. Times are the caller's monotonic seconds."""
+    """A token bucket that enforces one rate. Times are the caller's monotonic seconds."""
 
     rate: Rate
     _due: float = field(default=float("-inf"))
@@ -98,17 +98,17 @@ class Pace:
         self._due = max(self._due, now) + 1 / self.rate.per_second
 
     def refund(self) -> None:
-        """Take back a `spend` for which nothing was sent."""
+        """Undo a `spend` for which nothing was sent."""
         self._due -= 1 / self.rate.per_second
 
     def used(self, now: float) -> float:
-        """How many messages still weigh on this budget; 0 when it is as good as new."""
+        """Return how many tokens have been spent and not yet refilled; 0 if the bucket is full."""
         return max(0.0, (self._due - now) * self.rate.per_second)
 
     def join(self, other: Pace) -> None:
-        """What was spent on ``other`` was spent here."""
+        """Take over the backlog of ``other``, if it is longer than this bucket's."""
         self._due = max(self._due, other._due)
 
     def forgotten_at(self) -> float:
-        """When this budget has become as good as new, so that it need not be kept."""
+        """Return the time at which the bucket is full again and can be discarded."""
         return self._due

@@ -64,10 +64,10 @@ class Grant:
 
 
 class SharedBudgets:
-    """The budgets of one bot, the same for every process that has its token.
+    """The rate limits that all processes with one bot token share.
 
     Args:
-        bot_id: names the keys; the token is in none.
+        bot_id: identifies the bot in key names, so that the token is never stored.
     """
 
     def __init__(self, conn: emq.Connector, bot_id: int, budgets: Budgets) -> None:

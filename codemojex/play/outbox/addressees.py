@@ -18,14 +18,14 @@ from codemojex.store.statements import listed
 
 
 def of(tx: Connection, chat_ids: Collection[int]) -> dict[int, Addressee]:
-    """Each of these chats; one that is not known is taken to speak English and to be reachable."""
+    """Return the addressee of each chat. An unknown chat defaults to English and counts as reachable."""
     return dict.fromkeys(chat_ids, Addressee()) | addressees(tx, chat_ids)
 
 
 def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetime) -> None:
-    """Note that a chat refused a message that was handed over at ``since``.
+    """Mark a chat as unreachable because it refused a message that was sent at ``since``.
 
-    One that was heard of after that is back already, and stays reachable.
+    If the chat has sent an update since then, it has unblocked the bot and stays reachable.
     """
     if chat_id > 0:
         heard = select(players.c.id).where(players.c.id == chat_id, players.c.seen_at > since)
@@ -40,16 +40,16 @@ def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetim
 
 
 def languages_of(tx: Connection, ids: Collection[int]) -> dict[int, str]:
-    """The language of each chat; English for one that is not known.
+    """Return the language of each chat. An unknown chat defaults to English.
 
     Args:
-        ids: of private chats (the ids of the people in them) and of groups (below 0).
+        ids: private chat ids, which equal user ids, and group ids, which are negative.
     """
     return dict.fromkeys(ids, DEFAULT) | known(tx, ids)
 
 
 def known(tx: Connection, ids: Collection[int]) -> dict[int, str]:
-    """The language of each chat that is known; the others are left out."""
+    """Return the language of each chat, omitting unknown chats."""
     return {id: each.language for id, each in addressees(tx, ids).items()}
 
 
@@ -58,10 +58,10 @@ class Addressee:
     """The properties of a chat that a sender needs.
 
     Attributes:
-        language: one that is spoken here, with `IN_WORDS` behind it for a screen reader.
-        reachable: False when it takes nothing from this bot.
-        sees_all: the bot is shown every message of this group, as far as it was told.
-        settings: what the group has chosen, for `preferences.is_chosen`.
+        language: a supported language, followed by `IN_WORDS` in screen reader mode.
+        reachable: False if the chat has blocked or removed the bot.
+        sees_all: the bot receives every message of this group, according to Telegram's last report.
+        settings: the group's stored settings, for `preferences.is_chosen`.
     """
 
     language: str = DEFAULT
@@ -71,7 +71,7 @@ class Addressee:
 
 
 def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
-    """Each of these chats that is known; one query for private ones and one for groups."""
+    """Return the addressee of each known chat, using one query for private chats and one for groups."""
     found: dict[int, Addressee] = {}
     people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
     if people:
@@ -89,7 +89,7 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
 
 
 def _listens(settings: str | None) -> bool:
-    """Whether somebody has chosen to have everything in words, see `preferences.PERSONAL`."""
+    """Return whether a player has turned on screen reader mode; see `preferences.PERSONAL`."""
     return settings is not None and json.loads(settings).get("reader") == "on"
 
 

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from codemojex.game.keyboards import Keyboard
 
-MOST_BYTES = 64  # Telegram's limit of callback data
-_A_ROW = 6  # at most
+MOST_BYTES = 64  # Telegram's limit for callback data
+_A_ROW = 6
 _FORM = re.compile(r"g:([1-9]\d{0,18}):(\d{1,2}|del|clear|submit|page|last|hint):(\d{1,9}|-)(:x)?", re.ASCII)
 
 
@@ -36,11 +36,12 @@ _READY = "success"  # green
 
 
 class Tap(NamedTuple):
-    """What a button stands for.
+    """The meaning of a button, as encoded in its callback data.
 
     Attributes:
-        key: the place of a symbol on the game's keyboard, from 0, or an action.
-        version: of the draft it was made for, None on buttons that several people share; or the page it turns to.
+        key: an action, or the zero-based index of a symbol on the game's keyboard.
+        version: the version of the draft that the button edits, or None if several players share the button. For a page
+            button, the page number.
         removes: it takes its symbol out of the draft. Adding and removing are separate so that both are idempotent.
     """
 
@@ -52,13 +53,13 @@ class Tap(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class CallbackAnswer:
-    """What a tap is answered with.
+    """The response to a button tap.
 
     Attributes:
-        id: Telegram's id of the tap.
-        text: at most 200 characters of plain text, or None: nothing is to be said.
-        alert: shown until it is put away, where a toast would be gone too soon.
-        link: what the client opens; Telegram takes only links to the bot itself.
+        id: Telegram's id of the callback query.
+        text: at most 200 characters of plain text, or None to show nothing.
+        alert: show the text in a dialog, for cases where a toast would disappear too soon.
+        link: a URL for the client to open. Telegram accepts only links to the bot itself.
     """
 
     id: str
@@ -69,11 +70,11 @@ class CallbackAnswer:
 
 @dataclass(frozen=True, slots=True)
 class Offers:
-    """What somebody may send who has typed the bot's name in a chat.
+    """The response to an inline query: the messages that a user can share after typing the bot's name.
 
     Attributes:
         id: Telegram's id of the query.
-        results: as Telegram takes them.
+        results: ``InlineQueryResult`` objects in the Bot API's format.
     """
 
     id: str
@@ -82,7 +83,7 @@ class Offers:
 
 @dataclass(frozen=True, slots=True)
 class Removal:
-    """A message that says nothing to anybody."""
+    """A request to delete a message that is no longer needed."""
 
     chat_id: int
     message_id: int
@@ -92,7 +93,7 @@ Answer = CallbackAnswer | Offers | Removal
 
 
 def tap_data(tap: Tap) -> str:
-    """The callback data of a button."""
+    """Encode a tap as callback data."""
     version = "-" if tap.version is None else tap.version
     data = f"g:{tap.game_id}:{tap.key}:{version}{':x' if tap.removes else ''}"
     if len(data.encode()) > MOST_BYTES:
@@ -101,7 +102,7 @@ def tap_data(tap: Tap) -> str:
 
 
 def read_tap(data: str | None) -> Tap | None:
-    """The button behind callback data; None for anything that is none of ours."""
+    """Decode callback data, or return None if it does not belong to a card's button."""
     found = _FORM.fullmatch(data or "")
     if found is None:
         return None
@@ -153,6 +154,6 @@ def button(label: str, tap: Tap, style: str | None = None) -> dict[str, str]:
 
 
 def _rows(buttons: Sequence[dict[str, str]]) -> list[Sequence[dict[str, str]]]:
-    # As many rows as it takes, all equally long: eight are four and four.
+    # Use as few rows as possible and balance their lengths: eight buttons make two rows of four.
     width = -(-len(buttons) // -(-len(buttons) // _A_ROW))
     return [buttons[start : start + width] for start in range(0, len(buttons), width)]

@@ -44,30 +44,30 @@ from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, AnySelect, TelegramId, cards, guesses, notices
 from codemojex.store.statements import listed, pair_looked_up, upsert
 
-KIND = "card"  # of a notice that shows one
-# In the data of such a notice: as a new message, in place of the one that shows the card now.
+KIND = "card"  # the kind of a notice that sends or edits a card
+# Notice data: send the card as a new message that replaces its current one.
 ANEW = {"anew": True}
-LAST = {"last": True}  # its game is over
+LAST = {"last": True}  # notice data: the game is over, so this is the card's final update
 
-# Word for word the condition of uq_notices_card_waiting, or the databases do not see that it is meant.
+# This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
 _WAITING = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
 
 
 class CardKind(StrEnum):
     """What a card shows."""
 
-    BOARD = "board"  # a game in a group, with buttons that everybody there shares
-    COMPOSER = "composer"  # a game in a player's own chat, with buttons for them alone
-    POST = "post"  # the puzzle of a day in a group, with who has finished it
+    BOARD = "board"  # a game in a group, with buttons that all players share
+    COMPOSER = "composer"  # a game in a private chat, with that player's buttons
+    POST = "post"  # the daily puzzle in a group, with the players who have finished it
 
 
 class Card(NamedTuple):
-    """A card as it lies in the database.
+    """A row of the `cards` table.
 
     Attributes:
-        player_id: whose buttons; None on what a group sees.
-        message_id: the message that shows it; None before the first and when that message is gone.
-        topic: of that message.
+        player_id: the owner of the buttons; None for a card in a group.
+        message_id: the message that shows the card; None if it has not been sent yet or was deleted.
+        topic: the topic that the message is in.
         shown_at: when it was last sent or edited.
     """
 
@@ -93,12 +93,12 @@ def is_final(notice: Notice) -> bool:
 
 
 def board_card(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> int:
-    """The id of the board of a game in a group, created when there is none; nothing is sent yet."""
+    """Return the id of a game's board in a group, creating the card if necessary. Nothing is sent."""
     return _make(tx, CardKind.BOARD, chat_id, thread_id, game_id, None).id
 
 
 def post_card(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> Card:
-    """The post of a puzzle in a group, created when there is none; nothing is sent yet."""
+    """Return a daily puzzle's post in a group, creating the card if necessary. Nothing is sent."""
     return _make(tx, CardKind.POST, chat_id, thread_id, game_id, None)
 
 
@@ -112,11 +112,11 @@ def deal(
     topic: int = 0,
     fresh: bool = False,
 ) -> NoticeRef | None:
-    """Have a player's composer of a game sent as the newest message of their own chat.
+    """Request that a player's composer be sent as a new message in their private chat.
 
     Args:
-        topic: of that chat; 0 for none.
-        fresh: the game was opened by this transaction, so nothing of it waits.
+        topic: the topic in that chat, or 0 for none.
+        fresh: this transaction opened the game, so the card cannot have a pending notice.
     """
     card = _composer(tx, game_id, player_id, topic)
     refs = (_notify if fresh else _repost)(tx, mint, now, [card], ANEW)
@@ -140,7 +140,7 @@ def redraw(
     topic: int = 0,
     priority: Priority = Priority.REPLY,
 ) -> NoticeRef | None:
-    """Have a player's composer of a game brought up to date, where it is; in this topic, if it is gone."""
+    """Request an in-place update of a player's composer. If its message is gone, it is sent to ``topic``."""
     refs = _notify(tx, mint, now, [_composer(tx, game_id, player_id, topic)], priority=priority)
     return refs[0] if refs else None
 
@@ -193,7 +193,7 @@ def refresh_composers(
 
 
 def refresh_all(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[int]) -> list[NoticeRef]:
-    """Have these cards brought up to date."""
+    """Request an update of these cards."""
     these = [as_card(row) for row in tx.execute(_OF_IDS, {"ids": card_ids})]
     return _notify(tx, mint, now, these)
 
@@ -201,16 +201,19 @@ def refresh_all(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[
 def turn_to(
     tx: Connection, mint: Mint, now: datetime, game_id: int, chat_id: int, page: int
 ) -> list[NoticeRef]:
-    """Have the card of a game in a group show a page of its guesses, until there is another one; 1 has the newest."""
+    """Request that a game's card in a group show the given page of guesses, until the next guess.
+
+    Page 1 has the newest guesses.
+    """
     here = [card for card in _of_games(tx, [game_id]) if card.chat_id == chat_id]
     return _notify(tx, mint, now, here, {"page": page})
 
 
 def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int]) -> list[NoticeRef]:
-    """Games have ended: have their cards shown once more, with all there was to them and without buttons.
+    """Request the final update of the cards of finished games, which shows all guesses and no buttons.
 
-    A card that nobody has seen yet is still sent, because it shows the seal that everybody may hold against the
-    secret. Buttons go without this, too, at a refresh of the card of somebody who has no guess left.
+    A card that was never shown is still sent, because it has the commitment that players check the secret against. An
+    ordinary refresh also removes the buttons of a player who has no guesses left.
     """
     these = [_in_its_topic(card) for card in _of_games(tx, game_ids)]
     _withdraw(tx, [card for card in these if card.shown_at is not None])
@@ -223,8 +226,8 @@ def _in_its_topic(card: Card) -> Card:
 
 
 def _composer(tx: Connection, game_id: int, player_id: int, topic: int) -> Card:
-    """A player's composer, there is one a game, to be shown in a topic."""
-    # Telegram gives a private chat the id of the person in it.
+    """Return a player's only composer for a game, creating it if necessary, addressed to ``topic``."""
+    # The id of a private chat equals its user's id.
     card = _make(tx, CardKind.COMPOSER, player_id, 0, game_id, player_id)
     return card._replace(thread_id=topic)
 
@@ -238,8 +241,9 @@ def _make(
 
 
 def found(tx: Connection, condition: ColumnElement[bool]) -> list[Card]:
-    """The cards a condition on `cards` finds, by chat: in that order notifiers lock, and so does whoever
-    asks them for something, or they would wait for each other in a ring.
+    """Return the cards that match ``condition``, ordered by chat.
+
+    Notifiers lock cards in this order. Code that requests refreshes must do the same, to avoid deadlocks.
     """
     query = select(cards).where(condition).order_by(cards.c.chat_id, cards.c.id)
     return [as_card(row) for row in tx.execute(query)]
@@ -255,7 +259,7 @@ def _of_games(tx: Connection, game_ids: Collection[int]) -> list[Card]:
 
 
 def as_card(row: AnyRow) -> Card:
-    """A row of `cards`."""
+    """Convert a row of `cards` to a `Card`."""
     id, kind, *others = _card_fields(row)
     return Card(id, CardKind(kind), *others)
 
@@ -271,9 +275,9 @@ def _notify(
     data: dict[str, Any] | None = None,
     priority: Priority = Priority.REPLY,
 ) -> list[NoticeRef]:
-    """Write a notice for each card that has none waiting; those written.
+    """Write a notice for each card that has no pending one, and return the new notices.
 
-    One that waits is locked until this transaction ends: whoever sends it reads what this one has changed.
+    An existing pending notice is locked until this transaction ends, so its sender sees this transaction's changes.
     """
     rows = [_notice(card, mint("JOB"), now, data or {}) | {"priority": priority.value} for card in these]
     if not rows:
@@ -290,7 +294,7 @@ def _repost(
 
 
 def _withdraw(tx: Connection, these: Sequence[Card]) -> None:
-    """Take back what waits for these cards and was never handed over."""
+    """Delete the pending notices of these cards, except those that may already have been sent."""
     ids = [card.id for card in these]
     if ids:
         tx.execute(_WITHDRAW, {"cards": ids})
@@ -345,7 +349,10 @@ def _create(dialect: str) -> Any:
 
 @cache
 def put(dialect: str, *, anew: bool = False) -> Any:
-    """Write a notice of a card, or lock the one that waits; with ``anew`` that one becomes such a one, too."""
+    """Build the upsert that inserts a card's notice or locks its pending one.
+
+    With ``anew``, the pending notice also takes the new data and thread.
+    """
     put = upsert(dialect, notices)
     changed = {"data": put.excluded.data, "thread_id": put.excluded.thread_id} if anew else {}
     # The card's content has changed, so a sender that could not render it tries again.
@@ -354,21 +361,22 @@ def put(dialect: str, *, anew: bool = False) -> Any:
     return waiting.returning(notices.c.id)
 
 
-CARRIED = ("result", "late")  # kinds of notices that the card of their game tells, too
+CARRIED = ("result", "late")  # kinds of notices that are delivered as part of their game's card
 
 
 class Waiting(NamedTuple):
-    """A notice that waits for its chat, and the card that tells it; None where it is a message of its own."""
+    """A pending notice and the card that displays it, or None if it is a separate message."""
 
     notice: Notice
     card: Card | None
 
 
 def waiting_each(tx: Connection, chat_ids: Collection[int], most: int) -> dict[int, list[Waiting]]:
-    """All that each of these chats has not been told, oldest first.
+    """Return the pending notices of each chat, oldest first.
 
     Args:
-        most: notices read; where there are more, whoever may have some of those is left out, to be asked alone.
+        most: the maximum number of notices to read. A chat whose list may be incomplete is omitted, and the caller must
+            read it separately.
     """
     about = {"chats": sorted(chat_ids), "most": most}
     rows = fetch(tx, _WAITING_EACH, about)
@@ -381,7 +389,7 @@ def waiting_each(tx: Connection, chat_ids: Collection[int], most: int) -> dict[i
 
 
 def _shown(row: AnyRow) -> Card | None:
-    """The card beside a notice."""
+    """Return the card that was joined to a notice's row, if any."""
     if row.shown_id is None:
         return None
     id, kind, *others = _beside(row)
@@ -392,18 +400,18 @@ _beside = attrgetter(*(f"shown_{name}" for name in Card._fields))
 
 
 def waited_for(tx: Connection, chat_id: int) -> list[Card]:
-    """The cards in a chat of games of which something waits to be told there."""
+    """Return a chat's cards for the games that have pending notices in that chat."""
     return [as_card(row) for row in tx.execute(_WAITED_FOR, {"chat": chat_id})]
 
 
 def shown_by(card: Card) -> ColumnElement[bool]:
-    """Which notices of its chat a card shows: those that refresh it, and the results of its game."""
+    """Build the condition for the notices that a card displays: its refreshes and its game's results."""
     result = notices.c.kind.in_(CARRIED) & (notices.c.game_id == card.game_id)
     return or_(notices.c.card_id == card.id, result)
 
 
 def apart_from(these: Collection[Card]) -> ColumnElement[bool]:
-    """Which notices none of these cards shows."""
+    """Build the condition for the notices that none of these cards displays."""
     of_card = notices.c.card_id.in_([card.id for card in these])
     of_game = notices.c.kind.in_(CARRIED) & notices.c.game_id.in_([card.game_id for card in these])
     return func.coalesce(of_card, false()).is_(False) & func.coalesce(of_game, false()).is_(False)
@@ -411,7 +419,7 @@ def apart_from(these: Collection[Card]) -> ColumnElement[bool]:
 
 def _waiting_each() -> AnySelect:
     beside = [cards.c[name].label(f"shown_{name}") for name in Card._fields]
-    # Both kinds are named for the index that begins with them.
+    # Listing every kind lets the database use the index that starts with that column.
     here = cards.c.kind.in_(list(CardKind)) & (cards.c.chat_id == notices.c.chat_id)
     shows = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(CARRIED))
     return (
@@ -435,9 +443,9 @@ _WAITED_FOR = (
 
 
 def is_gone(tx: Connection, card: Card) -> bool:
-    """True when a card was seen, and is not there any more.
+    """Return whether a card was sent and its message has since been deleted.
 
-    One that was only handed over, or not even that, is still owed: it shows the seal of its game.
+    A card with no confirmed delivery must still be sent, because it shows its game's commitment.
     """
     if card.message_id is not None:
         return False
@@ -449,10 +457,10 @@ _SHOWN_ONCE = select(notices.c.id).where(_OF_CARD, notices.c.sent_at.is_not(None
 
 
 def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Card]:
-    """Show these cards now.
+    """Lock these cards and set their ``shown_at`` to ``now``.
 
     Returns:
-        The cards by id, as they are by then; without those that somebody else showed since they were read.
+        The updated cards by id, except those that another sender has shown since they were read.
     """
     shown_at = {card.id: card.shown_at for card in seen}
     rows = fetch(tx, _LOCK, {"ids": list(shown_at)})
@@ -461,13 +469,13 @@ def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Ca
     return {id: card._replace(shown_at=now) for id, card in mine.items()}
 
 
-# By chat, as everybody locks them who locks more than one.
+# Always lock cards in chat order, to avoid deadlocks.
 _LOCK = _OF_IDS.with_for_update(key_share=True)
 _CLAIM = update(cards).where(listed(cards.c.id, "ids")).values(shown_at=bindparam("now"))
 
 
 class Shown(NamedTuple):
-    """The message that shows a card now, with its topic; None where nobody knows which it is."""
+    """The message and topic in which a card was delivered. The message id is None if it is unknown."""
 
     card: int
     chat: int
@@ -476,7 +484,7 @@ class Shown(NamedTuple):
 
 
 def shown(tx: Connection, these: Sequence[Shown], now: datetime) -> None:
-    """Note that cards are up to date. One that moved to another chat meanwhile is left alone."""
+    """Record that cards were delivered. A card that has since moved to another chat is left unchanged."""
     if these:
         tx.execute(_SHOWN, [{**each._asdict(), "now": now} for each in these])
 
@@ -493,13 +501,13 @@ _SHOWN = (
 
 
 def vanished(tx: Connection, card_id: int, message_id: int) -> None:
-    """Note that the message of a card is gone: it is to be sent anew, without a rest."""
+    """Record that a card's message is gone, so that the card is sent again without the usual cooldown."""
     there = (cards.c.id == card_id) & (cards.c.message_id == message_id)
     tx.execute(update(cards).where(there).values(message_id=None, shown_at=None))
 
 
 def withdraw(tx: Connection, ids: Sequence[str]) -> None:
-    """Take back notices of cards that have nothing to show any more."""
+    """Delete the notices of cards that no longer have anything to show."""
     tx.execute(delete(notices).where(notices.c.id.in_(ids), notices.c.card_id.is_not(None)))
 
 
@@ -514,7 +522,7 @@ def give_back(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: date
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
-    """Let notices of cards wait again that were dropped; a newer one that waits takes their place."""
+    """Make dropped card notices pending again. If a card has a newer pending notice, they are merged."""
     _put_back(tx, tx.execute(_TAKE_DROPPED, {"ids": ids}), {"failure": None, "failed_at": None})
 
 

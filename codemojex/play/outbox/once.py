@@ -11,18 +11,17 @@ from sqlalchemy import Connection, select
 from codemojex.store.schema import told_once
 from codemojex.store.statements import upsert
 
-# What each person of a group is told once: `subject_for` makes the subject.
+# Subjects that are recorded once for each player in a group; see `subject_for`.
 OF_EACH = ("edited", "disguise")
 NO_TIPS = "no_tips"
-"""A subject: somebody has skipped what a newcomer is told."""
+"""The subject that records that a player has skipped the tips for newcomers."""
 
 
 def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> bool:
     """Return True on the first call for this ``chat_id`` and ``subject``, and False afterwards.
 
     Args:
-        subject: a word of at most 64 characters; with a person's id in it where each of a group is told once:
-            `subject_for` makes it.
+        subject: a key of at most 64 characters. Use `subject_for` for a fact about one player in a group.
     """
     values = {"chat_id": chat_id, "subject": subject, "told_at": now}
     return tx.execute(_tell(tx.dialect.name), values).one_or_none() is not None
@@ -40,10 +39,10 @@ def subjects(tx: Connection, chat_id: int) -> set[str]:
 
 
 def subject_for(subject: str, player_id: int) -> str:
-    """``subject``, one of `OF_EACH`, as told to one person of a chat.
+    """Return the key that records ``subject``, one of `OF_EACH`, for one player.
 
     Raises:
-        ValueError: another subject; what is said of a person must be found when they ask to be forgotten.
+        ValueError: the subject is not in `OF_EACH`, so a privacy deletion would not find the record.
     """
     if subject not in OF_EACH:
         raise ValueError(f"{subject!r} is not a per-player subject; add it to OF_EACH")

@@ -24,13 +24,13 @@ from codemojex.store.locks import lock_guess_ids
 from codemojex.store.schema import AnyRow, JobId, TelegramId, UtcDateTime, broadcasts, guesses, notices
 from codemojex.store.statements import chunks, given, listed, upsert
 
-# Takes a namespace ("JOB"), gives an id that sorts after every earlier one of this process.
+# Takes a namespace such as "JOB", and returns an id that sorts after all earlier ids from this process.
 Mint = Callable[[str], str]
 
 MOST_SENDS = 2
-"""How often a notice is handed to Telegram at most; the second time only when the first may have been lost."""
+"""The maximum number of times a notice is sent. It is resent only if the first send may have been lost."""
 ONCE = ("reminder",)
-"""Kinds that are handed over once: they are rather lost than repeated."""
+"""Kinds that are never resent, because losing one is better than repeating it."""
 ANSWER_LOST = "answer lost"
 UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
@@ -47,7 +47,7 @@ CLAIMED = (notices.c.sends == bindparam("attempt")) & (notices.c.sending_at == b
 
 @dataclass(frozen=True, slots=True)
 class NoticeRef:
-    """A notice that now exists, and the chat that waits for it."""
+    """A reference to a stored notice, with the chat that must be woken for it."""
 
     id: str
     chat_id: int
@@ -56,13 +56,13 @@ class NoticeRef:
 
 @dataclass(frozen=True, slots=True)
 class Draft:
-    """A notice before it is written.
+    """A notice that has not been stored yet.
 
     Attributes:
-        kind: text, result, late, ended …; names the sentence, and so what ``data`` holds.
+        kind: such as ``text``, ``result`` or ``ended``. It selects the wording and the fields of ``data``.
         thread_id: a forum topic; the negated id of a post, for its comment thread; or 0 for neither.
-        guess_id: the guess this notice tells; a guess has one notice at most.
-        reply_to: message id in the same chat.
+        guess_id: the guess whose result this is. A guess has at most one notice.
+        reply_to: the id of the message to reply to, in the same chat.
         in_app: the Mini App shows this instead, so it is stored as already delivered.
     """
 
@@ -80,12 +80,12 @@ class Draft:
 
 
 class Notice(NamedTuple):
-    """A notice as it lies in the outbox.
+    """A row of the `notices` table.
 
     Attributes:
-        sends: how often it was handed to Telegram, this time not counted.
-        sending_at: when it was last handed over; None when that send surely did not leave.
-        card_id: the card it shows, of a notice of the kind ``card``.
+        sends: the number of earlier send attempts that may have arrived.
+        sending_at: when the current claim was made; None if there is none.
+        card_id: the card to send or edit, if the kind is ``card``.
     """
 
     id: str
@@ -109,7 +109,7 @@ class Notice(NamedTuple):
 
     @property
     def spent(self) -> bool:
-        """It was handed over as often as it may be."""
+        """Whether the notice has used up its send attempts."""
         return self.sends >= (1 if self.kind in ONCE else MOST_SENDS)
 
 
@@ -126,13 +126,13 @@ def write(
     game_id: int | None = None,
     reply_to: int | None = None,
 ) -> NoticeRef:
-    """Put one notice into the outbox of ``chat_id``."""
+    """Store one notice for ``chat_id``."""
     draft = Draft(chat_id, kind, data, thread_id, player_id, game_id, None, reply_to)
     return write_many(tx, mint, now, [draft])[0]
 
 
 def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft]) -> list[NoticeRef]:
-    """Put notices into the outbox; within a chat they are told in the order given.
+    """Store notices. Within a chat, they are delivered in the order given.
 
     Returns:
         The notices that were written and must be sent. A guess that has its notice already gets no second one.
@@ -162,7 +162,7 @@ def _hide_from_version_0_2(tx: Connection, ids: Sequence[str], now: datetime) ->
 
 
 def dumped(data: Mapping[str, Any]) -> str:
-    """``data`` as it is stored."""
+    """Serialize a notice's data for storage."""
     return _ENCODER.encode(data)
 
 
@@ -170,7 +170,7 @@ _ENCODER = json.JSONEncoder(ensure_ascii=False)  # `json.dumps` would create one
 
 
 def waiting(tx: Connection, chat_id: int, limit: int, *which: ColumnElement[bool]) -> list[Notice]:
-    """What ``chat_id`` has not been told, oldest first, at most ``limit``; of ``which`` alone, if given."""
+    """Return up to ``limit`` pending notices of a chat that match the conditions, oldest first."""
     query = select(notices).where(notices.c.chat_id == chat_id, SENDABLE, *which).order_by(notices.c.id)
     return [as_notice(row) for row in tx.execute(query.limit(limit))]
 
@@ -204,7 +204,7 @@ def bulk_room(tx: Connection) -> int:
 
 
 def in_doubt(tx: Connection) -> bool:
-    """Whether something waits that was handed over before and may have arrived."""
+    """Return whether any pending notice was sent before and may have arrived."""
     return (
         tx.execute(select(notices.c.id).where(SENDABLE, notices.c.sends > 0).limit(1))
     ).first() is not None
@@ -214,7 +214,7 @@ def in_doubt(tx: Connection) -> bool:
 def _write(dialect: str) -> Any:
     row = given(dialect, "notices", **{name: notices.c[name].type for name in _WRITTEN})
     row["created_at"] = bindparam("now", type_=UtcDateTime)
-    # SQLite would take ON for a part of what it selects from, were there no condition.
+    # Without a WHERE clause, SQLite would parse ON CONFLICT as part of a join.
     these = select(*row.values()).where(true())
     inserted = upsert(dialect, notices).from_select(list(row), these)
     return inserted.on_conflict_do_nothing(index_elements=["guess_id"]).returning(notices.c.id)
@@ -254,7 +254,7 @@ def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
 
 
 def as_notice(row: AnyRow) -> Notice:
-    """A row of `notices`."""
+    """Convert a row of `notices` to a `Notice`."""
     id, chat_id, thread_id, kind, data, *others = _in_order(row)
     return Notice(id, chat_id, thread_id, kind, json.loads(data), *others)
 
@@ -262,7 +262,8 @@ def as_notice(row: AnyRow) -> Notice:
 _in_order = attrgetter(*Notice._fields)
 
 
-# A reply is of no person and no game, so nothing would find it by whom it names: its words end with their use.
+# A notice with no player or game may contain a name, but a privacy deletion cannot find it. Its data is therefore
+# erased once it is sent or dropped.
 _KEPT = case(
     (notices.c.player_id.is_(None) & notices.c.game_id.is_(None), literal_column("'{}'")),
     else_=notices.c.data,
@@ -270,11 +271,11 @@ _KEPT = case(
 
 
 def sending(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notice]:
-    """Take notices for one send: ``sends`` goes up by one for each that is still as it was seen.
+    """Claim notices for one send, incrementing ``sends`` of each that is unchanged since it was read.
 
     Returns:
-        The ones taken, as they are now, in the order given. A notice that is missing from the answer was
-        taken, sent or dropped by somebody else meanwhile and must not be sent.
+        The claimed notices with their new values, in the order given. The others were claimed, sent or dropped by
+        another process and must not be sent.
     """
     seen = list(seen)
     taken: set[str] = set()
@@ -293,12 +294,12 @@ def sent(
     now: datetime,
     failure: str | None = None,
 ) -> None:
-    """Settle notices as told, and with them the guesses they tell.
+    """Mark notices and their guesses as delivered.
 
     Args:
-        ids: notices that went in one message.
-        message_id: the message, None when Telegram's answer was lost.
-        failure: what is known to have gone wrong although it counts as told, like ``answer lost``.
+        ids: the notices that were sent in one message.
+        message_id: the id of that message, or None if Telegram's response was lost.
+        failure: a problem to record even though the notices count as delivered, such as `ANSWER_LOST`.
     """
     for part in chunks(ids):
         tx.execute(
@@ -342,10 +343,10 @@ def lock(tx: Connection, ids: Sequence[str]) -> None:
 
 
 def failed(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, refused: bool = False) -> None:
-    """Drop notices that can never be told; they wait no more, and their guesses stay untold.
+    """Drop notices that can never be delivered. Their guesses are marked as dropped, not as delivered.
 
     Args:
-        refused: Telegram has refused them just now, so that this send surely did not arrive.
+        refused: Telegram has just refused them, so this attempt did not arrive and is not counted.
     """
     for part in chunks(ids):
         _drop(tx, notices.c.id.in_(part), failure, now, refused=refused)
@@ -354,10 +355,10 @@ def failed(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, r
 def drop_chat(
     tx: Connection, chat_id: int, failure: str, now: datetime, written_by: datetime | None = None
 ) -> int:
-    """Drop what waits for a chat that takes nothing from this bot; how many that was.
+    """Drop the pending notices of an unreachable chat, and return how many there were.
 
     Args:
-        written_by: what was written later is kept; None drops everything.
+        written_by: keep notices that were written after this time. None drops them all.
     """
     here = notices.c.chat_id == chat_id
     if written_by is not None:
@@ -366,9 +367,9 @@ def drop_chat(
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
-    """Let notices wait again that were dropped, and with them the guesses they tell.
+    """Make dropped notices and their guesses pending again.
 
-    Those of cards need `cards.retry`. How often they may have arrived is still known.
+    Use `cards.retry` for card notices. The count of earlier sends is preserved.
     """
     for part in chunks(sorted(ids)):
         these = _in_turn(tx.dialect.name, _THESE, notices.c.id, *_BY_CARD), DROPPED
@@ -382,9 +383,9 @@ def retry(tx: Connection, ids: Sequence[str]) -> None:
 def _drop(
     tx: Connection, which: ColumnElement[bool], failure: str, now: datetime, *, refused: bool = False
 ) -> int:
-    """Drop those of ``which`` that wait; how many.
+    """Drop the pending notices that match the condition, and return how many there were.
 
-    Their guesses are marked, or the sweep would look at them for ever.
+    Their guesses are marked as dropped too, or the sweep would scan them forever.
     """
     values: dict[str, Any] = {"failure": failure, "failed_at": now, "sending_at": None, "data": _KEPT}
     if refused:
@@ -403,7 +404,7 @@ def _drop(
 def _in_turn(
     dialect: str, which: ColumnElement[bool], id: ColumnElement[str], *order: ColumnElement[Any]
 ) -> ColumnElement[bool]:
-    """Which rows to update, by their ``id``. PostgreSQL locks them in this order, so that nobody waits in a ring."""
+    """Build a condition for an update that makes PostgreSQL lock the rows in a fixed order, to avoid deadlocks."""
     if dialect == "sqlite":
         return which
     locked = select(id).where(which).order_by(*order, id).with_for_update(key_share=True)
@@ -411,7 +412,7 @@ def _in_turn(
 
 
 _THESE = listed(notices.c.id, "ids")
-_BY_CARD = notices.c.chat_id, notices.c.card_id  # as whoever asks for refreshes of cards
+_BY_CARD = notices.c.chat_id, notices.c.card_id  # the order in which card refreshes lock notices
 
 
 @cache

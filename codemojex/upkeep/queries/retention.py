@@ -4,7 +4,7 @@ Games are folded: their rows are deleted after their results are added to `sums`
 leaderboards and `/stats` do not change. Open games, the last game and the last played game of each room, and games
 shared as challenges are never deleted.
 
-The tables are walked in the order of their keys, which is that of time: nothing here needs an index of its own.
+Tables are scanned in primary key order, which is also chronological, so retention needs no additional index.
 """
 
 from __future__ import annotations
@@ -64,17 +64,17 @@ Key = TypeVar("Key", int, str)
 
 _A_DAY = timedelta(days=1)
 _MOST_PLAYERS = 20
-"""Of one game in one step: whoever has played a daily with thousands is folded with a few of them at a time."""
+"""The players of one game to fold in one step. A daily puzzle with thousands of players takes many steps."""
 
 
 @dataclass(frozen=True, slots=True)
 class Step(Generic[Key]):
-    """What one step has done.
+    """The result of one retention step.
 
     Attributes:
-        gone: rows or games that went.
-        after: the key to go on behind.
-        more: there may be others that are as old behind it.
+        gone: the number of rows or games deleted.
+        after: the key after which the next step continues.
+        more: there may be more expired rows after that key.
         guesses: guesses deleted with the games.
     """
 
@@ -85,7 +85,10 @@ class Step(Generic[Key]):
 
 
 def forget_updates(tx: Connection, older_than: datetime, limit: int) -> int:
-    """Drop marks of updates seen before ``older_than``; how many. Telegram repeats an update for 24 hours."""
+    """Delete up to ``limit`` records of updates seen before ``older_than``, and return how many.
+
+    The records detect duplicates, and Telegram redelivers an update for 24 hours.
+    """
     return tx.execute(_UPDATES, {"before": older_than, "limit": limit}).rowcount
 
 
@@ -102,9 +105,9 @@ def forget_poison(tx: Connection, older_than: datetime) -> int:
 
 
 def forget_notices(tx: Connection, older_than: datetime, limit: int, after: str = "") -> Step[str]:
-    """Drop notices written before ``older_than`` that are settled, looking at ``limit`` behind the id ``after``.
+    """Scan ``limit`` notices after the id ``after``, and delete the sent or dropped ones older than ``older_than``.
 
-    Those of a game that is on stay: its cards are made of them.
+    The notices of an open game are kept, because its cards depend on them.
     """
     rows = tx.execute(_NOTICES, {"after": after, "limit": limit}).all()
     old = [row for row in rows if row.created_at < older_than]
@@ -116,13 +119,13 @@ def forget_notices(tx: Connection, older_than: datetime, limit: int, after: str 
 
 
 def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0) -> Step[int]:
-    """Fold games that were over before ``older_than``, looking at ``limit`` behind the id ``after``.
+    """Scan ``limit`` games after the id ``after``, and fold those that ended before ``older_than``.
 
-    One with many players is folded with some of them, and again from where it is.
+    For a game with many players, only some players are folded, and the next step starts at the same game.
     """
     rows = tx.execute(_GAMES, {"after": after, "limit": limit, "before": older_than}).all()
     old = [row for row in rows if row.opened_at < older_than]
-    # Another process may be at it.
+    # Skip games that another process is folding.
     ready = list(tx.execute(_LOCK, {"games": [row.id for row in old if row.ready]}).all())
     whole, guesses_gone = [], 0
     crowded: int | None = None
@@ -136,7 +139,7 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
     if whole:
         guesses_gone += _fold(tx, older_than, whole)
     if ready:
-        days_since = (older_than + _A_DAY).date().isoformat()  # in whatever zone a day has ended
+        days_since = (older_than + _A_DAY).date().isoformat()  # a day's margin covers every time zone
         note_gone(tx, days_since=days_since, games=len(whole), guesses=guesses_gone)
     if crowded is not None:
         return Step(len(whole), crowded - 1, more=True, guesses=guesses_gone)
@@ -146,7 +149,7 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
 def _fold(
     tx: Connection, older_than: datetime, game_ids: Sequence[int], player_ids: Collection[int] | None = None
 ) -> int:
-    """Fold these games, or what these players did there; how many guesses went."""
+    """Fold these games, or only the given players' rows in them, and return the number of guesses deleted."""
     about = {"games": game_ids, "players": player_ids}
     some = player_ids is not None
     finishers = select(finishes.c.player_id).where(_there(finishes, some=some), finishes.c.player_id > 0)
@@ -182,7 +185,7 @@ _UPDATES = delete(updates).where(
 
 
 def _ready() -> ColumnElement[bool]:
-    """Whether a game can be folded: it has been over for long, everything was told, and nobody needs its rows."""
+    """Build the condition for a game that can be folded: it has expired, and its rows are no longer needed."""
     later = games.alias("later")
 
     def was_played(game: FromClause) -> ColumnElement[bool]:
@@ -219,7 +222,7 @@ _LOCK = (
     .order_by(games.c.id)
     .with_for_update(skip_locked=True)
 )
-# The winner last: without them the others' guesses would say something else.
+# Fold the winner last, because without the winning guess the remaining guesses would imply a different result.
 _SOME = (
     select(guesses.c.player_id)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id != bindparam("winner"))
@@ -230,14 +233,14 @@ _SOME = (
 
 
 def _there(table: Table, *, some: bool) -> ColumnElement[bool]:
-    """The rows of these games, or of ``some`` players in them."""
+    """Build the condition for the rows of the given games, optionally restricted to the given players."""
     here = listed(table.c.game_id, "games")
     return and_(here, listed(table.c.player_id, "players")) if some else here
 
 
 @cache
 def _add(dialect: str, *, some: bool) -> Sequence[Any]:
-    """Add finishes to what their players have on the board of everybody, and on that of the group."""
+    """Build the upserts that add finishes to their players' sums on the global and group leaderboards."""
     these = _there(finishes, some=some) & (finishes.c.player_id > 0)
     return [
         _sum(
@@ -283,7 +286,7 @@ def _sum(
 
 @cache
 def _go(*, some: bool) -> Sequence[Delete]:
-    """Delete what there is of games, whatever points to other rows first."""
+    """Build the statements that delete games' rows, ordered so that referencing rows are deleted first."""
     return list(_deleted(some=some))
 
 

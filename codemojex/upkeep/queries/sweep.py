@@ -53,11 +53,11 @@ FORGOTTEN = "forgotten"
 
 @dataclass(frozen=True, slots=True)
 class Forgotten:
-    """What came of a look for strangers.
+    """The result of one call to `forget_strangers`.
 
     Attributes:
-        people: how many were forgotten.
-        upto: the last id that was looked at; None when there was nobody behind.
+        people: the number of people whose data was erased.
+        upto: the last id that was examined, or None if the scan is complete.
     """
 
     people: int
@@ -71,14 +71,14 @@ def stuck(
     paused: Collection[int] = (),
     after_id: str = "",
 ) -> list[GuessJob]:
-    """Guesses without a score, last sent to the queue (or, never sent, admitted) before ``older_than``.
+    """Return unscored guesses that were last enqueued before ``older_than``, or admitted by then and never enqueued.
 
-    Those of ``paused`` players wait on purpose once they are in the queue, and are left out.
+    Enqueued guesses of ``paused`` players are omitted, because they are meant to wait.
 
     Args:
-        limit: at most so many, in the order of their ids.
-        after_id: those above it only: ask on with the last id, or guesses that the queue refuses again and
-            again would hide the ones behind them.
+        limit: the maximum number of guesses, in id order.
+        after_id: return only higher ids. Pass the last id to get the next page, so that guesses that the queue keeps
+            refusing do not hide later ones.
     """
     since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
     waiting = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.id > after_id
@@ -89,13 +89,13 @@ def stuck(
 
 
 def unscored(tx: Connection, admitted_before: datetime, limit: int, after_id: str = "") -> list[GuessJob]:
-    """Guesses admitted before then that have no score, in the order of their ids from above ``after_id`` on."""
+    """Return unscored guesses admitted before ``admitted_before``, in id order, starting after ``after_id``."""
     waiting = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.admitted_at < admitted_before
     return read_jobs(tx, select_jobs(limit).where(*waiting, guesses.c.id > after_id))
 
 
 def scored_of(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
-    """Whether each of these guesses has its score; an id that is no guess's is missing."""
+    """Return whether each guess has been scored, omitting ids that do not belong to a guess."""
     query = select(guesses.c.id, guesses.c.scored_at.is_not(None).label("scored"))
     found = {}
     for part in chunks(ids):
@@ -105,9 +105,9 @@ def scored_of(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
 
 
 def _unsettled() -> AnySelect:
-    """Open games whose clock has run out, whose day is over, that are cracked, or whose one player is out of guesses.
+    """Build the query for open games that have timed out, are past their day, are cracked or are out of guesses.
 
-    A crack ends no puzzle of a day: that goes on for the others.
+    A crack does not end a daily puzzle, which continues for the other players.
     """
 
     def in_room(*conditions: ColumnElement[bool]) -> ColumnElement[bool]:
@@ -119,7 +119,7 @@ def _unsettled() -> AnySelect:
     reason = or_(
         games.c.closes_at <= bindparam("now"),
         in_room(rooms.c.day < bindparam("oldest_day")),
-        # Nobody is told of a crack before its game is settled.
+        # A crack is not delivered until its game is settled, so it is still among the pending guesses.
         in_room(rooms.c.kind != RoomKind.DAILY)
         & games.c.id.in_(select(guesses.c.game_id).where(is_waiting(), is_crack())),
         in_room(rooms.c.kind == RoomKind.PRIVATE) & guessed(guesses.c.number >= games.c.guess_limit),
@@ -131,25 +131,25 @@ _UNSETTLED = _unsettled()
 
 
 def unsettled(tx: Connection, now: datetime, tz: str = "UTC") -> list[int]:
-    """Open games that have a reason to end; `settlement.settle` ends each.
+    """Return the ids of the open games that are due to end. Pass each to `settlement.settle`.
 
     Args:
-        tz: DAILY_TZ, by which the puzzle of a day is over.
+        tz: DAILY_TZ, the time zone in which a daily puzzle ends.
     """
     found = tx.execute(_UNSETTLED, {"now": now, "oldest_day": daily.oldest_day(now, tz)})
-    # Sorted here: asked for an order, SQLite would rather walk all games by id than the few open ones.
+    # Sort here, because with ORDER BY, SQLite would scan all games by id instead of only the open ones.
     return sorted(found.scalars())
 
 
 def left_untold(tx: Connection) -> bool:
-    """Whether a scored guess has no notice. A crack that awaits its settlement has none either."""
+    """Return whether any scored guess has no notice. This includes a crack whose game is not settled yet."""
     return tx.execute(select(guesses.c.id).where(*_WITHOUT_NOTICE).limit(1)).first() is not None
 
 
 def untold(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[NoticeRef]:
-    """Give a notice to scored guesses that have none, at most ``limit``; the notices.
+    """Write notices for up to ``limit`` scored guesses that have none, and return them.
 
-    Guesses from the first crack on in an open game are left to the settlement.
+    In an open game, the first crack and all later guesses are left for the settlement.
     """
     other = guesses.alias("other")
     ends_by_a_crack = (games.c.state == IS_OPEN) & (rooms.c.kind != RoomKind.DAILY)
@@ -168,7 +168,7 @@ def untold(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[Notice
     return refs + cards.refresh_games(tx, mint, now, app_boards(results))
 
 
-# Those of a dropped notice are left out by the index: whoever blocks the bot adds to them for ever.
+# The partial index excludes guesses whose notices were dropped, which accumulate as players block the bot.
 _WITHOUT_NOTICE = (
     is_waiting(),
     guesses.c.scored_at.is_not(None),
@@ -177,7 +177,7 @@ _WITHOUT_NOTICE = (
 
 
 def count_told(tx: Connection, limit: int) -> int:
-    """Guesses whose notice was sent count as told from then on; how many did not, of ``limit`` at most."""
+    """Mark up to ``limit`` guesses as delivered whose notices were already sent, and return how many."""
     sent = notices.c.guess_id == guesses.c.id, notices.c.sent_at.is_not(None)
     untold = is_waiting(), guesses.c.scored_at.is_not(None)
     found = select(guesses.c.id).where(*untold, exists().where(*sent)).order_by(guesses.c.id).limit(limit)
@@ -191,7 +191,7 @@ def count_told(tx: Connection, limit: int) -> int:
 
 
 def drop_forgotten(tx: Connection, limit: int, now: datetime) -> int:
-    """Drop what waits for people who were forgotten; how many notices, ``limit`` at most."""
+    """Drop up to ``limit`` pending notices to forgotten players, and return how many."""
     found = select(notices.c.id).where(WAITS, notices.c.chat_id < LOWEST_CHAT).limit(limit)
     ids = sorted(tx.execute(found).scalars())
     outbox.failed(tx, ids, FORGOTTEN, now)
@@ -199,13 +199,13 @@ def drop_forgotten(tx: Connection, limit: int, now: datetime) -> int:
 
 
 def release(tx: Connection, now: datetime) -> int:
-    """Sends that began in the future began long ago: whoever looks next gives them up. How many there were."""
+    """Backdate claims that are dated in the future so that they count as expired, and return how many."""
     these = WAITS & (notices.c.sending_at > now + PATIENCE)
     return tx.execute(update(notices).where(these).values(sending_at=now - PATIENCE)).rowcount
 
 
 def give_up(tx: Connection, limit: int, now: datetime) -> int:
-    """Notices handed over for the last time, so long ago that no answer will come, count as told; how many."""
+    """Mark notices as delivered if their last allowed attempt got no response in time, and return how many."""
     spent = WAITS & SPENT & (notices.c.sending_at < now - PATIENCE)
     ids = sorted(tx.execute(select(notices.c.id).where(spent).limit(limit)).scalars())
     outbox.sent(tx, ids, None, now, ANSWER_LOST)
@@ -214,12 +214,12 @@ def give_up(tx: Connection, limit: int, now: datetime) -> int:
 
 @dataclass(frozen=True, slots=True)
 class RetryResult:
-    """What came of dropped notices that are to be tried again.
+    """The numbers of dropped notices, by the result of retrying them.
 
     Attributes:
-        waiting: wait again.
-        unreachable: stay dropped, for their chats take nothing from this bot.
-        over: stay dropped, for they may have arrived twice, nothing is left of their words, or their time is over.
+        waiting: are pending again.
+        unreachable: stay dropped, because their chats are unreachable.
+        over: stay dropped, because they have no attempts left, their text was erased or they are out of date.
     """
 
     waiting: int
@@ -228,7 +228,7 @@ class RetryResult:
 
 
 def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]) -> RetryResult:
-    """Have notices tried again that were dropped: all of these chats, and these single ones."""
+    """Retry the dropped notices that belong to these chats or have these ids."""
     these = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
     worded = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dumped({}))
     fresh = worded & ~SPENT & notices.c.kind.not_in(ONCE) & (notices.c.chat_id >= LOWEST_CHAT)
@@ -243,21 +243,21 @@ def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]
 
 
 def overdue(tx: Connection, limit: int, now: datetime) -> list[NoticeRef]:
-    """Notices that wait for longer than any chat has to, ``limit`` at most."""
+    """Return up to ``limit`` notices that have been pending for longer than `NOTICE_PATIENCE`."""
     late = SENDABLE & (notices.c.created_at < now - NOTICE_PATIENCE)
     rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(late).limit(limit))
     return [NoticeRef(row.id, row.chat_id) for row in rows]
 
 
 def forget_strangers(tx: Connection, limit: int, after: int = 0) -> Forgotten:
-    """Erase what was told to people who are not known here, and who it was that wrote.
+    """Delete the messages sent to people who are not registered players, and anonymize their updates.
 
-    They have asked to be forgotten, or have only asked for help. Whoever is still to be told something is
-    left for later.
+    These people have asked to be forgotten, or have only asked for help. A person with pending notices is skipped until
+    a later run.
 
     Args:
-        limit: look at so many people at most, in the order of their ids.
-        after: at those above it only: ask on with `Forgotten.upto`.
+        limit: the maximum number of people to examine, in id order.
+        after: examine only higher ids. Pass `Forgotten.upto` to get the next page.
     """
     looked = list(tx.execute(_WRITERS, {"after": after, "limit": limit}))
     strangers = [row.id for row in looked if row.stranger]
@@ -271,9 +271,9 @@ def forget_strangers(tx: Connection, limit: int, after: int = 0) -> Forgotten:
 
 
 def _writers() -> AnySelect:
-    """Who has written lately, by id, and whether nobody knows them and nothing waits for them.
+    """Build the query for recent private chats, flagging those with no player row and no pending notices.
 
-    One look into an index for each person, however many marks of theirs there are.
+    The recursive query makes one index lookup per chat, however many updates the chat has.
     """
     first = select(func.min(updates.c.chat_id).label("id"), literal(1).label("nth"))
     chat = first.where(updates.c.chat_id > bindparam("after")).cte("chat", recursive=True)
