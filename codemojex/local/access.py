@@ -22,27 +22,27 @@ log = structlog.get_logger(__name__)
 
 
 class Access:
-    """Lets in requests to an address with ``token`` in it, which programs on this machine or the page itself sent."""
+    """Accepts only requests that have ``token`` in their path and come from a local program or the page itself."""
 
     def __init__(self, token: str) -> None:
         self.token = token
         self._hosts: frozenset[str] | None = frozenset()
 
     def open(self, port: int, *, anywhere: bool = False) -> None:
-        """Say which port is listened on; before that nobody comes in.
+        """Start accepting requests addressed to this port. Until then, every request is refused.
 
         Args:
-            anywhere: other machines come in too, under whatever name they know this one; the token is asked as ever.
+            anywhere: accept any Host header, so that other machines can connect. The token is still required.
         """
         here = frozenset({f"127.0.0.1:{port}", f"localhost:{port}", f"[::1]:{port}"})
         self._hosts = None if anywhere else here
 
     def check(self, request: BaseRequest, given: str) -> None:
-        """Refuse a request that may not come in; ``given`` is the token in its path.
+        """Check a request's host, its origin and ``given``, the token in its path.
 
         Raises:
-            HTTPForbidden: a page of others sent it.
-            HTTPNotFound: it does not know the token.
+            HTTPForbidden: the request names another host or comes from another site's page.
+            HTTPNotFound: the token is wrong.
         """
         host, origin = request.headers.get("Host", ""), request.headers.get("Origin")
         if (self._hosts is not None and host not in self._hosts) or origin not in (None, f"http://{host}"):
@@ -54,7 +54,7 @@ class Access:
 
 
 def is_loopback(host: str) -> bool:
-    """Whether only this machine reaches ``host``, a name or an address."""
+    """Return whether ``host``, a name or an IP address, is reachable only from this machine."""
     if host == "localhost":
         return True
     try:
@@ -68,11 +68,11 @@ _KEY = re.compile(r"[A-Za-z0-9_-]{24}")
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """Where the page is.
+    """The address of the web client.
 
     Attributes:
-        port: on 127.0.0.1; 0: any that is free.
-        key: what the path begins with, 144 bits of chance; who knows it may play.
+        port: a port on 127.0.0.1, or 0 for any free port.
+        key: the secret first segment of the path, 144 random bits. Anyone who knows it can play.
     """
 
     port: int
@@ -80,12 +80,12 @@ class Address:
 
     @classmethod
     def fresh(cls) -> Address:
-        """A key that nobody knows, on any port."""
+        """Return an address with a new random key and any free port."""
         return cls(0, secrets.token_urlsafe(18))
 
 
 def recall(path: Path | None) -> Address:
-    """The address that was kept in ``path``; a fresh one where there is none, or where others could have read it."""
+    """Load the address saved in ``path``. Return a new one if the file is missing, invalid or open to other users."""
     if path is None:
         return Address.fresh()
     try:
@@ -105,7 +105,7 @@ def recall(path: Path | None) -> Address:
 
 
 def keep(path: Path | None, address: Address) -> None:
-    """Write the address down for its owner alone; where that is not possible, the next game has another one."""
+    """Save the address in a file that only its owner can read. If that fails, the next run gets a new address."""
     if path is None:
         return
     fresh = path.with_suffix(".new")

@@ -50,12 +50,12 @@ from codemojex.texts.console import ConsoleTexts, console
 from codemojex.texts.markup import plain
 from codemojex.texts.symbols import vocabulary
 
-# POSIX' own order: the first that is set says it.
+# In POSIX order of precedence: the first variable that is set wins.
 _LOCALES = ("LC_ALL", "LC_MESSAGES", "LANG")
 
 
 class CurrentGame:
-    """Follows the game that a person's guesses go to, and the language they are spoken to in."""
+    """Tracks the game that a person's guesses go to, and the person's language."""
 
     def __init__(self, app: App, person: Person, board: Keyboard) -> None:
         self._app = app
@@ -68,35 +68,35 @@ class CurrentGame:
 
     @classmethod
     async def of(cls, app: App, person: Person, usual: Wishes) -> CurrentGame:
-        """As it was left; ``usual``: what the next game is like where nobody says."""
+        """Load the person's saved state. ``defaults`` are the options for a game that specifies none."""
         stands = await app.store.read(lambda tx: game_options.standing_level(tx, person.id))
         current = cls(app, person, keyboard(usual.theme or DEFAULT_THEME, usual.level or stands))
         await current.look()
         return current
 
     def keys(self) -> list[Key]:
-        """(letter, emoji, name) of each symbol of the game that is on, or of the next one."""
+        """Return (letter, emoji, name) for each symbol of the running game, or of the next one."""
         return lettered(self._board.chars, self.words())
 
     def pins(self) -> Slots:
-        """What is pinned to each place of a guess."""
+        """Return the symbol pinned to each place of a guess."""
         return self._pins
 
     def words(self) -> ConsoleTexts:
-        """The terminal's words in the player's language."""
+        """Return the terminal's texts in the player's language."""
         return console(self._code)
 
     async def look(self) -> None:
-        """See how things stand now."""
+        """Reload the keyboard, pins and language from the database."""
         await self._app.store.transact(self._look)
 
     async def follow(self, events: AsyncIterator[Event]) -> None:
-        """Look after each message of the bot."""
+        """Reload the state after each of the bot's actions."""
         async for _ in events:
             await self.look()
 
     async def greeting(self) -> str:
-        """How the game stands that is on, and the guesses made in it; empty when none is."""
+        """Return the running game's status and past guesses as text, or "" if no game is running."""
         return await self._app.store.transact(self._greeting)
 
     def _look(self, tx: Connection) -> None:
@@ -126,7 +126,7 @@ class CurrentGame:
 
 
 def locale_language(environ: Mapping[str, str]) -> str:
-    """The language of the locale that ``environ`` names, where it is spoken here; else English."""
+    """Return the language of the locale in ``environ`` if it is supported, or else English."""
     named = next((environ[name] for name in _LOCALES if environ.get(name)), None)
     return languages.language_for(named and named.partition(".")[0])
 
@@ -136,13 +136,13 @@ _ANSWER_S = 60.0
 
 
 async def play_here(options: PlayOptions) -> int:
-    """Play on this machine until the input ends, or on a page until Ctrl-C.
+    """Play locally until the terminal's input ends or, with the web client, until Ctrl-C.
 
     Returns:
-        The exit code: 0 when every guess has its answer.
+        The exit code, which is 0 if every guess was answered.
 
     Raises:
-        BadSettings, and what `codemojex.process.run.run` raises.
+        BadSettings, and anything that `codemojex.process.run.run` raises.
     """
     chosen = read_options(options)
     isolation = await isolating_overrides(read_settings(_env_file=None, webhook_url=None))
@@ -154,9 +154,9 @@ async def play_here(options: PlayOptions) -> int:
         app_url = (
             f"http://{app_listen}/" if options.web else None
         )  # only the web client can show the Mini App
-        # On a page people talk in groups as well, where the bot is to see plain guesses.
+        # The web client has groups, where the bot must see plain guesses, so privacy mode is off for it.
         async with _telegram(home, Options(privacy=not options.web, main_web_app=app_url)) as telegram:
-            # Only what the environment says counts: a .env file is a deployment's.
+            # Read only the environment, because a .env file belongs to a deployment.
             settings = read_settings(
                 _env_file=None,
                 codemojex_home=home,
@@ -166,7 +166,7 @@ async def play_here(options: PlayOptions) -> int:
                 webhook_url=None,
                 miniapp_url=app_url,
                 miniapp_listen=app_listen,
-                guesses_per_second=0,  # one person at one keyboard floods nobody
+                guesses_per_second=0,  # a local player needs no flood protection
                 acts_per_second=0,
                 **isolation,
             )
@@ -182,9 +182,9 @@ async def _play(
     options: PlayOptions,
     listener: Listener | None,
 ) -> int:
-    """Run the system, and the chat or the page beside it; the first to end ends the other."""
+    """Run the system together with the terminal or web client. When either ends, stop the other."""
     loop, web = asyncio.get_running_loop(), options.web
-    # Before the bot starts: it may have something to tell from the last time.
+    # Create the player first: the bot may have pending messages from the previous run.
     person = None if web else _you(telegram)
     started: asyncio.Future[tuple[wiring.App, Supervisor]] = loop.create_future()
     system = asyncio.create_task(
@@ -205,8 +205,8 @@ async def _play(
     either: list[asyncio.Future[Any]] = [system, started]
     await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED, timeout=_START_S)
     if system.done():
-        await system  # raises what kept it from starting
-        return int(not web)  # nothing did: it was told to stop before it had begun
+        await system  # re-raises the startup error, if any
+        return int(not web)  # no error: it was stopped before it had started
     if not started.done():
         system.cancel()
         await asyncio.gather(system, return_exceptions=True)
@@ -218,7 +218,7 @@ async def _play(
         sitting = asyncio.create_task(_terminal(telegram, person, app, chosen, options.ephemeral))
     try:
         await asyncio.wait([sitting, system], return_when=asyncio.FIRST_COMPLETED)
-        # A page is left with Ctrl-C, which ends the system: that is the way out. A terminal reads its own keys.
+        # Ctrl-C stops the system, which is the normal exit for the web client. The terminal handles Ctrl-C itself.
         return sitting.result() if sitting.done() else int(not web)
     except TimeoutError:
         raise BadSettings(f"no answer within {_ANSWER_S:g} s; see play/play.log in CODEMOJEX_HOME") from None
@@ -230,7 +230,7 @@ async def _play(
 
 
 def _you(telegram: LocalTelegram) -> Person:
-    """Whoever sits here, with the language of this machine, as a phone tells Telegram that of its own."""
+    """Create the terminal's player. Like a phone, it reports the system language to Telegram."""
     code = locale_language(os.environ)
     return telegram.person(
         console(code).you(), id=saved_games.TERMINAL_PLAYER_ID, language_code=code, known=True
@@ -240,7 +240,7 @@ def _you(telegram: LocalTelegram) -> Person:
 async def _terminal(
     telegram: LocalTelegram, person: Person, app: wiring.App, chosen: GameSetup, ephemeral: bool
 ) -> int:
-    """One person chats on this terminal, or from a pipe."""
+    """Run the terminal client for one person, interactively or on a pipe."""
     current = await CurrentGame.of(app, person, chosen.usual)
     following = asyncio.create_task(current.follow(person.events()))
     try:
@@ -265,7 +265,7 @@ async def _terminal(
 async def _page(
     telegram: LocalTelegram, settings: Settings, chosen: GameSetup, listener: Listener | None
 ) -> int:
-    """Several people chat on a page, until this is cancelled."""
+    """Serve the web client until cancelled."""
     crowd = People(telegram)
     group_link = partial(group_app_link, telegram.world.options.username, telegram.token)
     album = Storage(crowd, settings.home / "page.json", group_link)
@@ -284,16 +284,16 @@ async def _page(
 
 
 async def _settled(telegram: LocalTelegram, app: wiring.App, current: CurrentGame) -> None:
-    """Return once every message is acknowledged, every guess scored and told, every reply sent and shown.
+    """Wait until every update is confirmed, every guess is scored and every reply is delivered.
 
     Raises:
-        TimeoutError: it did not come to rest within a minute.
+        TimeoutError: the system was still busy after a minute.
     """
     async with asyncio.timeout(_ANSWER_S):
-        # Asked again and again: no one signal covers Telegram, the queue and the database.
+        # Poll, because no single signal covers Telegram, the queue and the database.
         while await _busy(telegram, app):  # noqa: ASYNC110
             await asyncio.sleep(0.01)
-        await current.look()  # the letters of the next line are those of the game it opened
+        await current.look()  # the next line's letters must refer to any game that this line started
 
 
 async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
@@ -302,10 +302,10 @@ async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
 
 @contextlib.contextmanager
 def _home(ephemeral: bool) -> Iterator[Path]:
-    """A folder that is gone afterwards, or one in the configured one: its top is a deployment's, with real players."""
+    """Yield a temporary folder, or a subfolder of the home folder, whose top level may hold a real bot's data."""
     if not ephemeral:
         settings = read_settings(_env_file=None)
-        old_home = settings.codemojex_home.expanduser()  # release 80f80da ignored XDG_DATA_HOME
+        old_home = settings.codemojex_home.expanduser()  # early 0.1.0 ignored XDG_DATA_HOME
         if outcome := saved_games.adopt(old_home, settings.make_home()):
             sys.stderr.write(f"codemojex: {outcome}\n")
         home = settings.home / saved_games.FOLDER
@@ -321,7 +321,7 @@ def _home(ephemeral: bool) -> Iterator[Path]:
 
 @contextlib.contextmanager
 def _downloads(home: Path, ephemeral: bool) -> Iterator[Path]:
-    """A folder for what somebody asked to be given; it stays where there is something in it."""
+    """Yield the folder for files that the bot sends. A temporary one is removed afterwards only if it is empty."""
     if not ephemeral:
         yield home / "downloads"
         return

@@ -18,7 +18,7 @@ from codemojex.texts import Texts
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 
-# What --keyboard meant in release 80f80da; None is its default.
+# What each --keyboard value meant in early 0.1.0. None stands for the default.
 _FORMER_LEVELS = {
     None: Level.HARD,
     Level.EASY: Level.NORMAL,
@@ -29,10 +29,10 @@ _FORMER_LEVELS = {
 
 @dataclass(frozen=True, slots=True)
 class PlayOptions:
-    """The command line of `codemojex play`, as typed; the secret in emojis, letters or names.
+    """The unvalidated options of `codemojex play`. The secret may be given as emojis, letters or names.
 
     Attributes:
-        level: empty: that of the secret, else where the player stands.
+        level: if empty, the level that fits the secret, or else the player's current level.
     """
 
     secret: str = ""
@@ -45,7 +45,7 @@ class PlayOptions:
 
 @dataclass(frozen=True, slots=True)
 class GameSetup:
-    """What games look like here: what /new opens, the keyboard before the first game, the fixed secret if any."""
+    """The defaults for /new, the keyboard shown before the first game, and the fixed secret, if any."""
 
     usual: Wishes
     board: Keyboard
@@ -53,10 +53,10 @@ class GameSetup:
 
 
 def read_options(options: PlayOptions) -> GameSetup:
-    """Check the command line.
+    """Validate the options and return the game setup that they describe.
 
     Raises:
-        BadSettings: an option has a value that cannot work; the text lists those that can.
+        BadSettings: an option has an invalid value. The message lists the valid ones.
     """
     if options.level:
         _one_of("--keyboard", options.level, [level.value for level in Level])
@@ -71,7 +71,7 @@ def read_options(options: PlayOptions) -> GameSetup:
 
 
 def _secret_of_any_release(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
-    """Parse the secret. If it is invalid today, try what the options meant in release 80f80da."""
+    """Parse the secret. If it is invalid, try what the options meant in early 0.1.0."""
     try:
         return _secret(options, named)
     except BadSettings:
@@ -90,7 +90,7 @@ def _without_abbreviations(secret: str) -> str:
 
 
 def _secret(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
-    """The secret that was typed, and its keyboard: the one that was named, else the smallest that has such codes."""
+    """Parse the secret and return it with its keyboard: that of the given level, or else the smallest that fits."""
     largest = keyboard(options.theme, named or Level.EXPERT)
     letters = Letters(lettered(largest.chars, console()), names=vocabulary().names)
     text = "".join(letters.symbols(options.secret) or [options.secret])
@@ -106,7 +106,7 @@ def _secret(options: PlayOptions, named: Level | None) -> tuple[Keyboard, tuple[
 
 
 def _longest(places: int) -> Level:
-    """The level with the most symbols for codes of this length."""
+    """Return the level with the most symbols among those with codes of this length."""
     return max((level for level in Level if level.places == places), key=lambda level: level.size)
 
 

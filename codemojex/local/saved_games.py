@@ -1,7 +1,7 @@
 """The folder where `codemojex play` saves its games.
 
-Games are saved in ``play/`` under the home folder. Release 80f80da saved them in the home folder itself, where a
-real bot also keeps its database. Such games are copied, never moved, and only if no real bot has used the database.
+Games are saved in ``play/`` under the home folder. Early 0.1.0 saved them in the home folder itself, where a real bot
+also keeps its database. Such games are copied, never moved, and only if no real bot has used the database.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ def locked(folder: Path) -> Iterator[None]:
 
 
 def adopt(old_home: Path, home: Path) -> str | None:
-    """Copy the games that 80f80da saved in ``old_home`` into ``home``, once, without overwriting newer games.
+    """Copy the games that early 0.1.0 saved in ``old_home`` into ``home``, once, without overwriting newer games.
 
     Returns:
         A message for the user, or None if there was nothing to do.

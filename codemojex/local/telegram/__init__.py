@@ -1,7 +1,7 @@
-"""A local Telegram for tests and for `codemojex play`: the Bot API on loopback, as strict as the real one.
+"""A local Telegram for tests and `codemojex play`: the Bot API on loopback, as strict as the real one.
 
-``LocalTelegram`` serves one bot over HTTP. Simulated people talk to it in private, in groups and in topics, and
-faults come on demand::
+``LocalTelegram`` serves one bot over HTTP. Simulated people talk to it in private chats, groups and topics, and a test
+can inject faults::
 
     async with LocalTelegram() as tg:
         ada, bo = tg.person("Ada"), tg.person("Bo")
@@ -10,8 +10,8 @@ faults come on demand::
         board = await fruit.wait_for("420/600")
         await bo.press(board, "✅")
 
-``python -m codemojex.local.telegram`` runs it as a process of its own, with a control API. Methods, parameters,
-fields and markup that it does not know are refused.
+``python -m codemojex.local.telegram`` runs it as a separate process, with a control API. Unknown methods, parameters,
+fields and markup are rejected.
 """
 
 from codemojex.local.telegram.bot_api import Request

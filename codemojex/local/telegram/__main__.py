@@ -85,7 +85,7 @@ async def _serve(arguments: argparse.Namespace) -> int:
 
 
 def main() -> int:
-    """Serve until a signal; uvloop where it is installed."""
+    """Serve until SIGINT or SIGTERM and return the exit code. Uses uvloop if it is installed."""
     arguments = _arguments()
     return runtime.run(lambda: _serve(arguments))
 

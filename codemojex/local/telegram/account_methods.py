@@ -60,7 +60,7 @@ def answer_callback(world: World, values: Values) -> bool:
     if callback is None or callback.expired:
         raise bad_request("query is too old and response timeout expired or query ID is invalid")
     if not callback.answered:
-        # The client stops its spinner at the first answer; later ones change nothing it shows.
+        # The client stops its spinner at the first answer and ignores later ones.
         callback.answered = True
         alert = bool(values.get("show_alert"))
         chat = world.chat(callback.chat_id)
@@ -117,7 +117,7 @@ def get_chat_administrators(world: World, values: Values) -> list[Raw]:
         key=lambda each: each[0] is not Status.CREATOR,
     )
     found = [member(chat, world.users[user].raw(), status) for status, user in admins]
-    # Telegram lists every admin but the bots; the one that asks is listed.
+    # Telegram omits other bots from the list, but includes the calling bot.
     return [*found, member(chat, world.bot_raw, chat.bot)] if chat.bot.admin else found
 
 
@@ -142,7 +142,7 @@ DELETE_FIELDS = {"drop_pending_updates": boolean}
 
 
 def set_webhook(world: World, values: Values) -> bool:
-    """Point updates at an address; plain HTTP is taken, as a Bot API server of one's own takes it."""
+    """Set the webhook. Plain HTTP is accepted, as it is by a self-hosted Bot API server."""
     url = values.get("url", "")
     if not url:
         return delete_webhook(world, values)
@@ -204,7 +204,7 @@ _SCOPES = {
     "chat_administrators": frozenset({"chat_id"}),
     "chat_member": frozenset({"chat_id", "user_id"}),
 }
-"""The scopes of commands, and what names each of them beside its type."""
+"""The command scopes, each with the fields that it requires besides ``type``."""
 _MOST_COMMANDS = 100
 _LONGEST_DESCRIPTION = 256
 
@@ -266,7 +266,7 @@ def _language(values: Values) -> str:
 
 
 def set_description(world: World, values: Values) -> bool:
-    """What an empty chat with the bot shows; without a language, everybody whose own has none."""
+    """Set the text shown in an empty chat with the bot. Without a language, it is the fallback for all languages."""
     return _describe(world, values, "description", 512)
 
 
@@ -275,7 +275,7 @@ def get_description(world: World, values: Values) -> Raw:
 
 
 def set_short_description(world: World, values: Values) -> bool:
-    """What the bot's profile says, and what goes along with a link to it."""
+    """Set the text shown on the bot's profile and in previews of links to the bot."""
     return _describe(world, values, "short_description", 120)
 
 
@@ -292,7 +292,7 @@ def _describe(world: World, values: Values, name: str, most: int) -> bool:
 
 
 def set_menu_button(world: World, values: Values) -> bool:
-    """Change the button of one private chat, or of all that have none of their own."""
+    """Set the menu button of one private chat, or the default button if no chat is given."""
     button = values.get("menu_button", {"type": "default"})
     kind = button.get("type")
     if kind not in ("commands", "default", "web_app"):
@@ -311,7 +311,7 @@ def get_menu_button(world: World, values: Values) -> Raw:
 
 
 def _private(world: World, values: Values) -> int | None:
-    """The id of the private chat that is meant; None: all of them."""
+    """Return the id of the private chat that the request names, or None if it names no chat."""
     if "chat_id" not in values:
         return None
     chat = world.chat(values["chat_id"])

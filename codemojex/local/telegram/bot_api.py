@@ -42,13 +42,13 @@ class Request:
     """One request to the Bot API."""
 
     method: str
-    """As documented (``sendMessage``), or as asked when there is no such method."""
+    """The documented spelling (``sendMessage``), or the requested name if there is no such method."""
     params: Mapping[str, Any]
-    """As they arrived, structures still as JSON text when they came in a form."""
+    """The parameters as received. In a form request, objects and arrays are still JSON text."""
     status: int
-    """HTTP status; 0 when no answer was given."""
+    """The HTTP status, or 0 if no response was sent."""
     reply: Mapping[str, Any] | None
-    """The answer's body; of a lost answer, the one that would have been sent. None when nothing was done."""
+    """The response body, even if it was lost. None if the request was dropped, intercepted or left hanging."""
     at: datetime
     fault: str | None = None
 
@@ -61,7 +61,7 @@ class Request:
             return None
 
     def without(self, secret: str) -> Request:
-        """The same request with every occurrence of ``secret`` replaced."""
+        """Return a copy of the request with every occurrence of ``secret`` redacted."""
         return replace(
             self,
             method=self.method.replace(secret, "<token>"),
@@ -85,14 +85,14 @@ POLL_FIELDS = {"offset": integer, "limit": integer, "timeout": integer, "allowed
 
 @dataclass(frozen=True, slots=True)
 class Method:
-    """A method: its name as documented, its parameters, and what it does at once."""
+    """A Bot API method: its documented name, its parameters and its synchronous handler."""
 
     name: str
     fields: Mapping[str, Reader]
     run: Callable[[World, Values], Any] | None
-    """None for the one that waits: the server answers getUpdates itself."""
+    """None for getUpdates, which may block and is handled by `BotApi` itself."""
     sends: bool = False
-    """Counts against Telegram's budgets for messages."""
+    """Whether the method counts against Telegram's message rate limits."""
 
 
 METHODS: dict[str, Method] = {
@@ -148,7 +148,7 @@ _JSON = "application/json"
 
 
 class BotApi:
-    """Answers ``/bot<token>/<method>`` for one bot."""
+    """Serves ``/bot<token>/<method>`` for one bot."""
 
     def __init__(self, world: World, token: str, faults: Faults) -> None:
         self.world = world
@@ -156,7 +156,7 @@ class BotApi:
         self.faults = faults
         self.requests: deque[Request] = deque(maxlen=world.options.keep_requests)
         self.seen = 0
-        """How many requests came in all, also those the log no longer holds."""
+        """The total number of requests, including those that have dropped out of the log."""
         self.responses: Counter[tuple[str, int]] = Counter()
         self.closing = asyncio.Event()
         options = world.options
@@ -165,12 +165,12 @@ class BotApi:
         self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
 
     def release(self) -> None:
-        """Let every hanging request go: its connection is closed without an answer."""
+        """Close the connection of every hanging request without a response."""
         self._released.set()
         self._released = asyncio.Event()
 
     async def answer(self, request: BaseRequest) -> web.StreamResponse:
-        """Answer one Bot API request."""
+        """Handle one Bot API request."""
         token, _, name = request.path.removeprefix("/bot").partition("/")
         method = METHODS.get(name.lower())
         if not secrets.compare_digest(token.encode("utf-8", "replace"), self.token.encode()):
@@ -188,7 +188,7 @@ class BotApi:
         slow = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
         if method.run is None or not slow:
             return await serving
-        # A request that is on its way, or held, takes effect even if the client disconnects.
+        # A request that is in transit or held takes effect even if the client disconnects.
         task = asyncio.create_task(serving)
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
@@ -275,7 +275,7 @@ class BotApi:
         return self._silent(request, method.name, params, None, fault)
 
     async def _pause(self, until: Any) -> None:
-        """Wait, but not beyond the end of the server."""
+        """Await ``until``, but return early if the server is stopping."""
         waits = [asyncio.ensure_future(until), asyncio.ensure_future(self.closing.wait())]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
@@ -313,7 +313,7 @@ class BotApi:
 
 
 def _packed(value: Any) -> bytes:
-    """As JSON, also what only a test makes up: half a letter, an endless number."""
+    """Serialize to JSON. Falls back to `json` for what orjson rejects, like lone surrogates and huge integers."""
     try:
         return orjson.dumps(value)
     except TypeError:
@@ -321,7 +321,7 @@ def _packed(value: Any) -> bytes:
 
 
 def _named(value: Any) -> Any:
-    """A parameter as the log has it: of a file its name, not what is in it."""
+    """Return a parameter for the request log, with each upload replaced by its name, type and size."""
     if isinstance(value, dict):
         return {key: _named(each) for key, each in value.items()}
     return repr(value) if isinstance(value, Upload) else value
@@ -335,7 +335,7 @@ def _failed(refusal: Refusal) -> tuple[int, Raw]:
 
 
 async def _parameters(request: BaseRequest) -> Raw:
-    """The parameters of a request: from the query, and from a form, multipart or JSON body."""
+    """Collect a request's parameters from the query string and from a form, multipart or JSON body."""
     found: Raw = dict(request.query) if request.query_string else {}
     if not request.body_exists:
         return found

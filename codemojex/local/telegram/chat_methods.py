@@ -1,4 +1,4 @@
-"""Bot API methods that pin and delete messages. A bot can delete up to 100 at once, within two days."""
+"""Bot API methods that pin and delete messages. A bot can delete up to 100 at once, if they are under two days old."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ UNPIN_FIELDS = {"chat_id": chat_id, "message_id": integer}
 
 
 def pin_message(world: World, values: Values) -> bool:
-    """Pin a message; another one says so, and Telegram hands that one to the bot, too."""
+    """Pin a message and post a service message about it, which the bot also receives."""
     chat = _managed(world, values)
     message = chat.messages.get(needed(values, "message_id"))
     if message is None:
@@ -27,7 +27,7 @@ def pin_message(world: World, values: Values) -> bool:
 
 
 def unpin_message(world: World, values: Values) -> bool:
-    """Take down this message, or the newest that is pinned."""
+    """Unpin the given message, or by default the newest pinned one."""
     chat = _managed(world, values)
     number = values.get("message_id", chat.pinned[-1] if chat.pinned else 0)
     message = chat.messages.get(number)
@@ -64,7 +64,7 @@ def _say(world: World, chat: Chat, message: Message, *, quiet: bool) -> None:
 
 _DAY_S = 86_400
 _MOST = 100
-# What a supergroup says of itself stays.
+# These service messages of a supergroup cannot be deleted.
 _LASTING = ("forum_topic_created", "migrate_from_chat_id")
 
 DELETE_FIELDS = {"chat_id": chat_id, "message_id": integer}
@@ -82,7 +82,7 @@ def delete_message(world: World, values: Values) -> bool:
 
 
 def delete_messages(world: World, values: Values) -> bool:
-    """Delete all of them or, when one may not be deleted, none; those that are not there are passed over."""
+    """Delete all of the messages, or none if any of them cannot be deleted. Missing messages are skipped."""
     chat = _reachable(world, values)
     numbers = [integer("message_id", each) for each in needed(values, "message_ids")]
     if not numbers:
@@ -104,7 +104,7 @@ def _reachable(world: World, values: Values) -> Chat:
 
 
 def _check(world: World, chat: Chat, message: Message) -> None:
-    """Let the bot delete this message, or say why not."""
+    """Raise `Refusal` if the bot may not delete this message."""
     private, age_s = chat.kind == "private", world.now() - int(message.raw["date"])
     others = message.sender_id != world.bot.id
     if not private and others and not chat.bot.admin:

@@ -13,19 +13,19 @@ from codemojex.local.telegram.world import World
 
 
 def holds(words: str) -> Callable[[Event], bool]:
-    """A predicate: a new or edited message whose text holds these words."""
+    """Return a predicate that matches a new or edited message whose text contains ``words``."""
     return lambda event: event.kind in (EventKind.MESSAGE, EventKind.EDITED) and words in event.text
 
 
 class ChatView:
-    """What is seen of one chat."""
+    """One chat as its users see it."""
 
     def __init__(self, world: World, identity: int, name: str) -> None:
         self._world = world
         self.id = identity
         self.name = name
         self.inbox: list[Event] = []
-        """Everything the bot did here, in order."""
+        """The bot's actions in this chat, in order."""
         self._streams = EventStreams()
         world.listen(identity, self._notice)
 
@@ -39,46 +39,46 @@ class ChatView:
 
     @property
     def messages(self) -> list[Message]:
-        """The chat as it stands now, all sides, oldest first."""
+        """The chat's current messages from all senders, oldest first."""
         chat = self._world.chats.get(self.id)
         return [] if chat is None else list(chat.messages.values())
 
     @property
     def pinned(self) -> list[Message]:
-        """The pinned messages as they stand, the newest last: that one is shown at the top of the chat."""
+        """The pinned messages, oldest first. Clients show the last one at the top of the chat."""
         chat = self._world.chats.get(self.id)
         return [] if chat is None else [chat.messages[number] for number in chat.pinned]
 
     def history(self, message: Message | int) -> list[Message]:
-        """Every state of a message, from the first to the newest; kept when it is deleted too."""
+        """Return the versions of a message, oldest first, even if it has been deleted."""
         number = message if isinstance(message, int) else message.message_id
         chat = self._world.chats.get(self.id)
         return [] if chat is None else list(chat.versions.get(number, ()))
 
     def document(self, message: Message) -> Upload:
-        """The file that a message carries, a picture too."""
+        """Return the document or photo attached to a message."""
         return self._world.files[message.file_id or ""]
 
     def reactions(self, message: Message | int) -> dict[int, list[str]]:
-        """Who reacted to a message, and how: user id (the bot's too) -> emojis."""
+        """Return the reactions to a message as emojis by user id, including the bot's."""
         number = message if isinstance(message, int) else message.message_id
         chat = self._world.chats.get(self.id)
         return {} if chat is None else dict(chat.reactions.get(number, {}))
 
     def events(self) -> AsyncIterator[Event]:
-        """Everything the bot does here from now on; never ends by itself."""
+        """Return an endless stream of the bot's actions in this chat, starting now."""
         return self._streams.open()
 
     async def heard(
         self, wanted: Callable[[Event], bool] | str, *, since: int = 0, timeout_s: float = 30.0
     ) -> Event:
-        """The first event of the inbox, from index ``since``, that is wanted; waits for it.
+        """Return the first matching event in the inbox from index ``since`` on, waiting for it if necessary.
 
         Args:
-            wanted: a predicate, or words the text of a new or edited message holds.
+            wanted: a predicate, or a substring of the text of a new or edited message.
 
         Raises:
-            TimeoutError: it did not come in time; says what came instead.
+            TimeoutError: no event matched in time. The error lists the events that did arrive.
         """
         test = holds(wanted) if isinstance(wanted, str) else wanted
         stream = self.events()
@@ -96,13 +96,13 @@ class ChatView:
         raise TimeoutError(f"{self.name} did not hear it within {timeout_s:g} s; heard {came}")
 
     async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
-        """The newest message of the bot that, as it stands, is wanted; waits until there is one.
+        """Return the bot's newest matching message, waiting until there is one.
 
         Args:
-            wanted: a predicate, or words the text holds. An edited message is judged by what it says now.
+            wanted: a predicate, or a substring of the text. An edited message is matched on its current version.
 
         Raises:
-            TimeoutError: there was none in time; says what the bot's messages say instead.
+            TimeoutError: no message matched in time. The error lists the bot's messages.
         """
         test = wanted if callable(wanted) else lambda message: wanted in message.text
         stream = self.events()
@@ -117,8 +117,6 @@ class ChatView:
             pass
         said = [message.text[:60] for message in self._said()]
         raise TimeoutError(f"{self.name} did not show it within {timeout_s:g} s; the bot's messages: {said}")
-
-    # -- inside --------------------------------------------------------------------------------
 
     def _said(self) -> list[Message]:
         return [message for message in self.messages if message.sender_id == self._world.bot.id]

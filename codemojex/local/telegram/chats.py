@@ -12,7 +12,7 @@ _MOST_STATES = 1_000
 
 
 class Status(StrEnum):
-    """What somebody is in a chat, in the Bot API's words."""
+    """A user's membership status in a chat, as the Bot API names it."""
 
     CREATOR = "creator"
     ADMINISTRATOR = "administrator"
@@ -31,7 +31,7 @@ class Status(StrEnum):
 
 @dataclass(slots=True)
 class TopicState:
-    """A forum topic; its id is that of the message that opened it."""
+    """A forum topic. Its id is the id of the message that opened it."""
 
     opening: Message
     closed: bool = False
@@ -39,20 +39,20 @@ class TopicState:
 
 @dataclass(slots=True)
 class Chat:
-    """A chat the bot knows; a private one begins with the person's first message."""
+    """A chat on the server. A private chat exists from the person's first message."""
 
     raw: Raw
     messages: dict[int, Message] = field(default_factory=dict)
-    """As they stand, by id, oldest first."""
+    """The current version of each message, by id, oldest first."""
     versions: dict[int, list[Message]] = field(default_factory=dict)
-    """The states of each message, the first one first; kept for deleted messages too."""
+    """The versions of each message, oldest first. Deleted messages keep theirs."""
     members: dict[int, Status] = field(default_factory=dict)
-    """Every person who is or was there, by user id."""
+    """The status of every current and former member, by user id."""
     bot: Status = Status.MEMBER
     known: bool = True
-    """False as long as the bot has never been there."""
+    """False until the bot first joins the chat."""
     sees_all: bool = False
-    """True when privacy mode was off as the bot came."""
+    """True if privacy mode was off when the bot joined."""
     topics: dict[int, TopicState] = field(default_factory=dict)
     reactions: dict[int, dict[int, list[str]]] = field(default_factory=dict)
     """Message id -> user id -> emojis."""
@@ -60,7 +60,7 @@ class Chat:
     """Ids of the pinned messages, the newest last."""
     migrated_to: int | None = None
     linked: int | None = None
-    """Of a channel: its discussion group; of a group: the channel it belongs to."""
+    """For a channel, the id of its discussion group. For that group, the id of the channel."""
     media_forbidden: bool = False
     """Only admins may send photos and files."""
 
@@ -80,11 +80,11 @@ class Chat:
 
     @property
     def box(self) -> str:
-        """Whose message counter it draws from: supergroups and channels have their own."""
+        """The name of the chat's message id counter. Each supergroup and channel has its own."""
         return f"message:{self.id}" if self.kind in ("supergroup", "channel") else "message"
 
     def keep(self, message: Message, most: int) -> None:
-        """Hold a new message or a new state of one; beyond ``most`` messages the oldest is forgotten."""
+        """Store a new or edited message. If the chat then has more than ``most`` messages, drop the oldest."""
         self.messages[message.message_id] = message
         states = self.versions.setdefault(message.message_id, [])
         states.append(message)
@@ -97,13 +97,13 @@ class Chat:
             self.reactions.pop(oldest, None)
 
     def remove(self, message_id: int) -> None:
-        """Take a message away, from the pinned ones too; its states stay."""
+        """Delete and unpin a message, but keep its edit history."""
         self.messages.pop(message_id, None)
         if message_id in self.pinned:
             self.pinned.remove(message_id)
 
     def check_reachable(self) -> None:
-        """Let the bot in, or say why not.
+        """Check that the bot has access to this chat.
 
         Raises:
             Refusal: 400 with ``migrate_to_chat_id`` for a group that was upgraded, 403 for a chat that
@@ -120,7 +120,7 @@ class Chat:
         raise forbidden(f"bot is not a member of the {self.kind} chat")
 
     def check_writable(self) -> None:
-        """As `check_reachable`; in a channel only admins write."""
+        """Like `check_reachable`, but in a channel the bot must also be an admin."""
         self.check_reachable()
         if self.kind == "channel" and not self.bot.admin:
             raise bad_request("need administrator rights in the channel chat")

@@ -1,13 +1,14 @@
 """The control API: people, groups, faults and the log over HTTP, for tests in other processes.
 
-JSON in, JSON out, under ``LocalTelegram.control_url``, whose last part is the token that it asks for. ``chat`` is
-the id of a group or channel and may be left out for the private chat; ``by`` is who does it, the owner when left out.
+Requests and responses are JSON. Paths are relative to ``LocalTelegram.control_url``, whose last segment is the access
+token. ``chat`` is the id of a group or channel; omit it for the private chat. ``by`` is the id of the acting person and
+defaults to the owner.
 
     POST   people                 {"name", "id"?, "language_code"?, "username"?, "known"?}
     GET    people
     POST   people/<id>/send       {"text", "reply_to"?, "at"?, "chat"?, "topic"?, "send_as"?}
                                   at: unix seconds; topic: thread id; send_as: group or channel id
-    POST   people/<id>/say        the same
+    POST   people/<id>/say        an alias of send
     POST   people/<id>/start      {"payload"?}
     POST   people/<id>/dice       {"emoji"?, "value"?, "chat"?}
     POST   people/<id>/edit       {"message_id", "text", "chat"?}
@@ -17,30 +18,30 @@ the id of a group or channel and may be left out for the private chat; ``by`` is
     POST   people/<id>/forward    {"message_id", "from": chat id, "chat"?, "topic"?, "hidden"?}
     POST   people/<id>/block      {}
     POST   people/<id>/unblock    {}
-    GET    people/<id>/inbox      ?since=N   what the bot did, from index N
+    GET    people/<id>/inbox      ?since=N   the bot's actions, from index N
     POST   groups                 {"title", "members"?: [id], "admins"?: [id], "owner"?: id,
                                    "supergroup"?, "forum"?, "privacy"?, "bot"?, "known"?}
     GET    groups
     POST   groups/<id>/topics     {"name", "by"?}   -> {"id", "name"}
     POST   groups/<id>/<change>   {"person", "by"?}   change: promote, demote, join or leave
     POST   groups/<id>/add_bot    {"by"?, "admin"?}
-    POST   groups/<id>/<turn>     {"by"?}   turn: remove_bot, promote_bot or demote_bot
+    POST   groups/<id>/<action>   {"by"?}   action: remove_bot, promote_bot or demote_bot
     POST   groups/<id>/upgrade    {"by"?, "new_first"?}   -> {"id": of the supergroup}
-    GET    groups/<id>/inbox      ?since=N   what the bot did there; channels too
+    GET    groups/<id>/inbox      ?since=N   the bot's actions in a group or channel, from index N
     POST   channels               {"title", "admins"?: [id], "owner"?: id, "bot"?, "group"?: linked}
-    POST   privacy                {"on"}   BotFather's switch, for groups the bot joins from now on
-    GET    chats/<id>             the messages of a chat as they stand
-    GET    chats/<id>/history/<message id>   every state of a message
+    POST   privacy                {"on"}   set privacy mode for groups that the bot joins from now on
+    GET    chats/<id>             the chat's current messages
+    GET    chats/<id>/history/<message id>   every version of a message
     GET    chats/<id>/reactions/<message id>   {"user id": [emoji, ...]}
     GET    files/<file id>        {"name", "mime", "base64"}
     POST   updates                {"updates": [raw update, ...]}
-    GET    pending                updates not confirmed yet
-    GET    deliveries             every try to hand an update to the webhook
+    GET    pending                unconfirmed updates
+    GET    deliveries             webhook delivery attempts
     GET    requests               ?method=M  the request log
     POST   faults                 {"kind", "method"?, "chat_id"?, "times"?, "status"?, ...}
-    DELETE faults                 no more faults; hanging requests are let go
-    GET    events                 ?since=N&wait=S  what the bot did in any chat, from number N on; at most
-                                  1,000; waits up to S seconds for the first; N = -1: nothing, only "next"
+    DELETE faults                 remove all faults and release hanging requests
+    GET    events                 ?since=N&wait=S  up to 1,000 of the bot's actions in any chat, from number N;
+                                  waits up to S seconds for the first; N = -1 returns only "next"
                                   -> {"next": M, "events": [...]}
     GET    health                 {"url", "bot_id", "pending", "requests"}
 """
@@ -74,17 +75,17 @@ from codemojex.net.http_server import media_type
 
 @dataclass(frozen=True, slots=True)
 class ControlRequest:
-    """The body of a control request, its ids resolved."""
+    """The body of a control request, with methods that resolve the ids in it."""
 
     telegram: Simulator
     body: Raw
 
     def person(self, name: str) -> Person | None:
-        """The person whose id stands under ``name``; None when nothing does."""
+        """Return the person whose id is in the field ``name``, or None if the field is absent."""
         return self.telegram.people[self.body[name]] if self.body.get(name) is not None else None
 
     def room(self, name: str = "chat") -> SharedChat | None:
-        """The group or channel whose id stands under ``name``; None is the private chat."""
+        """Return the group or channel whose id is in the field ``name``, or None for the private chat."""
         return self.telegram.rooms[self.body[name]] if self.body.get(name) is not None else None
 
     def topic(self) -> Topic | None:
@@ -99,7 +100,7 @@ class ControlRequest:
         return datetime.fromtimestamp(self.body["at"], UTC) if "at" in self.body else None
 
     def message(self, holder: str = "chat") -> Message:
-        """The message with the number under ``message_id``, of the chat with the id under ``holder``."""
+        """Return the message ``message_id`` from the chat whose id is in the given field."""
         return self.telegram.world.chats[self.body[holder]].messages[self.body["message_id"]]
 
 
@@ -274,7 +275,7 @@ def shown_file(found: Upload) -> Raw:
 
 
 class _Wrong(Exception):
-    """The control request itself is wrong: status and a sentence."""
+    """An invalid control request, with the HTTP status and error message to respond with."""
 
     def __init__(self, status: int, text: str) -> None:
         super().__init__(text)
@@ -282,10 +283,10 @@ class _Wrong(Exception):
 
 
 class Control:
-    """Answers ``/control/<token>/...`` for one local Telegram.
+    """Serves ``/control/<token>/...`` for one local Telegram.
 
     Attributes:
-        access: who may ask.
+        access: checks each request's token and origin.
     """
 
     def __init__(self, telegram: Simulator, access: Access) -> None:
@@ -293,7 +294,7 @@ class Control:
         self._telegram = telegram
 
     async def answer(self, request: BaseRequest) -> web.Response:
-        """One control request; errors come back as ``{"error": sentence}``."""
+        """Handle one control request. Errors are returned as ``{"error": message}``."""
         try:
             status, found = 200, await self._answer(request)
         except web.HTTPException as refused:
@@ -403,7 +404,7 @@ class Control:
         return shown_room(channel)
 
     def _cast(self, body: Raw, *several: str) -> Raw:
-        """The body with people in place of their ids."""
+        """Return a copy of the body with the ids in ``owner`` and in the given list fields replaced by people."""
         found = dict(body)
         for name in several:
             found[name] = [self._person(str(each)) for each in body.get(name, ())]

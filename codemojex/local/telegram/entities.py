@@ -16,11 +16,11 @@ from codemojex.local.telegram.refusals import Refusal, bad_request
 Raw = dict[str, Any]
 
 MAX_TEXT = 4096
-"""Code points a message may hold after its markup was taken out."""
+"""The maximum length of a message in code points, after its markup is removed."""
 MAX_CAPTION = 1024
-"""Code points of a caption."""
+"""The maximum length of a caption in code points."""
 MAX_ENTITIES = 100
-"""Telegram shows the first hundred and drops the rest without a word; here that is refused."""
+"""Telegram silently drops entities beyond this many. The simulator rejects the message instead."""
 
 _REMOVED = re.compile("[\r\u2028-\u202e]")
 _CONTROL = re.compile("[\x00-\x09\x0b-\x1f]")
@@ -28,7 +28,7 @@ _EITHER = re.compile("[\x00-\x09\x0b-\x1f\u2028-\u202e]")
 _UNSEEN = re.compile("[\\s\u00ad\u034f\u115f\u1160\u180e\u200b-\u200f\u2060-\u2069\u2800\u3164\ufeff\ufffc]*")
 _COMMAND = re.compile(r"/(?<![\w/<>@]/)[A-Za-z0-9_]{1,64}(?:@[A-Za-z0-9_]{3,32})?(?![\w/<>])", re.ASCII)
 _WHOLE = frozenset({"code", "pre"})
-# Telegram's order of entities that begin and end together.
+# The order in which Telegram lists entities that cover the same range.
 _ORDER = ("blockquote", "expandable_blockquote", "pre", "code", "text_link", "text_mention", "bold", "italic")
 _KINDS = frozenset(
     [
@@ -57,13 +57,13 @@ _KINDS = frozenset(
 
 
 def utf16(text: str) -> int:
-    """Length in UTF-16 code units, the unit of entity offsets."""
+    """Return the length in UTF-16 code units, the unit of entity offsets."""
     return len(text) if text.isascii() else len(text.encode("utf-16-le", "surrogatepass")) // 2
 
 
 def clean(text: str, entities: list[Raw]) -> tuple[str, list[Raw]]:
-    """What Telegram stores: control characters out, both ends trimmed, entities moved along."""
-    # Entities were counted before cleaning: one for one keeps their offsets true.
+    """Normalize text as Telegram does: remove control characters, trim both ends and shift the entities to match."""
+    # Entity offsets refer to the original text, so if there are any, replace characters instead of removing them.
     text = _EITHER.sub(" ", text) if entities else _CONTROL.sub(" ", _REMOVED.sub("", text))
     trimmed = text.lstrip()
     shift = utf16(text[: len(text) - len(trimmed)])
@@ -94,18 +94,18 @@ def _sorted(entities: list[Raw]) -> list[Raw]:
 
 
 def _swallows(outer: Raw, inner: Raw) -> bool:
-    """Code holds nothing else, and a kind inside itself says nothing new."""
+    """Return whether ``inner`` is dropped because it is nested in code or in an entity of the same type."""
     inside = outer["offset"] + outer["length"] >= inner["offset"] + inner["length"]
     return inside and (outer["type"] in _WHOLE or outer["type"] == inner["type"])
 
 
 def is_blank(text: str) -> bool:
-    """True when nothing of the text would be seen."""
+    """Return whether the text has no visible characters."""
     return _UNSEEN.fullmatch(text) is not None
 
 
 def check(text: str, entities: list[Raw]) -> None:
-    """Telegram's limits on a message.
+    """Check a message against Telegram's limits.
 
     Raises:
         Refusal: 400: the text is empty or too long, or it has more entities than would be shown.
@@ -121,7 +121,7 @@ def check(text: str, entities: list[Raw]) -> None:
 
 
 def with_commands(text: str, entities: list[Raw]) -> list[Raw]:
-    """The entities and those of bot commands Telegram finds by itself outside of code."""
+    """Return the entities plus the bot commands that Telegram detects outside code spans."""
     if "/" not in text:
         return entities
     found = [
@@ -132,7 +132,7 @@ def with_commands(text: str, entities: list[Raw]) -> list[Raw]:
 
 
 def check_given(text: str, entities: list[Any]) -> list[Raw]:
-    """Check the entities a bot passed itself.
+    """Validate the entities that a bot passed explicitly, and return a copy of them.
 
     Raises:
         Refusal: 400: an entity that is malformed, of an unknown type, or outside of the text.
@@ -150,7 +150,7 @@ def check_given(text: str, entities: list[Any]) -> list[Raw]:
 
 
 def link(address: str) -> str | None:
-    """The address as Telegram would keep it, or None when it drops the link."""
+    """Return the URL as Telegram normalizes it, or None if Telegram would drop the link."""
     if "://" not in address:
         address = f"http://{address}"
     parts = urlsplit(address)
@@ -194,19 +194,19 @@ class _Open:
     argument: str
     offset: int
     begin: int
-    """Where its content begins in the text so far, in pieces."""
+    """The index in `_Reader._pieces` at which the tag's content begins."""
     code_end: int = -1
-    """For pre: where a code tag that began with it ended, UTF-16 units."""
+    """For ``pre``: the end offset, in UTF-16 units, of a nested ``code`` tag that starts at the same offset."""
 
 
 def parse_html(html: str, mention: Mention) -> tuple[str, list[Raw]]:
     """Split ``html`` into text and entities (offsets in UTF-16 units, not yet trimmed).
 
     Args:
-        mention: the user object for a ``tg://user?id=`` link, None when the bot does not know them.
+        mention: returns the user object for a ``tg://user?id=`` link, or None if the user is unknown.
 
     Raises:
-        Refusal: 400 can't parse entities, with the byte offset of the trouble.
+        Refusal: 400 "can't parse entities", with the byte offset of the error.
     """
     return _Reader(html, mention).read()
 
@@ -380,7 +380,7 @@ class _Reader:
 
 
 def _argument(tag: str, name: str, value: str | None, so_far: str) -> str:
-    """What the attribute means for the tag; attributes Telegram ignores change nothing."""
+    """Return the tag's argument after applying one attribute. Attributes that Telegram ignores leave it unchanged."""
     if tag == "blockquote" and name == "expandable":
         return "1"
     if value is None:

@@ -12,17 +12,17 @@ from codemojex.local.telegram.refusals import Refusal, migrated, too_many, usual
 
 class FaultKind(StrEnum):
     REFUSE = "refuse"
-    """Answer with an error; nothing is done."""
+    """Respond with an error without carrying out the request."""
     LOSE = "lose"
-    """Do what was asked, then close the connection without an answer."""
+    """Carry out the request, then close the connection without a response."""
     DROP = "drop"
-    """Close the connection without doing anything."""
+    """Close the connection without carrying out the request."""
     HANG = "hang"
-    """Do nothing and answer nothing until released, the client gives up, or the server stops."""
+    """Leave the request unanswered until it is released, the client gives up or the server stops."""
     INTERCEPT = "intercept"
-    """Do nothing; somebody else answers, in words of their own, as a proxy does."""
+    """Respond with an arbitrary body, as a proxy might, without carrying out the request."""
     DELAY = "delay"
-    """Wait, then go on as usual."""
+    """Wait, then handle the request normally."""
     HOLD = "hold"
     """Wait, then carry out the request even if the client has disconnected."""
     FAIL_AFTER = "fail_after"
@@ -31,9 +31,9 @@ class FaultKind(StrEnum):
 
 @dataclass(slots=True)
 class Fault:
-    """One kind of trouble for the next ``times`` matching requests.
+    """A fault to apply to the next ``times`` matching requests.
 
-    ``method`` None matches every method, ``chat_id`` None every chat.
+    A ``method`` of None matches every method, and a ``chat_id`` of None matches every chat.
     """
 
     kind: FaultKind
@@ -49,7 +49,7 @@ class Fault:
     hits: int = field(default=0, init=False)
 
     def refusal(self) -> Refusal:
-        """The error this fault answers with."""
+        """Return the error that this fault responds with."""
         if self.migrate_to_chat_id is not None:
             found = migrated(self.migrate_to_chat_id)
         elif self.status == 429:
@@ -65,7 +65,7 @@ class Fault:
 
 
 class Faults:
-    """The faults still to come, in the order they were asked for."""
+    """The pending faults, in the order they were added."""
 
     def __init__(self, faults: Iterable[Fault] = ()) -> None:
         self._faults = list(faults)
@@ -75,11 +75,11 @@ class Faults:
         return fault
 
     def heal(self) -> None:
-        """No more faults."""
+        """Remove all pending faults."""
         self._faults.clear()
 
     def next(self, method: str, chat_id: Any) -> Fault | None:
-        """The fault this request meets, used up by one."""
+        """Return the first fault that matches this request, if any, and count one use of it."""
         if not self._faults:
             return None
         for fault in self._faults:
@@ -92,7 +92,7 @@ class Faults:
 
 
 class FaultInjector:
-    """The ways a test makes trouble; `LocalTelegram` has them all."""
+    """The fault injection methods of `LocalTelegram`."""
 
     faults: Faults
 
@@ -107,7 +107,7 @@ class FaultInjector:
         migrate_to_chat_id: int | None = None,
         times: int = 1,
     ) -> Fault:
-        """Answer the next ``times`` matching requests with an error and do nothing else."""
+        """Answer the next ``times`` matching requests with an error, without carrying them out."""
         return self.faults.add(
             Fault(
                 FaultKind.REFUSE,
@@ -122,7 +122,7 @@ class FaultInjector:
         )
 
     def lose_answer(self, method: str | None = None, chat_id: int | None = None, times: int = 1) -> Fault:
-        """Accept and do the next matching requests, but close the connection unanswered."""
+        """Carry out the next matching requests, but close the connection without a response."""
         return self.faults.add(Fault(FaultKind.LOSE, method, chat_id, times))
 
     def fail_after_delivery(
@@ -154,11 +154,11 @@ class FaultInjector:
         status: int = 200,
         times: int = 1,
     ) -> Fault:
-        """Answer the next matching requests with ``body``, as a proxy in front of Telegram might; do nothing."""
+        """Answer the next matching requests with ``body``, as a proxy might, without carrying them out."""
         return self.faults.add(Fault(FaultKind.INTERCEPT, method, chat_id, times, status=status, body=body))
 
     def delay(
         self, seconds: float, method: str | None = None, chat_id: int | None = None, times: int = 1
     ) -> Fault:
-        """Let the next matching requests wait before they are done."""
+        """Delay the next matching requests by ``seconds``, then handle them normally."""
         return self.faults.add(Fault(FaultKind.DELAY, method, chat_id, times, seconds=seconds))

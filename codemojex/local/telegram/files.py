@@ -12,7 +12,7 @@ from codemojex.local.telegram.parameters import structure
 from codemojex.local.telegram.refusals import bad_request, not_modelled
 
 MAX_BYTES = 50_000_000
-"""The largest file the Bot API takes."""
+"""The Bot API's size limit for uploads."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,22 +33,22 @@ _PNG = b"\x89PNG\r\n\x1a\n"
 
 
 class Files:
-    """What was uploaded, by file id."""
+    """Uploaded files, by file id."""
 
     def __init__(self) -> None:
         self._kept: dict[str, tuple[Upload, Raw]] = {}
 
     def document(self, given: Upload | str) -> Raw:
-        """The Document object of what a bot sends: a fresh upload, or the id of an earlier one."""
+        """Return the Document object for a new upload, or for the file id of an earlier one."""
         if isinstance(given, str):
             return self._again(given, "file_name")
         return self._keep(given, "BQAC", {"file_name": given.name, "mime_type": given.mime})
 
     def photo(self, given: Upload | str) -> list[Raw]:
-        """The sizes of a picture; here it has one.
+        """Return the PhotoSize objects for a new upload or a file id. The simulator produces only one size.
 
         Raises:
-            Refusal: 400: it is no picture, or one of a size that Telegram does not show.
+            Refusal: 400: the file is not an image, or its size or dimensions are outside Telegram's limits.
         """
         if isinstance(given, str):
             return [self._again(given, "width")]
@@ -65,8 +65,6 @@ class Files:
 
     def __getitem__(self, file_id: str) -> Upload:
         return self._kept[file_id][0]
-
-    # -- inside --------------------------------------------------------------------------------
 
     def _keep(self, upload: Upload, kind: str, about: Raw) -> Raw:
         if not upload.content:
@@ -92,7 +90,7 @@ class Files:
 
 
 def _size(upload: Upload) -> tuple[int, int]:
-    """Width and height of a picture."""
+    """Return the width and height of a PNG image."""
     head = upload.content[:24]
     if not head.startswith(_PNG) or len(head) < 24:
         if upload.content[:3] == b"\xff\xd8\xff":
@@ -102,16 +100,16 @@ def _size(upload: Upload) -> tuple[int, int]:
 
 
 def uploaded(name: str, mime: str | None, content: bytes) -> Upload:
-    """An upload as Telegram reads it: the type follows from the name where the client says none."""
+    """Create an `Upload`. As in Telegram, the MIME type is guessed from the name if the client gives none."""
     guessed = mimetypes.guess_type(name)[0]
     known = mime if mime and mime != "application/octet-stream" else guessed
     return Upload(name, known or "application/octet-stream", content)
 
 
 def attach(params: Raw) -> Raw:
-    """The parameters with each ``attach://name`` replaced by the file that came under that name.
+    """Return the parameters with each ``attach://name`` replaced by the file uploaded under that name.
 
-    A ``media`` is an object with such a name inside.
+    The ``media`` parameter is an object, so the reference is replaced in its ``media`` field.
     """
     found = dict(params)
     for name, value in params.items():
@@ -136,7 +134,7 @@ def _attached(left: Raw, params: Raw, address: str) -> Upload:
 
 
 def file(name: str, value: Any) -> Upload | str:
-    """A parameter that is a file, or names one."""
+    """Parse a parameter that is an upload or a file id."""
     if isinstance(value, Upload | str):
         return value
     raise bad_request(f"{name} must be a file or a String")

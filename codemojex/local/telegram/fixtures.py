@@ -10,13 +10,13 @@ from codemojex.local.telegram.model import Raw, User
 from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.world import World
 
-# Above 32 bits, as real ids are: code that keeps them in an int breaks here, not in production.
+# Real ids exceed 32 bits, so code that truncates them should fail here rather than in production.
 _FIRST_PERSON = 5_000_000_000
 _FIRST_GROUP = 4_000_000_000
 
 
 class Fixtures:
-    """Makes people, groups and channels, and knows them all; `LocalTelegram` is one."""
+    """Creates and keeps track of people, groups and channels. A base class of `LocalTelegram`."""
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -33,10 +33,10 @@ class Fixtures:
         username: str | None = None,
         known: bool = False,
     ) -> Person:
-        """A person with this first name; the same one again for an id that exists.
+        """Create a person with this first name, or return the existing person with this ``id``.
 
         Args:
-            known: they wrote to the bot in an earlier life: it may write to them at once.
+            known: the person wrote to the bot in an earlier run, so the bot may message them first.
         """
         if id is not None and id in self._people:
             return self._people[id]
@@ -61,15 +61,15 @@ class Fixtures:
         known: bool = False,
         id: int | None = None,
     ) -> Group:
-        """A group with these people; the owner adds the bot, which hears of it.
+        """Create a group with these people. The owner adds the bot, which receives the usual updates.
 
         Args:
-            id: the group's own, from an earlier life; a fresh one when absent.
-            owner: who made it, an admin too; the first of ``admins``, or a person of its own when absent.
-            supergroup: True makes it one from the start; a forum always is one. Others can ``upgrade()``.
-            privacy: whether the bot sees only what is meant for it; as set with BotFather when absent.
-            bot: False leaves the bot out; ``add_bot()`` brings it in.
-            known: the bot has been there since an earlier life: it is told nothing.
+            id: the id that the group had in an earlier run. By default, a new id.
+            owner: the creator, who is also an admin. By default, the first of ``admins``, or else a new person.
+            supergroup: create a supergroup. A forum is always one, and a basic group can ``upgrade()`` later.
+            privacy: whether the bot sees only messages addressed to it. By default, the BotFather setting.
+            bot: if False, the bot is not a member until ``add_bot()`` is called.
+            known: the bot joined in an earlier run, so it receives no updates about joining.
         """
         deputies = list(admins)
         founder = owner or (deputies[0] if deputies else self.person(f"Owner of {title}"))
@@ -89,7 +89,7 @@ class Fixtures:
     def channel(
         self, title: str, admins: Iterable[Person] = (), *, owner: Person | None = None, bot: bool = True
     ) -> Channel:
-        """A channel; the bot is an admin there unless it is left out, so it sees every post."""
+        """Create a channel. Unless ``bot`` is False, the bot is an admin and receives every post."""
         deputies = list(admins)
         founder = owner or (deputies[0] if deputies else self.person(f"Owner of {title}"))
         raw: Raw = {"id": supergroup_id(self.world), "title": title, "type": "channel"}
@@ -102,12 +102,12 @@ class Fixtures:
 
     @property
     def people(self) -> dict[int, Person]:
-        """Everybody, by id."""
+        """All people, by id."""
         return dict(self._people)
 
     @property
     def groups(self) -> dict[int, Group]:
-        """Every group, by id; one that became a supergroup is followed by it."""
+        """All groups, by id. An upgraded group is followed by its supergroup."""
         found: dict[int, Group] = {}
         for group in self._groups.values():
             found[group.id] = group

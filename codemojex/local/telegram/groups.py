@@ -31,11 +31,11 @@ class SharedChat(SharedChatView):
         return self.chat.bot
 
     def status(self, person: Person) -> Status:
-        """What a person is here."""
+        """Return a person's membership status in this chat."""
         return self.chat.members.get(person.id, Status.LEFT)
 
     def promote(self, person: Person, by: Person | None = None) -> None:
-        """Make somebody an admin."""
+        """Make a member an admin."""
         self._turn(person, Status.ADMINISTRATOR, by)
 
     def demote(self, person: Person, by: Person | None = None) -> None:
@@ -43,7 +43,7 @@ class SharedChat(SharedChatView):
         self._turn(person, Status.MEMBER, by)
 
     def promote_bot(self, by: Person | None = None) -> None:
-        """Make the bot an admin: it sees every message from now on; a channel needs no more to have it."""
+        """Make the bot an admin, so that it receives every message. This is also how a bot joins a channel."""
         if self.chat.kind != "channel" and not self.chat.bot.present:
             raise CannotDo(f"the bot is not in {self.name}: add_bot() first")
         self._turn_bot(Status.ADMINISTRATOR, by)
@@ -53,8 +53,6 @@ class SharedChat(SharedChatView):
         if not self.chat.bot.admin:
             raise CannotDo(f"the bot is no admin of {self.name}")
         self._turn_bot(Status.MEMBER, by)
-
-    # -- inside --------------------------------------------------------------------------------
 
     def _turn(self, person: Person, status: Status, by: Person | None) -> None:
         chat, actor = self.chat, by or self.owner
@@ -96,10 +94,10 @@ class Group(SharedChat):
         return bool(self.chat.raw.get("is_forum"))
 
     def topic(self, name: str, by: Person | None = None) -> Topic:
-        """Open a topic; a message says so.
+        """Create a topic and post the service message that opens it.
 
         Raises:
-            CannotDo: this is no forum.
+            CannotDo: the group is not a forum.
         """
         if not self.forum:
             raise CannotDo(f"{self.name} has no topics: make it with forum=True")
@@ -110,21 +108,21 @@ class Group(SharedChat):
         self.chat.media_forbidden = forbidden
 
     def join(self, person: Person, by: Person | None = None) -> None:
-        """Somebody comes, by themselves or added by another."""
+        """Add a person to the group. Without ``by``, they join by themselves."""
         if self.status(person).present:
             raise CannotDo(f"{person.name} is in {self.name} already")
         self._turn(person, Status.MEMBER, by or person)
         self._service({"new_chat_members": [person.user.raw()]}, by or person)
 
     def leave(self, person: Person, by: Person | None = None) -> None:
-        """Somebody goes, by themselves or removed by another."""
+        """Remove a person from the group. Without ``by``, they leave by themselves."""
         if not self.status(person).present:
             raise CannotDo(f"{person.name} is not in {self.name}")
         self._turn(person, Status.LEFT if by is None else Status.KICKED, by or person)
         self._service({"left_chat_member": person.user.raw()}, by or person)
 
     def settle(self, *, bot: bool, known: bool, sees_all: bool | None) -> None:
-        """Put the bot into a group that was just made, or leave it out."""
+        """Set the bot's initial membership and privacy mode in a newly created group."""
         if bot and known:
             self.chat.bot, self.chat.known = Status.MEMBER, True
             self.chat.sees_all = not self._world.options.privacy
@@ -134,7 +132,7 @@ class Group(SharedChat):
             self.chat.sees_all = sees_all
 
     def add_bot(self, by: Person | None = None, *, admin: bool = False) -> None:
-        """Bring the bot in; it hears of it, and a message says so."""
+        """Add the bot to the group. It receives a ``my_chat_member`` update and a service message."""
         if self.chat.bot.present and self.chat.known:
             raise CannotDo(f"the bot is in {self.name} already")
         actor = by or self.owner
@@ -143,21 +141,21 @@ class Group(SharedChat):
         self._service({"new_chat_members": [self._world.bot_raw]}, actor)
 
     def remove_bot(self, by: Person | None = None) -> None:
-        """Throw the bot out; it hears of it, and every later send is refused with 403."""
+        """Remove the bot from the group. It receives an update, and later sends are refused with 403."""
         actor = by or self.owner
         self._service({"left_chat_member": self._world.bot_raw}, actor)
-        # A small group only ever says "left"; the words of the refusal are the same all the same.
+        # A basic group reports the status "left", although the 403 still says that the bot was kicked.
         shown = Status.LEFT if self.chat.kind == "group" else Status.KICKED
         self._turn_bot(Status.KICKED, actor, shown)
 
     def upgrade(self, by: Person | None = None, *, new_first: bool = False) -> Group:
-        """Become a supergroup: a new chat with a new id, whose message ids start again at 1.
+        """Upgrade the group to a supergroup: a new chat with a new id, whose message ids restart at 1.
 
-        The bot is told by two messages, one in each chat, and that it is in the new one; the old chat
-        takes nothing any more.
+        The bot receives a service message in each chat, and a ``my_chat_member`` update for the new one. The old chat
+        accepts no more messages.
 
         Args:
-            new_first: the news of the new chat comes before that of the old one.
+            new_first: send the new chat's updates before the old chat's.
 
         Returns:
             The supergroup.
@@ -191,18 +189,18 @@ class Group(SharedChat):
 
 
 def supergroup_id(world: World) -> int:
-    """An id no supergroup or channel had before."""
+    """Return an unused id for a supergroup or channel."""
     return -(_FIRST_SUPERGROUP + world.counters.next("supergroup"))
 
 
 class Channel(SharedChat):
-    """A channel; its admins post by ``await ada.say(channel, text)``."""
+    """A channel. Its admins post with ``await ada.say(channel, text)``."""
 
     discussion: Group | None = None
     """The linked group every post is forwarded to."""
 
     def link(self, group: Group) -> None:
-        """Let this group discuss the posts: each is forwarded there by Telegram itself."""
+        """Make this group the channel's discussion group, to which Telegram forwards every post."""
         if group.chat.kind != "supergroup":
             raise CannotDo("only a supergroup can be linked to a channel")
         self.discussion = group
@@ -227,7 +225,7 @@ class Channel(SharedChat):
         return [each for each in messages if each.raw.get("message_thread_id") == root.message_id]
 
     def forward(self, post: Message, by: int) -> None:
-        """Forward a fresh post to the linked group, as Telegram does."""
+        """Forward a new post to the linked group, as Telegram does."""
         if self.discussion is None:
             return
         group = self.discussion.chat

@@ -16,7 +16,7 @@ _LONGEST_WAIT_S = 50.0
 
 
 class History:
-    """The latest events, by number; older ones are forgotten."""
+    """A bounded log of the bot's latest actions, numbered in sequence."""
 
     def __init__(self) -> None:
         self._events: deque[Event] = deque(maxlen=_KEPT)
@@ -24,18 +24,18 @@ class History:
         self._more = asyncio.Event()
 
     def note(self, event: Event) -> None:
-        """Write down what the bot did; what people do is not."""
+        """Record an event if the bot caused it."""
         if event.by is None:
             self._events.append(event)
             self._next += 1
             self._more.set()
 
     async def after(self, since: int, wait_s: float) -> tuple[int, list[Event]]:
-        """The events from number ``since`` on, at most 1,000, and the number to go on with.
+        """Return the next sequence number to ask for, and up to 1,000 events starting at ``since``.
 
         Args:
-            since: below 0: none, only the number of the next.
-            wait_s: how long to wait for the first.
+            since: if negative, no events are returned, only the next number.
+            wait_s: how long to wait if there are no such events yet.
         """
         if since < 0:
             return self._next, []
@@ -53,7 +53,7 @@ class History:
 
 
 class EventStream:
-    """Events as they come, from the moment the stream was made."""
+    """An async iterator over the events that occur after its creation."""
 
     def __init__(self) -> None:
         self._queue: asyncio.Queue[Event] = asyncio.Queue()
@@ -69,19 +69,19 @@ class EventStream:
 
 
 class EventStreams:
-    """The streams that somebody holds."""
+    """The open event streams, held by weak reference."""
 
     def __init__(self) -> None:
         self._held: list[weakref.ref[EventStream]] = []
 
     def open(self) -> EventStream:
-        """One more; it ends when nobody holds it."""
+        """Open a stream. It is unsubscribed when it is garbage collected."""
         stream = EventStream()
         self._held.append(weakref.ref(stream, self._held.remove))
         return stream
 
     def put(self, event: Event) -> None:
-        """Show an event to all of them."""
+        """Send an event to every open stream."""
         for held in tuple(self._held):
             stream = held()
             if stream is not None:

@@ -12,10 +12,10 @@ from codemojex.local.telegram.refusals import bad_request
 
 @dataclass(frozen=True, slots=True)
 class InlineResult:
-    """One thing on offer.
+    """One result of an inline query.
 
     Attributes:
-        content: the message that it becomes, without its keyboard's answers.
+        content: the fields of the message that is sent when the result is chosen.
     """
 
     id: str
@@ -26,12 +26,12 @@ class InlineResult:
 
 @dataclass(frozen=True, slots=True)
 class InlineAnswer:
-    """Everything on offer for what was typed.
+    """The bot's answer to an inline query.
 
     Attributes:
-        query_id: of the query that the bot answered.
-        text: what was typed after the bot's name.
-        button: above the results: its label, and what the private chat with the bot is started with.
+        query_id: the id of the query that the bot answered.
+        text: the text typed after the bot's username.
+        button: the label and start parameter of the button above the results.
     """
 
     query_id: str
@@ -69,10 +69,10 @@ class _Query:
 
 
 class InlineQueries:
-    """Queries that wait for their answer, and the answers that were given.
+    """Pending inline queries and the cache of their answers.
 
     Args:
-        now: unix seconds.
+        now: returns the time in Unix seconds.
     """
 
     def __init__(self, now: Callable[[], int]) -> None:
@@ -80,10 +80,10 @@ class InlineQueries:
         self._waiting: dict[str, _Query] = {}
         self._remembered: dict[tuple[int | None, str, str], tuple[int, InlineAnswer]] = {}
         self.answers: dict[str, InlineAnswer] = {}
-        """By the id of their query."""
+        """Every answer given, by query id."""
 
     def recall(self, person_id: int, text: str, offset: str) -> InlineAnswer | None:
-        """What Telegram shows without asking the bot again."""
+        """Return the cached answer that Telegram would show without asking the bot, if any."""
         for who in (person_id, None):
             until, answer = self._remembered.get((who, text, offset), (0, None))
             if answer is not None and self._now() < until:
@@ -93,10 +93,10 @@ class InlineQueries:
     async def ask(
         self, query_id: str, person_id: int, text: str, offset: str, within_s: float
     ) -> InlineAnswer:
-        """Wait for the bot's answer; one that comes later is refused.
+        """Wait for the bot's answer. An answer that arrives after the timeout is refused.
 
         Raises:
-            TimeoutError: it did not come in time.
+            TimeoutError: the bot did not answer within ``within_s``.
         """
         answer: asyncio.Future[InlineAnswer] = asyncio.get_running_loop().create_future()
         self._waiting[query_id] = _Query(person_id, text, offset, answer)
@@ -116,10 +116,10 @@ class InlineQueries:
         next_offset: str = "",
         button: tuple[str, str] | None = None,
     ) -> None:
-        """The bot answers.
+        """Deliver the bot's answer to a pending query, and cache it.
 
         Raises:
-            Refusal: 400: nobody waits for that any more.
+            Refusal: 400: the query is unknown, already answered or timed out.
         """
         query = self._waiting.pop(query_id, None)
         if query is None:

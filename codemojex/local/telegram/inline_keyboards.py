@@ -21,13 +21,13 @@ _OTHER_MARKUP = ("keyboard", "remove_keyboard", "force_reply")
 
 
 def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
-    """The keyboard to keep with a message, None for an empty one.
+    """Validate an inline keyboard and return it without empty rows, or None if it has no buttons.
 
     Args:
         private: the bot sends the message to a private chat, the only place for `web_app` buttons.
 
     Raises:
-        Refusal: 400: not an inline keyboard, or a button Telegram would not take.
+        Refusal: 400: the markup is not an inline keyboard, or has a button that Telegram would reject.
     """
     if not isinstance(markup, dict):
         raise bad_request("object expected as reply markup")

@@ -136,7 +136,7 @@ def _result(world: World, given: Any) -> InlineResult:
 
 
 def _content(world: World, found: Values) -> Raw:
-    """The message that a result becomes."""
+    """Return the content of the message that is sent when the result is chosen."""
     if "input_message_content" in found:
         said = only("InputTextMessageContent", found["input_message_content"], frozenset(_TEXT))
         read = {name: _TEXT[name](name, value) for name, value in said.items()}

@@ -40,7 +40,7 @@ EDIT_MEDIA_FIELDS = {**EDITED_FIELDS, "media": mapping}
 
 
 def message_caption(world: World, values: Values) -> Raw:
-    """The caption of a file, nothing when it is blank.
+    """Return the caption fields of a media message, or an empty dict if the caption is blank.
 
     Raises:
         Refusal: 400: markup that cannot be parsed, or a caption beyond the limits.
@@ -89,7 +89,7 @@ def edit_caption(world: World, values: Values) -> Raw | bool:
 
 
 def edit_media(world: World, values: Values) -> Raw | bool:
-    """Put another picture or file, with its own caption, in the place of one; of a text, too."""
+    """Replace a message's media and caption. A text message becomes a media message."""
     media = needed(values, "media")
     kind = media.get("type")
     if kind not in _INPUT:

@@ -13,11 +13,11 @@ ANONYMOUS: Raw = {
     "first_name": "Group",
     "username": "GroupAnonymousBot",
 }
-"""The author of what an admin writes anonymously."""
+"""The sender of an anonymous admin's messages."""
 AS_CHANNEL: Raw = {"id": 136817688, "is_bot": True, "first_name": "Channel", "username": "Channel_Bot"}
-"""The author of what people write as a channel."""
+"""The sender of messages that people send on behalf of a channel."""
 TELEGRAM: Raw = {"id": 777000, "is_bot": False, "first_name": "Telegram"}
-"""The author of posts forwarded from a linked channel."""
+"""The sender of posts forwarded from a linked channel."""
 
 _RIGHTS = (
     "can_manage_chat",
@@ -39,7 +39,7 @@ _RIGHTS_OF = {
 
 
 def member(chat: Chat, user: Raw, status: Status) -> Raw:
-    """The ChatMember object of somebody."""
+    """Build the ChatMember object for a user."""
     found: Raw = {"user": user, "status": status.value}
     if status is Status.CREATOR:
         found["is_anonymous"] = False
@@ -52,5 +52,5 @@ def member(chat: Chat, user: Raw, status: Status) -> Raw:
 
 
 def change(chat: Chat, by: Raw, at: int, old: Raw, new: Raw) -> Raw:
-    """The ChatMemberUpdated object: somebody, by whom, was what and is what now."""
+    """Build the ChatMemberUpdated object for a change of membership made by the user ``by``."""
     return {"chat": chat.raw, "from": by, "date": at, "old_chat_member": old, "new_chat_member": new}

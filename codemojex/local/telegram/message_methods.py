@@ -31,13 +31,13 @@ _PLAIN = (
 )
 _JOINED = ("❤\u200d🔥", "👨\u200d💻", "🤷\u200d♂", "🤷\u200d♀")
 ALLOWED = frozenset((*_PLAIN, *_JOINED))
-"""The emojis Telegram takes as reactions, without variation selectors."""
+"""The emojis that Telegram accepts as reactions, without variation selectors."""
 
 REACTION_FIELDS = {"chat_id": chat_id, "message_id": integer, "reaction": array, "is_big": boolean}
 
 
 def set_reaction(world: World, values: Values) -> bool:
-    """Put the bot's reaction on a message, or take it away."""
+    """Set or remove the bot's reaction to a message."""
     chat = world.chat(needed(values, "chat_id"))
     chat.check_reachable()
     number = needed(values, "message_id")
@@ -53,12 +53,12 @@ def set_reaction(world: World, values: Values) -> bool:
 
 
 def is_allowed(emoji: str) -> bool:
-    """True for an emoji that is a reaction, with or without its variation selector."""
+    """Return whether the emoji is a valid reaction, with or without its variation selector."""
     return emoji.replace("\ufe0f", "") in ALLOWED
 
 
 def reaction_change(chat: Chat, number: int, user: Raw, at: int, emojis: tuple[list[str], list[str]]) -> Raw:
-    """The MessageReactionUpdated object: somebody's emojis before and now."""
+    """Build the MessageReactionUpdated object. ``emojis`` holds the user's old and new reactions."""
     old, new = ([{"type": "emoji", "emoji": each} for each in some] for some in emojis)
     return {
         "chat": chat.raw,
@@ -86,11 +86,11 @@ def _emoji(reaction: Any) -> str:
 
 
 def place_fields(chat: Chat, thread_id: int | None, replied: Message | None) -> Raw:
-    """The fields that put a message into a topic, or under another message, or both.
+    """Return the fields that put a message in a topic, make it a reply, or both.
 
-    A message in a topic that answers nothing is shown as a reply to the one that opened the topic. A reply
-    outside of topics carries the id of its thread of replies: in a supergroup that is a
-    ``message_thread_id`` too, but without ``is_topic_message``, and no message can be sent to it.
+    A topic message that is not a reply appears as a reply to the topic's opening message. In a supergroup, a reply
+    outside topics also has a ``message_thread_id``, that of its reply thread. It lacks ``is_topic_message``, and that
+    id cannot be used to send messages.
     """
     if thread_id is None and replied is not None:
         thread_id = replied.thread_id
@@ -110,10 +110,10 @@ def place_fields(chat: Chat, thread_id: int | None, replied: Message | None) -> 
 
 
 def check_thread(chat: Chat, thread_id: int) -> None:
-    """Let the bot write into this topic, or say why not; General has no id to be named by.
+    """Check that the bot may write in this topic. The General topic has no thread id.
 
     Raises:
-        Refusal: 400: there is no such topic, or it is closed to those who do not manage it.
+        Refusal: 400: there is no such topic, or it is closed and the bot is not an admin.
     """
     topic = chat.topics.get(thread_id)
     if topic is None:
@@ -144,7 +144,7 @@ ENVELOPE_FIELDS = {
 
 
 def message_text(world: World, values: Values) -> Raw:
-    """The text and entities of a message.
+    """Parse and validate a message's text, and return it with its entities and link preview options.
 
     Raises:
         Refusal: 400: markup that cannot be parsed, or a text beyond the limits.
@@ -163,7 +163,7 @@ def message_text(world: World, values: Values) -> Raw:
 
 
 def reply_markup(chat: Chat, values: Values) -> Raw | None:
-    """The inline keyboard, None without one."""
+    """Return the request's validated inline keyboard, or None if it has none."""
     if "reply_markup" not in values:
         return None
     private = chat.kind == "private" and "inline_message_id" not in values
@@ -171,7 +171,7 @@ def reply_markup(chat: Chat, values: Values) -> Raw | None:
 
 
 def reachable_chat(world: World, values: Values) -> Chat:
-    """The chat to write to, if the bot may write there."""
+    """Return the request's target chat, or raise `Refusal` if the bot may not write there."""
     identity = needed(values, "chat_id")
     if identity not in world.chats and world.has_met(identity):
         raise forbidden("bot can't initiate conversation with a user")
@@ -183,7 +183,7 @@ def reachable_chat(world: World, values: Values) -> Chat:
 
 
 def envelope(chat: Chat, values: Values) -> Raw:
-    """Everything around the content of a new message: keyboard, protection, effect, reply, topic."""
+    """Return a new message's fields other than its content: keyboard, protection, effect, reply and topic."""
     found: Raw = {}
     if values.get("message_effect_id"):
         found["effect_id"] = _effect(chat, values["message_effect_id"])
@@ -197,7 +197,7 @@ def envelope(chat: Chat, values: Values) -> Raw:
 
 
 def formatted(world: World, values: Values, name: str, entities: str) -> tuple[str, list[Raw]]:
-    """A text and its entities, read from the markup or the entities that came with it."""
+    """Return the text in the parameter ``name`` and its entities, parsed from markup or passed explicitly."""
     given: str = values.get(name, "")
     found: list[Raw] = []
     mode = values.get("parse_mode", "")
@@ -220,7 +220,7 @@ EFFECTS = {
     "5046509860389126442": "🎉",
     "5046589136895476101": "💩",
 }
-"""The animations that every bot may send along with a message, by id."""
+"""The message effects that any bot may use, by id."""
 
 
 def _effect(chat: Chat, effect: str) -> str:
@@ -312,7 +312,7 @@ def chat_action(world: World, values: Values) -> bool:
 
 
 def sent(world: World, chat: Chat, content: Raw, values: Values) -> Raw:
-    """Post a message of the bot and show it to the chat."""
+    """Post a message from the bot, emit its event and return the Message object."""
     sender = world.bot_raw
     if chat.kind == "channel":
         message = world.post(chat, None, {"sender_chat": chat.raw, **content})
@@ -323,7 +323,7 @@ def sent(world: World, chat: Chat, content: Raw, values: Values) -> Raw:
 
 
 def own(world: World, values: Values) -> tuple[Chat, Message]:
-    """The message of the bot that is to be changed, and its chat; or one that people sent by way of it."""
+    """Return the chat and message that an edit refers to: one of the bot's own, or one sent via its inline mode."""
     if "inline_message_id" in values:
         return _by_way(world, values["inline_message_id"])
     chat = reachable_chat(world, values)
@@ -339,7 +339,7 @@ _INLINE = re.compile(r"inline_(-?\d+)_(\d+)")
 
 
 def inline_id(message: Message) -> str:
-    """What the bot knows a message by that people sent by way of it."""
+    """Return the ``inline_message_id`` of a message sent via the bot."""
     return f"inline_{message.chat_id}_{message.message_id}"
 
 
@@ -353,10 +353,10 @@ def _by_way(world: World, identity: str) -> tuple[Chat, Message]:
 
 
 def changed(world: World, chat: Chat, message: Message, content: Raw, values: Values) -> Raw | bool:
-    """Give a message this content and the keyboard of ``values``; True for one that people sent by way of the bot.
+    """Replace a message's content and keyboard. Return the edited message, or True for an inline message.
 
     Raises:
-        Refusal: 400: it has both already.
+        Refusal: 400: neither the content nor the keyboard would change.
     """
     markup = reply_markup(chat, values)
     after = content if markup is None else {**content, "reply_markup": markup}
@@ -382,11 +382,11 @@ CONTENT = (
     "caption_entities",
     "show_caption_above_media",
 )
-"""The fields of a message that somebody wrote or sent."""
+"""The fields that make up a message's content."""
 
 
 def forwarded(message: Message, *, hidden: bool) -> Raw:
-    """The content of a forward, with where it comes from; ``hidden`` names the author without an account."""
+    """Return the content and origin of a forwarded message. If ``hidden``, the origin has only the author's name."""
     raw = message.raw
     if "forward_origin" in raw:
         origin: Raw = raw["forward_origin"]

@@ -12,7 +12,7 @@ Raw = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """A Telegram account; ``raw()`` is its Bot API object."""
+    """A Telegram account. ``raw()`` returns its Bot API object."""
 
     id: int
     first_name: str
@@ -30,7 +30,7 @@ class User:
         return found
 
     def private_chat(self) -> Raw:
-        """The chat object of this person's private chat with the bot."""
+        """Return the Chat object of this user's private chat with the bot."""
         found: Raw = {"id": self.id, "first_name": self.first_name, "type": "private"}
         for name in ("last_name", "username"):
             value = getattr(self, name)
@@ -41,7 +41,7 @@ class User:
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """One message as the Bot API shows it; an edit makes a new value."""
+    """One version of a Bot API message. An edit creates a new instance."""
 
     raw: Raw
 
@@ -65,23 +65,23 @@ class Message:
 
     @property
     def file_id(self) -> str | None:
-        """The id of the picture or file it carries."""
+        """The file id of the attached photo or document, if any."""
         found = self.raw.get("document") or next(iter(self.raw.get("photo", ())), None)
         return None if found is None else str(found["file_id"])
 
     @property
     def thread_id(self) -> int | None:
-        """The forum topic it is in; None in General and where there are no topics."""
+        """The id of the message's topic. None in General and in chats without topics."""
         return int(self.raw["message_thread_id"]) if self.raw.get("is_topic_message") else None
 
     @property
     def sender_id(self) -> int | None:
-        """The user Telegram names as its author: a stand-in for anonymous admins and channels."""
+        """The id of the sender. For anonymous admins and channels, this is a placeholder user."""
         sender = self.raw.get("from")
         return None if sender is None else int(sender["id"])
 
     def flat(self) -> Raw:
-        """As it is shown inside a reply: without the message it replied to."""
+        """Return the message without its ``reply_to_message``, as it appears when nested in another message."""
         return {name: value for name, value in self.raw.items() if name != "reply_to_message"}
 
     @property
@@ -91,7 +91,7 @@ class Message:
         return list(markup.get("inline_keyboard", ()))
 
     def callback_data(self, button: str) -> str | None:
-        """The data of a button, found by that data or else by its label; None when there is none."""
+        """Return the callback data of the button with this data or, failing that, this label. None if there is none."""
         buttons = [each for row in self.keyboard for each in row if "callback_data" in each]
         for name in ("callback_data", "text"):
             for each in buttons:
@@ -106,37 +106,37 @@ class Message:
 
 class EventKind(StrEnum):
     MESSAGE = "message"
-    """A new message, of people or of Telegram itself too."""
+    """A new message from the bot or a person, or a service message."""
     EDITED = "edited"
     DELETED = "deleted"
     UNPINNED = "unpinned"
-    """A message is not pinned any more; of a fresh pin a message of Telegram's own tells."""
+    """A message was unpinned. Pinning produces a service message instead."""
     ACTION = "action"
     ANSWER = "answer"
     """The answer to a pressed button: a toast, or an alert."""
     REACTION = "reaction"
-    """Somebody's reactions to a message changed; ``detail`` holds the emojis they have now."""
+    """A user's reactions to a message changed. ``detail`` holds their current emojis."""
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """Something that happened in a chat, seen by those who are there."""
+    """Something that happened in a chat and is visible to its members."""
 
     kind: EventKind
     at: datetime
-    """Aware UTC, when the local Telegram accepted it."""
+    """When the local Telegram accepted it, as an aware UTC datetime."""
     chat_id: int
     message: Message | None = None
     detail: str = ""
     """The chat action, or the text of a callback answer."""
     flag: bool = False
-    """A message: sent without a sound. An answer: shown as an alert."""
+    """For a message, whether it was sent silently. For a callback answer, whether it is shown as an alert."""
     by: int | None = None
-    """Who did it; None is the bot."""
+    """The id of the person who caused the event, or None for the bot."""
     to: int | None = None
-    """The one person who sees it (an answer to a pressed button); None is everybody in the chat."""
+    """For a callback answer, the only person who sees it. None means everyone in the chat."""
     link: str = ""
-    """An answer: what the client opens."""
+    """For a callback answer, the URL that the client opens."""
 
     @property
     def text(self) -> str:

@@ -39,7 +39,7 @@ def string(name: str, value: Any) -> str:
 
 
 def chat_id(name: str, value: Any) -> int:
-    """An id of a chat; the public @names of channels are nobody's here."""
+    """Parse a chat id. The simulator has no public chats, so an @username is never found."""
     if value == "":
         raise bad_request("chat_id is empty")
     if isinstance(value, str) and value.startswith("@"):
@@ -51,7 +51,7 @@ def chat_id(name: str, value: Any) -> int:
 
 
 def structure(name: str, value: Any) -> Any:
-    """A JSON object or array, as text or as it is."""
+    """Parse a JSON object or array given as text. An already parsed value is returned unchanged."""
     if not isinstance(value, str):
         return value
     try:
@@ -75,7 +75,7 @@ def mapping(name: str, value: Any) -> Values:
 
 
 def read(method: str, fields: Mapping[str, Reader], given: Mapping[str, Any]) -> Values:
-    """The values of ``given``, typed.
+    """Parse each parameter with the reader for its field, and omit null values.
 
     Raises:
         Refusal: 400 for a field the method does not have, or a value of the wrong type.
@@ -91,7 +91,7 @@ def read(method: str, fields: Mapping[str, Reader], given: Mapping[str, Any]) ->
 
 
 def needed(values: Values, name: str) -> Any:
-    """A parameter that must be there."""
+    """Return a required parameter, or raise `Refusal` if it is missing."""
     if name not in values:
         if name == "chat_id":
             raise bad_request("chat_id is empty")
@@ -100,7 +100,7 @@ def needed(values: Values, name: str) -> Any:
 
 
 def only(name: str, found: Values, allowed: frozenset[str]) -> Values:
-    """An object parameter with nothing unknown inside."""
+    """Return an object parameter unchanged, or raise `Refusal` if it has a field that is not in ``allowed``."""
     if not found.keys() <= allowed:
         raise bad_request(f'the local Telegram knows no field "{min(found.keys() - allowed)}" of {name}')
     return found

@@ -27,10 +27,10 @@ _DICE = {"🎲": 6, "🎯": 6, "🎳": 6, "🏀": 5, "⚽": 5, "🎰": 64}
 
 
 def typed_content(text: str) -> Raw:
-    """The content of a typed message: trimmed, its commands found; a lone dice emoji is a dice.
+    """Return the content of a typed message: trimmed, with its commands marked. A lone dice emoji becomes a dice roll.
 
     Raises:
-        CannotDo: no client would send this: empty, or too long.
+        CannotDo: the text is empty or too long.
     """
     cleaned, _ = marks.clean(text, [])
     if marks.is_blank(cleaned):
@@ -47,7 +47,7 @@ def typed_content(text: str) -> Raw:
 
 
 def dice_content(emoji: str, value: int | None = None) -> Raw:
-    """The content of a dice; a fair throw unless ``value`` says what it shows."""
+    """Return the content of a dice message. The value is random unless ``value`` is given."""
     most = _DICE.get(emoji)
     if most is None:
         raise CannotDo(f"dice are one of {' '.join(_DICE)}")
@@ -55,10 +55,10 @@ def dice_content(emoji: str, value: int | None = None) -> Raw:
 
 
 def edited_content(before: Message, text: str, at: int) -> Message:
-    """The message with another text.
+    """Return a copy of the message with new text.
 
     Raises:
-        CannotDo: the new text is one no client would send.
+        CannotDo: the new text is invalid, or the old or new content is not text.
     """
     content = typed_content(text)
     if "text" not in before.raw or "text" not in content:
@@ -68,13 +68,13 @@ def edited_content(before: Message, text: str, at: int) -> Message:
 
 
 def author(chat: Chat, user: User, send_as: Chat | None) -> tuple[Raw | None, Raw]:
-    """Whom Telegram names as the author of what ``user`` writes in ``chat``, and the ``sender_chat`` fields.
+    """Return the sender and the ``sender_chat`` field of a message that ``user`` writes in ``chat``.
 
     Args:
-        send_as: the chat itself (an anonymous admin) or a channel of theirs; None writes as oneself.
+        send_as: the chat itself, for an anonymous admin, or one of the user's channels. None sends as the user.
 
     Raises:
-        CannotDo: they may not write here, or not as that.
+        CannotDo: the user may not write in this chat, or not as ``send_as``.
     """
     if chat.kind == "channel":
         if not chat.members.get(user.id, Status.LEFT).admin:
@@ -94,9 +94,9 @@ _PAYLOAD = re.compile(r"[A-Za-z0-9_-]{0,64}")
 
 
 class Person(ChatView):
-    """Somebody with a Telegram account, who talks to the bot in private and in groups.
+    """A Telegram user who talks to the bot in private and in groups.
 
-    As a window it shows the private chat, and the answers to the buttons this person pressed anywhere.
+    As a `ChatView`, it shows the private chat, plus the answers to buttons that the person pressed in any chat.
     """
 
     def __init__(self, world: World, user: User) -> None:
@@ -104,12 +104,12 @@ class Person(ChatView):
         self.user = user
         world.users[user.id] = user
 
-    # -- what they do --------------------------------------------------------------------------
+    # -- actions -------------------------------------------------------------------------------
 
     async def send(
         self, text: str, *, reply_to: Message | int | None = None, at: datetime | None = None
     ) -> Message:
-        """Write to the bot in private; as `say`."""
+        """Send a message to the bot in the private chat. See `say`."""
         return await self.say(None, text, reply_to=reply_to, at=at)
 
     async def say(
@@ -122,29 +122,28 @@ class Person(ChatView):
         send_as: SharedChatView | None = None,
         at: datetime | None = None,
     ) -> Message:
-        """Write into a group, a channel (as its admin), or to the bot in private (None).
+        """Send a message to a group, to a channel (as its admin) or, if ``where`` is None, to the private chat.
 
-        A lone dice emoji becomes a dice without text, as clients make it.
+        As in real clients, a lone dice emoji becomes a dice roll without text.
 
         Args:
             text: 1 to 4,096 code points; trimmed as Telegram trims it.
-            topic: of a forum; without one the message is in General, or in the topic of ``reply_to``.
+            topic: a forum topic. By default, the topic of ``reply_to``, or else General.
             reply_to: a message of the same chat. A reply to a deleted message is sent as a plain message.
             send_as: the group itself (an anonymous admin) or one of their channels.
-            at: the message's date; now when absent.
+            at: the message's date. By default, now.
 
         Raises:
-            CannotDo: no client would send this: empty, too long, to a blocked bot, by somebody who is not
-                there or may not.
+            CannotDo: the text is empty or too long, the person has blocked the bot, or they may not write in this chat.
         """
         replied = None if reply_to is None else self._reply_target(reply_to, where)
         return self._post(where, {**typed_content(text), **self._placed(where, topic, replied)}, send_as, at)
 
     def topic(self, name: str) -> Topic:
-        """Open a topic in the private chat; a message says so.
+        """Create a topic in the private chat and post the service message that opens it.
 
         Raises:
-            CannotDo: the bot has no topics there.
+            CannotDo: topics in private chats are not enabled for the bot.
         """
         if not self._world.options.topics:
             raise CannotDo("the bot has no topics in private chats: allow_topics() first")
@@ -175,14 +174,14 @@ class Person(ChatView):
         hidden: bool = False,
         topic: Topic | None = None,
     ) -> Message:
-        """Forward a message to a chat; ``hidden`` when its author hides their account in forwards."""
+        """Forward a message to a chat. Pass ``hidden`` if its author hides their account in forwards."""
         content = {**forwarded(message, hidden=hidden), **self._placed(where, topic, None)}
         return self._post(where, content, None, None)
 
     async def edit(
         self, message: Message | int, text: str, *, where: SharedChatView | None = None
     ) -> Message:
-        """Change the text of an own earlier message; ``where`` it is, when only its number is given."""
+        """Edit the text of one of this person's messages. If ``message`` is an id, ``where`` is its chat."""
         before, chat = self._message(message, where), self._chat_of(message, where)
         channel = chat.kind == "channel" and chat.members.get(self.id, Status.LEFT).admin
         if before.sender_id != self.id and not channel:
@@ -202,8 +201,8 @@ class Person(ChatView):
         """Press an inline button, found by its callback data or else its label.
 
         Args:
-            message: the message as it was seen: a button that an edit took away since can still be
-                pressed. A number finds it as it stands, in ``where`` or the private chat.
+            message: a `Message` is used as given, so a button that an edit has since removed can still be pressed. An
+                id refers to the current version, in ``where`` or the private chat.
             inaccessible: the message is too old for the bot to see: no text, no keyboard, date 0.
             expired: the bot's answer will come too late.
 
@@ -221,7 +220,7 @@ class Person(ChatView):
         identity = str(self._world.counters.next("callback"))
         self._world.callbacks[identity] = Callback(chat.id, self.id, expired=expired)
         query = {"id": identity, "from": self.user.raw(), "chat_instance": chat.instance, "data": data}
-        # Of what people sent by way of the bot it learns no chat.
+        # For a message sent via the bot, Telegram does not reveal the chat.
         query |= {"inline_message_id": inline_id(seen)} if "via_bot" in seen.raw else {"message": shown}
         self._world.update("callback_query", query)
         return identity
@@ -229,16 +228,16 @@ class Person(ChatView):
     async def ask(
         self, text: str = "", where: SharedChatView | None = None, *, offset: str = "", within_s: float = 10.0
     ) -> InlineAnswer:
-        """Type the bot's name and ``text`` into the field of a chat, and see what it offers.
+        """Send an inline query and return the bot's answer.
 
-        Whatever Telegram still remembers of an earlier answer is shown without asking the bot.
+        If an earlier answer is still cached, it is returned without asking the bot.
 
         Args:
-            where: a chat they are in, the bot need not be; None is the private chat with the bot.
+            where: a chat that the person is in, with or without the bot. None is the private chat with the bot.
 
         Raises:
             CannotDo: the bot has no inline mode.
-            TimeoutError: it did not answer in time.
+            TimeoutError: the bot did not answer in time.
         """
         if not self._world.options.inline:
             raise CannotDo("the bot has no inline mode")
@@ -253,10 +252,10 @@ class Person(ChatView):
         return await asked
 
     async def choose(self, query_id: str, result_id: str, where: SharedChatView | None = None) -> Message:
-        """Send what the bot offered to a chat: a message of their own, by way of the bot.
+        """Send an inline result to a chat, as this person's own message via the bot.
 
         Raises:
-            CannotDo: it offered nothing of the kind.
+            CannotDo: there is no such query or result.
         """
         answer = self._world.inline.answers.get(query_id)
         result = None if answer is None else answer.result(result_id)
@@ -302,7 +301,7 @@ class Person(ChatView):
         self._post(None, {"write_access_allowed": {"from_request": True}}, None, None)
 
     async def react(self, message: Message | int, *emojis: str, where: SharedChatView | None = None) -> None:
-        """React to a message with these emojis instead of those before; none takes them back."""
+        """Replace this person's reactions to a message. Passing no emojis removes them."""
         unknown = [emoji for emoji in emojis if not is_allowed(emoji)]
         if unknown:
             raise CannotDo(f"{unknown[0]} is no reaction")
@@ -316,7 +315,10 @@ class Person(ChatView):
             self._world.update("message_reaction", changed)
 
     async def delete(self, message: Message | int, *, where: SharedChatView | None = None) -> None:
-        """Delete a message for everybody: an own one, any in private, any as an admin. No bot is told."""
+        """Delete a message for everyone, without notifying the bot.
+
+        In a group or channel, only admins can delete other people's messages.
+        """
         chat, found = self._chat_of(message, where), self._message(message, where)
         status = chat.members.get(self.id, Status.LEFT)
         if chat.kind != "private" and found.sender_id != self.id and not status.admin:
@@ -325,11 +327,11 @@ class Person(ChatView):
         self._world.tell(EventKind.DELETED, chat, found, by=self.id)
 
     async def block(self) -> None:
-        """Block the bot: it hears of it, and every later send is refused with 403."""
+        """Block the bot. It receives an update, and later sends are refused with 403."""
         self._turn(Status.MEMBER, Status.KICKED)
 
     async def unblock(self) -> None:
-        """Let the bot write again."""
+        """Unblock the bot, so that it can send messages again."""
         self._turn(Status.KICKED, Status.MEMBER)
 
     @property
@@ -344,13 +346,11 @@ class Person(ChatView):
 
     @property
     def description(self) -> str:
-        """What the bot's empty chat tells them of it, in their language where it has one."""
+        """The bot's description in this person's language, or else the default description."""
         profile = self._world.profile
         return profile.get(("description", self.user.language_code or "")) or profile.get(
             ("description", ""), ""
         )
-
-    # -- inside --------------------------------------------------------------------------------
 
     def _chat(self) -> Chat:
         return self._world.open_chat(self.user.private_chat())

@@ -15,7 +15,7 @@ WEBHOOK_ACTIVE = (
 
 
 class Refusal(Exception):
-    """A request is answered ``ok: false`` with this status, description and parameters."""
+    """A Bot API error: the status, description and parameters of an ``ok: false`` response."""
 
     def __init__(self, status: int, description: str, parameters: dict[str, Any] | None = None) -> None:
         super().__init__(description)
@@ -25,7 +25,7 @@ class Refusal(Exception):
 
 
 class CannotDo(ValueError):
-    """A simulated person asked for something no Telegram client offers."""
+    """A simulated person attempted something that no Telegram client allows."""
 
 
 def bad_request(what: str) -> Refusal:
@@ -33,7 +33,7 @@ def bad_request(what: str) -> Refusal:
 
 
 def not_modelled(what: str) -> Refusal:
-    """Telegram might accept this; the local one refuses rather than pretend."""
+    """Return the error for a feature that Telegram may accept but that is not simulated."""
     return Refusal(400, f"Bad Request: the local Telegram does not model {what}")
 
 
@@ -61,5 +61,5 @@ _USUAL = {
 
 
 def usual(status: int) -> str:
-    """The description Telegram most often sends with ``status``."""
+    """Return the description that Telegram most often sends with ``status``."""
     return _USUAL.get(status) or HTTPStatus(status).phrase

@@ -22,11 +22,11 @@ class LocalTelegram(Simulator):
     """A Bot API server for one bot, with the people who talk to it.
 
     Args:
-        token: the bot's token, ``<bot id>:<35 letters>``; a fresh one when absent.
+        token: the bot's token, ``<bot id>:<35 letters>``. By default, a random one.
         state: a file that keeps update, message and person ids from repeating across restarts.
-        faults: trouble for the first requests.
-        options: budgets, sizes of the log and of chats, the clock.
-        control: answer at ``control_url``, too, for tests in other processes.
+        faults: faults to inject into the first requests.
+        options: BotFather settings, rate limits, history sizes and the clock.
+        control: also serve the control API at ``control_url``, for tests in other processes.
     """
 
     def __init__(
@@ -44,13 +44,13 @@ class LocalTelegram(Simulator):
 
     @property
     def control_url(self) -> str:
-        """The control API's root, without a trailing slash; who knows it may do anything here."""
+        """The control API's root URL, without a trailing slash. It contains a token that grants full access."""
         if self._control is None:
             raise RuntimeError("this local Telegram has no control API: make it with control=True")
         return f"{self.url}/control/{self._control.access.token}"
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> None:
-        """Listen; port 0 takes a free one. Whatever the address, each door asks for its token."""
+        """Start listening. Port 0 picks a free port. Both APIs require their token on every address."""
         if self._runner is not None:
             raise RuntimeError("the local Telegram runs already")
         self._api.closing.clear()
@@ -70,7 +70,7 @@ class LocalTelegram(Simulator):
         self.world.courier.resume()
 
     async def stop(self) -> None:
-        """Answer what is held, close every connection; people and updates stay as they are."""
+        """Finish held requests and close all connections. People and unconfirmed updates are kept."""
         if self._runner is not None:
             self._api.closing.set()
             self.world.updates.hang_up()

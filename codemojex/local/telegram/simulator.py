@@ -40,7 +40,7 @@ class Simulator(Fixtures, FaultInjector):
         self.mini_apps = MiniApps(self.world, self.token)
         self._api = BotApi(self.world, self.token, self.faults)
         self.chronicle = History()
-        """Everything the bot did, by number."""
+        """A numbered log of the bot's actions in all chats."""
         self._streams = EventStreams()
         self.world.listen(None, self._notice)
         self._url = ""
@@ -59,7 +59,7 @@ class Simulator(Fixtures, FaultInjector):
 
     @property
     def requests_seen(self) -> int:
-        """How many requests came in all, also those the log has forgotten."""
+        """The total number of requests, including those that have dropped out of the log."""
         return self._api.seen
 
     @property
@@ -75,32 +75,32 @@ class Simulator(Fixtures, FaultInjector):
     # -- chats and files ---------------------------------------------------------------------
 
     def chat(self, chat_id: int) -> Chat:
-        """A chat the bot knows."""
+        """Return a chat that the bot knows."""
         return self.world.chat(chat_id)
 
     def document(self, message: Message) -> Upload:
-        """The file that a message carries, a picture too."""
+        """Return the document or photo attached to a message."""
         return self.world.files[message.file_id or ""]
 
     @property
     def deliveries(self) -> list[Delivery]:
-        """Every try to hand an update to the webhook, oldest first."""
+        """The webhook delivery attempts, oldest first."""
         return list(self.world.courier.deliveries)
 
     def set_privacy(self, on: bool) -> None:
-        """Switch privacy mode, as BotFather does: groups the bot is in keep theirs until it is added again."""
+        """Set privacy mode, as BotFather does. Existing groups keep the old setting until the bot is added again."""
         self.world.options = replace(self.world.options, privacy=on)
 
     def events(self) -> AsyncIterator[Event]:
-        """Everything that happens in any chat from now on, by people too; never ends by itself."""
+        """Return an endless stream of the events in all chats, including people's actions, starting now."""
         return self._streams.open()
 
     def allow_topics(self) -> None:
-        """Let people have topics in their private chats, as BotFather does."""
+        """Enable topics in private chats, as BotFather does."""
         self.world.options = replace(self.world.options, topics=True)
 
     def rename(self, username: str) -> None:
-        """Give the bot another name, as BotFather does."""
+        """Change the bot's username, as BotFather does."""
         self.world.options = replace(self.world.options, username=username)
         self.world.bot_raw = {**self.world.bot_raw, "username": username}
 
@@ -119,7 +119,7 @@ class Simulator(Fixtures, FaultInjector):
     # -- updates ---------------------------------------------------------------------------------
 
     def pending(self) -> list[Raw]:
-        """Updates no getUpdates has confirmed yet, oldest first."""
+        """Return the unconfirmed updates, oldest first."""
         return self.world.updates.pending()
 
     @property
@@ -128,14 +128,12 @@ class Simulator(Fixtures, FaultInjector):
         return self.world.updates.held
 
     def inject(self, *updates: Raw) -> list[Raw]:
-        """Queue raw updates as they are; one without an ``update_id`` gets the next."""
+        """Queue raw updates unchanged. An update without an ``update_id`` gets the next one."""
         return [self.world.inject(update) for update in updates]
 
     def release(self) -> None:
         """Close the connections of every hanging request."""
         self._api.release()
-
-    # -- inside ----------------------------------------------------------------------------------
 
     def _notice(self, event: Event) -> None:
         if self.world.options.history:
@@ -144,6 +142,6 @@ class Simulator(Fixtures, FaultInjector):
 
 
 def fresh_token() -> str:
-    """A token of the shape Telegram gives, of no bot in the world."""
+    """Return a random token in Telegram's format."""
     tail = "".join(secrets.choice(_LETTERS) for _ in range(35))
     return f"{7_000_000_000 + secrets.randbelow(1_000_000_000)}:{tail}"

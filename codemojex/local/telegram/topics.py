@@ -15,7 +15,7 @@ _ICON_COLOUR = 7322096
 
 @dataclass(frozen=True, slots=True)
 class Topic:
-    """A topic of a forum, or of somebody's chat with the bot; ``id`` is its ``message_thread_id``."""
+    """A topic in a forum or a private chat. ``id`` is its ``message_thread_id``."""
 
     group: ChatView = field(repr=False)
     id: int
@@ -23,26 +23,26 @@ class Topic:
 
     @property
     def messages(self) -> list[Message]:
-        """What was said here, oldest first, without the message that opened it."""
+        """The topic's messages, oldest first, without the one that opened it."""
         mine = [message for message in self.group.messages if message.thread_id == self.id]
         return [message for message in mine if message.message_id != self.id]
 
     async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
-        """As `Group.wait_for`, of the bot's messages in this topic."""
+        """Like `Group.wait_for`, but only for messages in this topic."""
         test = wanted if callable(wanted) else lambda message: wanted in message.text
         return await self.group.wait_for(
             lambda message: message.thread_id == self.id and test(message), timeout_s=timeout_s
         )
 
     def close(self) -> None:
-        """Let nobody write here but admins."""
+        """Close the topic, so that only admins can write in it."""
         self.group.chat.topics[self.id].closed = True
 
     def reopen(self) -> None:
         self.group.chat.topics[self.id].closed = False
 
     def delete(self) -> None:
-        """Remove the topic and everything in it; the bot is not told."""
+        """Delete the topic and its messages. The bot gets no update."""
         chat = self.group.chat
         for message in [*self.messages, chat.topics[self.id].opening]:
             chat.remove(message.message_id)
@@ -50,7 +50,7 @@ class Topic:
 
 
 def open_topic(world: World, where: ChatView, name: str, by: User) -> Topic:
-    """Open a topic; a message says so."""
+    """Create a topic and post the service message that opens it."""
     created: Raw = {"forum_topic_created": {"name": name, "icon_color": _ICON_COLOUR}}
     opening = world.post(where.chat, by.raw(), created)
     opening.raw.update(message_thread_id=opening.message_id, is_topic_message=True)

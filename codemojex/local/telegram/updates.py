@@ -50,7 +50,7 @@ KINDS = frozenset(
         "removed_chat_boost",
     ]
 )
-# What a bot gets only when it asks by name.
+# A bot receives these kinds only if it lists them in `allowed_updates`.
 _ON_REQUEST = frozenset({"chat_member", "message_reaction", "message_reaction_count"})
 _LONGEST_POLL_S = 50
 _MOST = 100
@@ -60,7 +60,7 @@ _MOST = 100
 class _Waiting:
     update: Raw
     sticky: bool = False
-    """Injected by a test with an id of its own: an offset confirms it only once it was delivered."""
+    """True for an injected update until it is delivered. Its id may be old, so no offset may confirm it before then."""
 
 
 class UpdateQueue:
@@ -68,14 +68,14 @@ class UpdateQueue:
 
     def __init__(self) -> None:
         self._waiting: OrderedDict[int, _Waiting] = OrderedDict()
-        """By place in the line: ids may repeat, when a test injects an update once more."""
+        """Keyed by position in the queue, because update ids repeat when a test injects a duplicate."""
         self._places = count()
         self._held: asyncio.Future[bool] | None = None
         self._refused = _ON_REQUEST
         self.allowed: list[str] = []
-        """The kinds the bot asked for last; empty means Telegram's default."""
+        """The update kinds that the bot last requested. Empty means Telegram's default."""
         self.courier: Callable[[int, Raw], None] | None = None
-        """Gets each new update with its place, while a webhook is set; nobody may poll then."""
+        """While a webhook is set, this is called with each new update and its position, and polling is refused."""
 
     def __len__(self) -> int:
         return len(self._waiting)
@@ -86,11 +86,11 @@ class UpdateQueue:
         return self._held is not None and not self._held.done()
 
     def pending(self) -> list[Raw]:
-        """Every unconfirmed update, oldest first."""
+        """Return the unconfirmed updates, oldest first."""
         return [entry.update for entry in self._waiting.values()]
 
     def push(self, update: Raw, *, sticky: bool = False) -> bool:
-        """Queue ``update`` unless the bot said it does not want its kind; True when queued."""
+        """Queue ``update`` unless the bot has opted out of its kind. Return whether it was queued."""
         kind = next((key for key in update if key != "update_id"), "")
         if not sticky and kind in self._refused:
             return False
@@ -102,30 +102,29 @@ class UpdateQueue:
         return True
 
     def allow(self, kinds: Iterable[str]) -> None:
-        """Queue only these kinds from now on; what is queued already stays."""
+        """Queue only these kinds from now on. Updates that are already queued stay."""
         self.allowed = [kind for kind in kinds if kind in KINDS]
         self._refused = KINDS - set(self.allowed) if self.allowed else _ON_REQUEST
 
     def clear(self) -> int:
-        """Forget everything that waits (drop_pending_updates); how many there were."""
+        """Drop all pending updates and return how many there were."""
         count = len(self._waiting)
         self._waiting.clear()
         return count
 
     def in_line(self) -> list[tuple[int, Raw]]:
-        """Every unconfirmed update with its place in the line, oldest first."""
+        """Return the unconfirmed updates with their positions, oldest first."""
         return [(place, entry.update) for place, entry in self._waiting.items()]
 
     def done(self, place: int) -> None:
-        """Confirm the update at this place: a webhook took it."""
+        """Confirm the update at this position, after the webhook has accepted it."""
         self._waiting.pop(place, None)
 
     async def take(self, offset: int, limit: int, timeout_s: float) -> list[Raw]:
-        """Confirm what is below ``offset``, then hand out up to ``limit`` updates, waiting for the first.
+        """Confirm the updates below ``offset``, then return up to ``limit`` updates, waiting if there are none.
 
         Raises:
-            Refusal: 409, when another poll came, or a webhook was set, while this one was held; at once
-                while a webhook is set.
+            Refusal: 409: a webhook is set, or another poll or setWebhook interrupted the wait.
         """
         if self.courier is not None:
             raise Refusal(409, WEBHOOK_ACTIVE)
@@ -133,14 +132,14 @@ class UpdateQueue:
         self._confirm(offset)
         if not self._waiting and timeout_s > 0:
             await self._hold(min(timeout_s, _LONGEST_POLL_S))
-        # A poll may be held while a test withdraws updates; what is there now is what counts.
+        # Read the queue only now, because updates may have been dropped while the poll was held.
         batch = list(islice(self._waiting.values(), limit if 0 < limit <= _MOST else _MOST))
         for entry in batch:
             entry.sticky = False
         return [entry.update for entry in batch]
 
     def hang_up(self) -> None:
-        """End a held poll at once with an empty answer."""
+        """End a held poll immediately with an empty result."""
         self._release(False)
 
     def _confirm(self, offset: int) -> None:
@@ -150,7 +149,7 @@ class UpdateQueue:
         elif offset > 0:
             while self._waiting and self._confirmed(next(iter(self._waiting.values())), offset):
                 self._waiting.popitem(last=False)
-            # Injected ids need not ascend, so a confirmed one may stand behind one that is not.
+            # Injected ids may be out of order, so a confirmed update can sit behind an unconfirmed one.
             if any(self._confirmed(entry, offset) for entry in islice(self._waiting.values(), _MOST)):
                 kept = ((p, e) for p, e in self._waiting.items() if not self._confirmed(e, offset))
                 self._waiting = OrderedDict(kept)
@@ -193,7 +192,7 @@ _KEPT = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Webhook:
-    """Where updates go, as setWebhook said."""
+    """The webhook configuration from setWebhook."""
 
     url: str
     secret: str = ""
@@ -203,24 +202,24 @@ class Webhook:
 
 @dataclass(frozen=True, slots=True)
 class WebhookRetries:
-    """How a courier treats an endpoint that does not take an update; all in seconds."""
+    """The backoff and timeout for webhook deliveries, in seconds."""
 
     pause_s: float = 1.0
-    """Before the second try; doubled for each further one."""
+    """The delay before the first retry. It doubles with each further retry."""
     longest_pause_s: float = 60.0
     timeout_s: float = 60.0
-    """An answer that takes longer is none."""
+    """A delivery fails if the response takes longer than this."""
 
 
 @dataclass(frozen=True, slots=True)
 class Delivery:
-    """One try to hand an update to the webhook."""
+    """One attempt to deliver an update to the webhook."""
 
     update_id: int
     status: int
-    """HTTP status; 0 when there was no answer."""
+    """The HTTP status, or 0 if there was no response."""
     wrong: str
-    """What getWebhookInfo says of it; empty when the update was taken."""
+    """The error message that getWebhookInfo reports. Empty if the delivery succeeded."""
     at: datetime
 
     @property
@@ -229,24 +228,24 @@ class Delivery:
 
 
 class WebhookPusher:
-    """Carries the updates of a queue to the webhook that is set, if one is."""
+    """Delivers queued updates to the webhook, if one is set."""
 
     def __init__(self, updates: UpdateQueue, patience: WebhookRetries) -> None:
         self._updates = updates
         self._patience = patience
         self._lanes: dict[int, deque[tuple[int, Raw]]] = {}
-        """By chat, what waits for the webhook, in order; the first is on its way."""
+        """The undelivered updates of each chat, in order. The first of each is in flight."""
         self._tasks: set[asyncio.Task[None]] = set()
         self._slots = asyncio.Semaphore(1)
         self._session: aiohttp.ClientSession | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self.webhook: Webhook | None = None
         self.deliveries: deque[Delivery] = deque(maxlen=_KEPT)
-        """Every try, oldest first."""
+        """The latest delivery attempts, oldest first."""
         self.last_error: Delivery | None = None
 
     def point(self, webhook: Webhook) -> None:
-        """Carry everything that waits, and all that comes, to this webhook from now on."""
+        """Set the webhook and start delivering pending and future updates to it."""
         self._stop()
         self.webhook = webhook
         self.last_error = None
@@ -254,13 +253,13 @@ class WebhookPusher:
         self.resume()
 
     def remove(self) -> None:
-        """Carry nothing more; what was not taken waits for getUpdates."""
+        """Remove the webhook. Undelivered updates remain available to getUpdates."""
         self._stop()
         self.webhook = self.last_error = None
         self._updates.courier = None
 
     def resume(self) -> None:
-        """Start carrying again after `close`, if a webhook is set."""
+        """Resume delivery after `close`, if a webhook is set."""
         if self.webhook is None:
             return
         self._loop = asyncio.get_running_loop()
@@ -269,7 +268,7 @@ class WebhookPusher:
             self._take(place, update)
 
     async def close(self) -> None:
-        """End every try that is on its way and begin none; the webhook stays set."""
+        """Cancel the deliveries in flight and start no new ones. The webhook stays set."""
         tasks = list(self._tasks)
         self._updates.courier = None
         self._stop()
@@ -277,8 +276,6 @@ class WebhookPusher:
         if self._session is not None:
             session, self._session = self._session, None
             await session.close()
-
-    # -- inside --------------------------------------------------------------------------------
 
     def _stop(self) -> None:
         for task in self._tasks:
@@ -308,7 +305,7 @@ class WebhookPusher:
         del self._lanes[chat]
 
     async def _carry(self, webhook: Webhook, update: Raw) -> None:
-        """Return once the webhook took the update."""
+        """Post the update, retrying with backoff until the webhook accepts it."""
         retry = Retry(self._patience.pause_s, self._patience.longest_pause_s, dice=lambda: 1.0)
         while True:
             async with self._slots:
@@ -348,11 +345,11 @@ class WebhookPusher:
 
 
 def _chat_of(update: Raw, place: int) -> int:
-    """The chat whose order this update keeps; one of its own for an update without a chat."""
+    """Return the update's ordering key: its chat id, or a unique number if it has no chat."""
     payload = next((value for name, value in update.items() if name != "update_id"), None)
     if isinstance(payload, dict):
         for holder in (payload, payload.get("message")):
             if isinstance(holder, dict) and isinstance(holder.get("chat"), dict):
                 return int(holder["chat"]["id"])
-    # Above every id of a chat.
+    # Larger than any chat id.
     return 2**62 + place

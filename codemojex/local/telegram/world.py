@@ -24,20 +24,20 @@ from codemojex.local.telegram.refusals import CannotDo, bad_request
 from codemojex.local.telegram.updates import UpdateQueue, WebhookPusher, WebhookRetries
 
 _BLOCK = 1_000
-# A state file that was lost must not bring back the numbers it had guarded: a fresh one starts
-# at the seconds since this moment (2025-01-01 UTC), above what a chat could have used up.
+# Losing the state file must not cause ids to be reused. New counters therefore start at the number of seconds since
+# this time (2025-01-01 UTC), which is more than a chat could have used.
 _EPOCH_S = 1_735_689_600
 
 
 class Counters:
-    """Named counters; ``next(name)`` is greater than every number it gave before.
+    """Named counters. ``next(name)`` returns a number greater than any it returned before.
 
     Args:
-        path: where ceilings are kept; None keeps nothing and starts at 1.
+        path: the state file. With None, nothing is saved and counters start at 1.
 
     Raises:
-        CannotDo: `next` and `past`, when the file cannot be written (a full disk); no number was used then,
-            and the next call tries again.
+        CannotDo: from `next` and `past`, if the file cannot be written, for example on a full disk. No number is used
+            up, and the next call tries again.
     """
 
     def __init__(self, path: Path | None = None) -> None:
@@ -56,11 +56,11 @@ class Counters:
         return number
 
     def begin(self, name: str) -> None:
-        """Let a counter whose name was never used start at 1, whatever the others start at."""
+        """Start an unused counter at 1 instead of at the default start value."""
         self._next.setdefault(name, 1)
 
     def past(self, name: str, number: int) -> None:
-        """From now on ``name`` gives only numbers above ``number``."""
+        """Advance a counter so that it returns only numbers above ``number``."""
         if self._next.get(name, self._start) <= number:
             self._use(name, number)
 
@@ -83,7 +83,7 @@ class Counters:
 
 
 def _ceilings(path: Path) -> dict[str, int]:
-    """What a state file holds; nothing where it is damaged, as if it were lost."""
+    """Read the ceilings from a state file. A damaged file is treated as missing."""
     try:
         return {str(name): int(ceiling) for name, ceiling in json.loads(path.read_text("utf-8")).items()}
     except (FileNotFoundError, NotADirectoryError, ValueError, TypeError, AttributeError):
@@ -95,15 +95,15 @@ _CONTENT = ("text", "dice", "photo", "document")
 
 
 def is_service(message: Message) -> bool:
-    """True for what Telegram itself says: who came, who left, a topic, an upgrade."""
+    """Return whether this is a service message, such as a member joining, a new topic or an upgrade."""
     return not any(name in message.raw for name in _CONTENT)
 
 
 def sees(chat: Chat, message: Message, bot_id: int, username: str) -> bool:
-    """True when Telegram hands this message to the bot.
+    """Return whether Telegram delivers this message to the bot.
 
-    With privacy mode on and no admin rights, that is: service messages, replies to the bot, what people sent
-    by way of it, and commands that are for nobody else.
+    In privacy mode, a bot that is not an admin receives only service messages, replies to its own messages, messages
+    sent via its inline mode, and commands that are not addressed to another bot.
     """
     if not chat.bot.present or message.sender_id == bot_id:
         return False
@@ -119,7 +119,7 @@ def _commanded(message: Message, username: str) -> bool:
     first = next(iter(message.entities), None)
     if first is None or first["type"] != "bot_command" or first["offset"]:
         return False
-    # A command is ASCII and stands first, so its UTF-16 length counts characters.
+    # The command is ASCII and starts the text, so its UTF-16 length equals its length in characters.
     _, at, name = message.text[: first["length"]].partition("@")
     return not at or name.lower() == username.lower()
 
@@ -133,23 +133,23 @@ class Options:
 
     username: str = "codemojex_bot"
     privacy: bool = True
-    """Privacy mode as set with BotFather: in groups it joins, the bot sees only what is meant for it."""
+    """BotFather's privacy mode: in groups that it joins, the bot sees only messages addressed to it."""
     topics: bool = False
     """Topics in private chats, as switched on with BotFather."""
     inline: bool = True
     """Inline mode, as switched on with BotFather."""
     feedback: bool = False
-    """Whether the bot is told which inline results people send, as BotFather's /setinlinefeedback says."""
+    """Whether the bot learns which inline results people choose (BotFather's /setinlinefeedback)."""
     budgets: bool = False
     """Enforce the per-chat limits on messages, edits and pins: 1/s in a private chat, 20/min in a group."""
     keep_requests: int = 20_000
-    """How many requests the log holds before the oldest goes."""
+    """The maximum size of the request log. The oldest entries are dropped first."""
     keep_messages: int = 5_000
-    """How many messages a chat holds before the oldest is forgotten."""
+    """The maximum number of messages kept per chat. The oldest are dropped first."""
     patience: WebhookRetries = field(default_factory=WebhookRetries)
-    """How a webhook that does not take an update is treated."""
+    """The backoff and timeout for webhook deliveries."""
     clock: Callable[[], float] = time.time
-    """Unix seconds; dates of messages come from it."""
+    """Returns the time in Unix seconds. Message dates come from this clock."""
     global_limit: int = 0
     """Messages, edits and pins a second across all chats; 0 means no limit. Callback answers never count."""
     hold_floods: bool = False
@@ -160,7 +160,7 @@ class Options:
     """Waits for latency, delays and held flood waits. Replace it together with ``clock``."""
 
     history: bool = True
-    """Keep each message's earlier states and the log of events. A load test cannot afford the memory."""
+    """Keep each message's earlier versions and the event log. A load test cannot afford the memory."""
     main_web_app: str | None = None
     """The URL of the main Mini App, as set with BotFather. ``t.me/BOT?startapp`` links open it."""
 
@@ -172,7 +172,7 @@ class Options:
 
 @dataclass(slots=True)
 class Callback:
-    """A pressed button that waits for its answer."""
+    """A callback query from a button press."""
 
     chat_id: int
     person_id: int
@@ -193,9 +193,9 @@ class World:
         self.chats: dict[int, Chat] = {}
         self.commands: dict[tuple[str, str], list[Raw]] = {}
         self.profile: dict[tuple[str, str], str] = {}
-        """By name and language, how the bot describes itself."""
+        """The bot's descriptions, by field name and language."""
         self.menu_buttons: dict[int | None, Raw] = {}
-        """By private chat; None: of those that have none of their own."""
+        """Menu buttons by private chat id. The key None holds the default."""
         self.callbacks: dict[str, Callback] = {}
         self.files = Files()
         self.inline = InlineQueries(self.now)
@@ -206,16 +206,16 @@ class World:
         self._listeners: dict[int | None, list[Listener]] = {}
 
     def now(self) -> int:
-        """Unix seconds."""
+        """Return the time in Unix seconds."""
         return int(self.options.clock())
 
     # -- chats and messages ---------------------------------------------------------------
 
     def chat(self, chat_id: int) -> Chat:
-        """The chat with this id.
+        """Return the chat with this id.
 
         Raises:
-            Refusal: 400 chat not found: nobody there ever wrote to the bot, or it was never a member.
+            Refusal: 400 chat not found: the user has never written to the bot, or the bot has never been a member.
         """
         found = self.chats.get(chat_id)
         if found is None or not found.known:
@@ -233,7 +233,7 @@ class World:
         return self.menu_buttons.get(chat_id) or self.menu_buttons.get(None, {"type": "default"})
 
     def open_chat(self, raw: Raw) -> Chat:
-        """The chat described by ``raw``, known to the bot from now on."""
+        """Return the chat that ``raw`` describes, creating it if necessary."""
         found = self.chats.get(int(raw["id"]))
         if found is None:
             found = self.chats[int(raw["id"])] = Chat(raw)
@@ -267,14 +267,14 @@ class World:
         return not sees(chat, message, self.bot.id, self.options.username)
 
     def keep(self, chat: Chat, message: Message) -> Message:
-        """Hold a message, or a new state of one."""
+        """Store a new or edited message and return it."""
         if not self.options.history:
             chat.versions.get(message.message_id, []).clear()
         chat.keep(message, self.options.keep_messages)
         return message
 
     def publish(self, chat: Chat, message: Message, by: int, *, edited: bool = False) -> Message:
-        """Show a message of people, or of Telegram itself, to the chat, and to the bot if it may see it."""
+        """Emit the event for a person's message or a service message, and queue an update if the bot may see it."""
         self.tell(EventKind.EDITED if edited else EventKind.MESSAGE, chat, message, by=by)
         if sees(chat, message, self.bot.id, self.options.username):
             kind = "channel_post" if chat.kind == "channel" else "message"
@@ -290,10 +290,10 @@ class World:
         return update
 
     def inject(self, update: Raw) -> Raw:
-        """Queue ``update`` exactly as given (an id is added when it has none).
+        """Queue ``update`` unchanged, except that an id is added if it has none.
 
-        Chats and messages it names become known, so that the bot may answer them. An id that was
-        used before is delivered all the same, once: that is what Telegram's own repeats look like.
+        The chats and messages in it are registered, so that the bot can reply to them. An update with an id that was
+        used before is still delivered once, which simulates a redelivery by Telegram.
         """
         if "update_id" not in update:
             update = {"update_id": self.counters.next("update"), **update}
@@ -312,10 +312,10 @@ class World:
             self.counters.past(chat.box, int(raw["message_id"]))
             self.keep(chat, Message(raw))
 
-    # -- what people see ----------------------------------------------------------------------
+    # -- events -------------------------------------------------------------------------------
 
     def listen(self, identity: int | None, listener: Listener) -> None:
-        """Call ``listener`` with each event of a chat, or for one person; None: with every event."""
+        """Call ``listener`` with each event for this chat or person, or with every event if the id is None."""
         self._listeners.setdefault(identity, []).append(listener)
 
     def tell(
@@ -330,7 +330,7 @@ class World:
         to: int | None = None,
         link: str = "",
     ) -> None:
-        """Everybody who listens sees the event; the fields are those of `Event`."""
+        """Send an event to the listeners. The arguments are the fields of `Event`."""
         heard_by = [*self._listeners.get(chat.id if to is None else to, ()), *self._listeners.get(None, ())]
         if heard_by:
             at = datetime.fromtimestamp(self.options.clock(), UTC)

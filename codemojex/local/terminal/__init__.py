@@ -22,14 +22,14 @@ __all__ = ["ChatContext", "Key", "Keyboard", "Letters", "chat", "lettered"]
 
 @dataclass(frozen=True, slots=True)
 class ChatContext:
-    """What else there is at the place of whoever chats.
+    """The game state and environment that the terminal client needs besides the chat.
 
     Attributes:
-        pins: gives what is pinned to each place of a guess now.
-        names: every name of an emoji, in lower case, with its emoji.
-        words: gives the terminal's words, in the language of the moment.
-        greeting: where a game stands that goes on; empty without one. A pipe is not greeted.
-        downloads: the folder for files that the bot sends; None keeps none.
+        pins: returns the symbol currently pinned to each place of a guess.
+        names: emojis by lowercase name.
+        words: returns the terminal's texts in the current language.
+        greeting: the status of the running game, or "" if there is none. It is not printed on a pipe.
+        downloads: the folder for files that the bot sends. With None, files are not saved.
     """
 
     pins: Callable[[], Slots] = unpinned
@@ -50,18 +50,17 @@ async def chat(
     stdout: TextIO,
     tty: bool,
 ) -> int:
-    """Let whoever sits at ``stdin`` be ``person``; the exit code, 0 when the input ended.
+    """Chat as ``person`` on ``stdin`` and ``stdout``. Return the exit code, which is 0 when the input ends.
 
     Args:
-        settled: returns once everything sent so far has its answer.
+        settled: returns once everything sent so far has been answered.
         keyboard: (letter, emoji, name) of each symbol, or a callable giving the current ones.
-        choices: what Tab offers after a command.
-        tty: True draws a prompt, colours and a toolbar, or asks line by line where TERM says that the
-            terminal can do no more; False sends each line of ``stdin`` as a message and prints the answers
-            as plain text, one message at a time.
+        choices: the Tab completions for command arguments.
+        tty: if True, draw a prompt, colours and a toolbar, or prompt line by line on a dumb terminal. If False, send
+            each line of ``stdin`` as a message and print the replies as plain text.
 
     Raises:
-        TimeoutError: ``settled`` did, on a pipe or line by line.
+        TimeoutError: ``settled`` timed out, on a pipe or a dumb terminal.
     """
     context = ChatContext() if context is None else context
     letters = Letters(keyboard, context.pins, context.names, context.words)

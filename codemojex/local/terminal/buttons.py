@@ -15,13 +15,13 @@ from codemojex.local.terminal.letters import Letters
 _PRESS = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
 _NUMBER = re.compile(r"\s*([1-9][0-9]?)\s*")
 
-# Opens a client's list of chats; whoever sits at a terminal has no other.
+# This link opens the client's chat picker, which is useless in a terminal with only one chat.
 _TO_FRIENDS = "https://t.me/share/url"
 
 
 @dataclass(frozen=True, slots=True)
 class Press:
-    """A button of a message, as it was seen."""
+    """A pressed button, with the version of the message that was on screen."""
 
     message: Message
     data: str
@@ -29,10 +29,10 @@ class Press:
 
 
 class Buttons:
-    """What can be pressed now.
+    """Tracks the buttons that can currently be pressed.
 
-    A keyboard of emojis to put a guess together with is not numbered: whoever types has the prompt for it. Its
-    buttons can be pressed by their labels all the same.
+    The emoji keyboard for composing a guess is not numbered, because guesses are typed at the prompt. Its buttons can
+    still be pressed by label.
     """
 
     def __init__(self, letters: Letters) -> None:
@@ -41,10 +41,10 @@ class Buttons:
         self._newest: Message | None = None
         self._last_said = 0
         self.pressed = 0
-        """The number of the message that a button was pressed under last."""
+        """The id of the message whose button was pressed last."""
 
     def note(self, event: Event) -> None:
-        """Keep in mind what an event puts up or takes away."""
+        """Update the available buttons after a message is sent, edited or deleted."""
         message = event.message
         if message is None or event.kind not in (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED):
             return
@@ -55,11 +55,11 @@ class Buttons:
         self._numbered = _now(self._numbered, message, bool(self.labels(message)) and not gone)
 
     def composes(self, message: Message) -> bool:
-        """Whether its keyboard puts a guess together."""
+        """Return whether the message has the emoji keyboard for composing a guess."""
         return any(self._letters.is_symbol(str(button["text"])) for row in message.keyboard for button in row)
 
     def rows(self, message: Message) -> list[list[str]]:
-        """The labels with their numbers, as they are drawn; links have none, and Mini App buttons are omitted."""
+        """Return the numbered labels to display, by row. Links have no number, and Mini App buttons are omitted."""
         if self.composes(message):
             return []
         number, rows = 0, []
@@ -75,13 +75,13 @@ class Buttons:
         return rows
 
     def labels(self, message: Message) -> list[str]:
-        """The labels of the buttons that have a number, the first is number 1."""
+        """Return the labels of the numbered buttons, starting with number 1."""
         return [] if self.composes(message) else [label for label, _ in _pressable(message)]
 
     def read(self, line: str) -> Press | str | None:
-        """What a typed line presses; a remark where there is no such button; None when it is no press at all.
+        """Return the button that a line names, an error text if there is no such button, or None if it is not a press.
 
-        A number alone counts while its buttons are the last thing the bot said.
+        A bare number is a press only while the numbered buttons belong to the bot's latest message.
         """
         alone, asked = _NUMBER.fullmatch(line), _PRESS.fullmatch(line)
         numbered = self._numbered
@@ -120,25 +120,25 @@ def _pressable(message: Message) -> list[tuple[str, str]]:
 
 
 def _now(before: Message | None, message: Message, has: bool) -> Message | None:
-    """Which message counts after this one: a new one with buttons does, one that has lost them does not."""
+    """Return the latest message with buttons after ``message`` is sent or changed. None if it has lost its buttons."""
     if has and (before is None or message.message_id >= before.message_id):
         return message
     return None if before is not None and before.message_id == message.message_id and not has else before
 
 
 LONGEST = 4096
-"""Code points Telegram takes in one message."""
+"""The maximum length of a Telegram message in code points."""
 
-# As a client that opens a link to the bot; /join takes codes, and people give it the whole link.
+# A pasted deep link is sent as /start, as if it were opened. /join takes a code, but people paste whole links there.
 _LINK = re.compile(
     r"(?:/join(?:@\w+)?\s+)?(?:https?://)?(?:t|telegram)\.me/\w+\?start(?:app)?=([A-Za-z0-9_-]{1,64})"
 )
 
 
 def slip(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> str | None:
-    """What is wrong with a line that was likely meant as a guess and is none; such a line is not sent.
+    """Return an error text if the line looks like a mistyped guess and should not be sent, or else None.
 
-    The name of a command without its slash is for the bot, which knows what to say of it.
+    A command name without its slash is sent, because the bot has its own reply for that.
     """
     if len(line) > LONGEST or line.strip().lower() in {*dict(commands), *letters.words().commands()}:
         return None
@@ -146,7 +146,7 @@ def slip(line: str, letters: Letters, commands: Iterable[tuple[str, str]]) -> st
 
 
 def prepare(line: str, letters: Letters) -> tuple[str, str | None]:
-    """What to send for ``line``, and a note for the person when it was cut."""
+    """Return the text to send for ``line``, and a note for the user if it was truncated."""
     text = line.strip()
     if len(text) > LONGEST:
         return text[:LONGEST], letters.words().cut(LONGEST)
@@ -155,7 +155,7 @@ def prepare(line: str, letters: Letters) -> tuple[str, str | None]:
 
 
 async def send(person: Person, text: str, letters: Letters) -> str | None:
-    """Send it; a note for the person when no client would."""
+    """Send the text. Return a note for the user if it cannot be sent."""
     words = letters.words()
     if not text:
         return words.empty()
@@ -167,7 +167,7 @@ async def send(person: Person, text: str, letters: Letters) -> str | None:
 
 
 async def press(person: Person, buttons: Buttons, line: str) -> Press | str | None:
-    """Press the button that ``line`` names; what was pressed, a note when there is none, None when it names none."""
+    """Press the button that ``line`` names, if any, and return the result of `Buttons.read`."""
     found = buttons.read(line)
     if isinstance(found, Press):
         await person.press(found.message, found.data)

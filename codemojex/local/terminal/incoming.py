@@ -17,10 +17,10 @@ from codemojex.texts.symbols import DRAFT, is_unbegun
 
 
 def keep(folder: Path, name: str, content: bytes) -> Path:
-    """Write a file into ``folder``, which is made where there is none, beside files of the same name; its path.
+    """Save a file in ``folder``, creating the folder if needed, and return its path. A taken name gets a number.
 
     Raises:
-        OSError: it cannot be written.
+        OSError: the file cannot be written.
     """
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     wanted = Path(name.rpartition("/")[2].lstrip(".") or "file")
@@ -41,13 +41,13 @@ _LINK = re.compile(r"t\.me/\w+\?start=")
 
 @dataclass(frozen=True, slots=True)
 class ShownMessage:
-    """An event, and what to show of it.
+    """An event, and the parts of it to display.
 
     Attributes:
-        lines: which lines of the message, from 0; None: all of them.
-        follows: an edit that is an answer, as when the card of a game has one guess more.
+        lines: the zero-based indexes of the message's lines to show, or None for all.
+        follows: show this edit like a new reply, as when a game card gains a guess.
         buttons: rows of labels with their numbers.
-        remarks: what the terminal itself says below it.
+        remarks: the terminal's own notes, shown below the message.
     """
 
     event: Event
@@ -61,8 +61,8 @@ class InboxReader:
     """Follows a person's inbox.
 
     Args:
-        downloads: the folder for files that the bot sends; None keeps none.
-        talkative: say what links and buttons are good for; for people, not for pipes.
+        downloads: the folder for files that the bot sends. With None, files are not saved.
+        talkative: add hints on how to use links and buttons. Off for pipes.
     """
 
     def __init__(
@@ -75,16 +75,16 @@ class InboxReader:
         self._talkative = talkative
         self._heard = 0
         self._shown: dict[int, Message] = {}
-        self._card: Message | None = None  # was taken away, and comes again below
+        self._card: Message | None = None  # a deleted game card that the bot is about to repost
         self._link_told = False
 
     @property
     def up_to_date(self) -> bool:
-        """Whether everything was heard."""
+        """Whether every event in the inbox has been read."""
         return self._heard == len(self._person.inbox)
 
     def news(self) -> Iterator[ShownMessage]:
-        """What has happened since it was asked last; of several edits of one message the last."""
+        """Yield the events since the previous call. Of several edits to one message, only the last is included."""
         events = self._person.inbox[self._heard :]
         self._heard += len(events)
         for event in _without_overtaken(events):
@@ -102,7 +102,7 @@ class InboxReader:
         if message is None or event.kind not in (EventKind.MESSAGE, EventKind.EDITED):
             return None
         if "pinned_message" in message.raw:
-            return None  # nothing is at the top here: what was said stands above
+            return None  # a terminal has no pinned bar, and the message itself is already on screen
         before, self._shown[message.message_id] = self._shown.get(message.message_id), message
         if event.kind is EventKind.MESSAGE:
             card, self._card = self._card, None
@@ -117,7 +117,7 @@ class InboxReader:
         return self._changed(event, before, message)
 
     def _worth(self, message: Message) -> frozenset[int] | None:
-        """Which lines tell something here; None: all. Empty places are for those who tap: here one types."""
+        """Return the indexes of the lines to show, or None for all. An empty draft is hidden, as guesses are typed."""
         lines = message.text.split("\n")
         if not self.buttons.composes(message) or not any(map(is_unbegun, lines)):
             return None
@@ -162,7 +162,7 @@ class InboxReader:
 
 
 def changed(before: str, after: str) -> frozenset[int]:
-    """The numbers of the lines in ``after`` that were not there before, blank ones left out."""
+    """Return the indexes of the non-blank lines in ``after`` that are new or changed."""
     old, new = before.split("\n"), after.split("\n")
     steps = SequenceMatcher(None, old, new, autojunk=False).get_opcodes()
     fresh = [at for tag, _, _, begin, end in steps if tag != "equal" for at in range(begin, end)]

@@ -1,4 +1,4 @@
-"""Letters and names for symbols, so that a keyboard without emojis can play."""
+"""Letters and names for symbols, so that the game can be played without an emoji keyboard."""
 
 from __future__ import annotations
 
@@ -14,30 +14,30 @@ Key = tuple[str, str, str]
 """(letter, emoji, name) of one symbol."""
 Keyboard = Sequence[Key] | Callable[[], Sequence[Key]]
 Slots = Sequence[str | None]
-"""What is pinned to each place of a guess; None where nothing is."""
+"""The symbol pinned to each place of a guess, or None for an unpinned place."""
 
 _WORD = re.compile("[A-Za-z]{3,8}")
 _TAKES_SYMBOLS = re.compile(r"(/(?:guess|pin)(?:@\w+)?(?:\s+\d(?=\s))?\s+)(\S.*)", re.IGNORECASE | re.DOTALL)
 
 
 def unpinned() -> Slots:
-    """The places that most codes have, with nothing in them."""
+    """Return empty slots for the default code length."""
     return (None,) * 6
 
 
 def lettered(chars: Sequence[str], words: ConsoleTexts) -> list[Key]:
-    """The symbols of a keyboard with their letters, a to z, and their names in the language of ``words``."""
+    """Return a keyboard's symbols with their letters, a to z, and their names in the language of ``words``."""
     return [(letter, char, words.symbol(char)) for letter, char in zip(ascii_lowercase, chars, strict=False)]
 
 
 class Letters:
-    """Reads letters and names as the symbols of the keyboard as it is now (a new game may change it).
+    """Translates letters and names into symbols of the current keyboard, which a new game may change.
 
     Args:
         keyboard: (letter, emoji, name) of each symbol, or a callable giving the current ones.
-        pins: gives the places of a guess, with what is pinned there now.
-        names: every name of an emoji, in lower case, with its emoji; those of the keyboard count as well.
-        words: gives the terminal's words, in the language of the moment.
+        pins: returns the symbol currently pinned to each place of a guess.
+        names: emojis by lowercase name. The names in ``keyboard`` are also accepted.
+        words: returns the terminal's texts in the current language.
     """
 
     def __init__(
@@ -54,29 +54,29 @@ class Letters:
         self.words = words
 
     def row(self) -> Sequence[Key]:
-        """The symbols as they stand now."""
+        """Return the keys of the current keyboard."""
         return self._keyboard() if callable(self._keyboard) else self._keyboard
 
     def pins(self) -> list[str | None]:
-        """What is pinned to each place."""
+        """Return the symbol pinned to each place."""
         return list(self._pins())
 
     def places(self) -> int:
-        """How many symbols a guess has."""
+        """Return the number of symbols in a guess."""
         return len(self._pins())
 
     def free(self) -> int:
-        """How many places are not pinned."""
+        """Return the number of unpinned places."""
         return self.pins().count(None)
 
     def is_symbol(self, text: str) -> bool:
-        """Whether a text is one of the emojis that games are played with."""
+        """Return whether the text is one of the game's emojis."""
         return text in self._chars or any(text == char for _, char, _ in self.row())
 
     def symbols(self, text: str) -> list[str] | None:
-        """The symbols a text of letters, names and emojis stands for; None when it holds anything else.
+        """Return the symbols that a text of letters, names and emojis stands for, or None if it has anything else.
 
-        Numbers press buttons here.
+        Digits are not accepted, because the terminal uses numbers to press buttons.
         """
         if any(char.isdigit() for char in text):
             return None
@@ -84,9 +84,9 @@ class Letters:
         return None if found is None else list(found)
 
     def translate(self, text: str) -> str:
-        """What to send for a typed line: letters and names become emojis where they are a guess or a pin.
+        """Return the text to send for a typed line.
 
-        Everything else stays as it is.
+        In a guess or a pin, letters and names become emojis. Any other text is unchanged.
         """
         command = _TAKES_SYMBOLS.fullmatch(text)
         if command is not None:
@@ -96,11 +96,11 @@ class Letters:
         return "".join(found) if found and self._is_near(len(found)) else text
 
     def slip(self, text: str) -> str | None:
-        """What is wrong with a word that was likely meant as a guess; None when it was not, or looks right.
+        """Return an error text if the line looks like a mistyped guess, or else None.
 
-        Likely: three to eight letters, most of them on the keyboard; or several words, most of them names. What is
-        about as many letters of the keyboard as a guess has goes to the bot as emojis, which knows better what is
-        wrong with it.
+        A line looks like a guess if it has three to eight letters, most of them on the keyboard, or several words, most
+        of them symbol names. A line of valid letters with about the right length is not reported: it is sent as emojis,
+        and the bot explains the mistake better.
         """
         parts = text.split()
         word = "".join(parts) if all(len(part) == 1 for part in parts) else text.strip()
@@ -117,15 +117,13 @@ class Letters:
         return self.words().strange(list(dict.fromkeys(strange)), self.span(), None if fits else free, places)
 
     def span(self) -> str:
-        """The letters in use, like ``a-l``."""
+        """Return the range of letters in use, like ``a-l``."""
         letters = [letter for letter, _, _ in self.row()]
         return f"{letters[0]}-{letters[-1]}" if letters else ""
 
     def example(self) -> str:
-        """As many letters as a guess has, as one would type them."""
+        """Return an example guess in letters."""
         return "".join(letter for letter, _, _ in self.row()[: self.places()])
-
-    # -- inside --------------------------------------------------------------------------------
 
     def _needs(self) -> tuple[int, int]:
         return self.places(), self.free()
@@ -142,5 +140,5 @@ class Letters:
         return self.words().no_name(said.strange) if listed and said.strange else None
 
     def _is_near(self, symbols: int) -> bool:
-        """One too few or too many is a slip worth the bot's explanation; other lengths are words."""
+        """Return whether the length is within one of a guess. Text of any other length is treated as a word."""
         return symbols > 0 and min(abs(symbols - wanted) for wanted in (self.places(), self.free())) <= 1

@@ -38,22 +38,22 @@ _STYLES = {
 }
 
 
-# A bar of points in a message: how full it is decides its colour.
+# A score bar in a message. Its colour depends on how full it is.
 _BAR = re.compile("(▰*)(▱*)")
 _LOW, _HIGH = 0.4, 0.75
 _GAP = "  "
 
-# A terminal obeys these; nobody may speak to it through a message.
+# Terminals interpret these characters, so a message must not be able to send them.
 _CONTROL = dict.fromkeys((*range(10), *range(11, 32), *range(127, 160), *range(0x202A, 0x202F)), " ")
 
 
 def seen(text: str) -> str:
-    """The text with controls as spaces, one for one, also those that turn the direction of a line."""
+    """Replace each control character, including bidirectional overrides, with one space."""
     return text.translate(_CONTROL)
 
 
 def plain(heard: ShownMessage, edited: str) -> str:
-    """What was heard as plain text for a pipe; ``edited`` marks what changed in an earlier message."""
+    """Render an event as plain text for a pipe. ``edited`` is the label for a change to an earlier message."""
     event, message = heard.event, heard.event.message
     if message is None:
         said = [f"({seen(event.detail)})"]
@@ -66,7 +66,7 @@ def plain(heard: ShownMessage, edited: str) -> str:
 
 
 def drawn(heard: ShownMessage) -> list[Text]:
-    """What was heard of a message, line by line."""
+    """Render an event's message as styled lines."""
     message = heard.event.message
     if message is None:
         return []
@@ -76,7 +76,7 @@ def drawn(heard: ShownMessage) -> list[Text]:
 
 
 def _of(lines: list[T], wanted: frozenset[int] | None) -> list[T]:
-    """Those that are wanted; none of a message without words."""
+    """Return the lines at the wanted indexes, or all lines for None. A message without text has no lines."""
     if wanted is not None:
         return [line for at, line in enumerate(lines) if at in wanted]
     return lines if any(map(str, lines)) else []
@@ -89,7 +89,7 @@ def _button_row(labels: Sequence[str]) -> Text:
 
 
 def styled(message: Message) -> Text:
-    """The text of a message with its entities as styles and its links spelled out."""
+    """Return a message's text with its entities as styles and its link targets written out."""
     text = Text(seen(message.text))
     places = _Places(message.text)
     for entity in message.entities:
@@ -114,7 +114,7 @@ def _colour_bars(text: Text) -> None:
 
 
 def file(message: Message) -> str:
-    """A line about the file a message carries; empty without one."""
+    """Return a line that describes the attached file, or "" if there is none."""
     if "photo" in message.raw:
         return seen("[{width} × {height}]".format_map(message.raw["photo"][-1]))
     document = message.raw.get("document")
@@ -137,7 +137,7 @@ def _addresses(message: Message) -> Iterator[tuple[int, str]]:
 
 
 class _Places:
-    """From UTF-16 offsets, which entities count in, to places in a Python string."""
+    """Converts the UTF-16 offsets of entities to indexes in a Python string."""
 
     def __init__(self, text: str) -> None:
         self._ends = list(accumulate(2 if char > "\uffff" else 1 for char in text))
@@ -152,7 +152,7 @@ class _Places:
 
 _CLOCK = 5
 _TITLE = "codemojex"
-# A symbol and its name stay on one line: the space between them is a letter while lines are wrapped.
+# To keep a symbol and its name on one line, the space between them is replaced by `_GLUE` during wrapping.
 _NAMED = re.compile("(?<=[\U0001f300-\U0001faff])[ \u00a0](?=[^\\W\\d_])")
 _GLUE = "\ue000"
 _LONGEST_ECHO = 400
@@ -160,7 +160,7 @@ _LONGEST_ECHO = 400
 
 @dataclass(frozen=True, slots=True)
 class _Gutter:
-    """What stands left of a block: at its first line, and at the others."""
+    """The marker to the left of a block's first line, and the one for its other lines."""
 
     first: str
     rest: str
@@ -174,10 +174,10 @@ _NOTED = _Gutter("·", " ", "yellow")
 
 
 class Output:
-    """Lays out blocks of text for the width of the moment; ``write`` takes finished ANSI text.
+    """Lays out blocks of text for the terminal's current width, and passes the ANSI output to ``write``.
 
     Args:
-        columns: the width of the terminal, asked anew for each block.
+        columns: returns the terminal's width. It is called for each block.
     """
 
     def __init__(self, letters: Letters, write: Callable[[str], None], columns: Callable[[], int]) -> None:
@@ -187,7 +187,7 @@ class Output:
         self._minute = ""
 
     def header(self, greeting: str) -> None:
-        """What this is, in one sentence, and the first thing to do; below it where a game stands that goes on."""
+        """Print the welcome panel with the first step, followed by the running game's status, if any."""
         words = self._letters.words()
         body = Text(f"{words.welcome()}\n{words.begin(self._letters.example(), playing=bool(greeting))}")
         self._highlight(body)
@@ -199,7 +199,7 @@ class Output:
             self._block(Text(seen(greeting)), None, _TOLD)
 
     def said(self, text: str) -> None:
-        """A line the person sent, a blank one above it: a new turn."""
+        """Echo a line that the user sent, after a blank line that separates turns."""
         shown = seen(text)
         if len(shown) > _LONGEST_ECHO:
             shown = self._letters.words().long(shown[:_LONGEST_ECHO], len(shown))
@@ -207,7 +207,7 @@ class Output:
         self._block(Text(shown, "bold"), datetime.now().astimezone(), _SAID)
 
     def told(self, heard: ShownMessage) -> None:
-        """Something the bot did."""
+        """Print one of the bot's actions."""
         event = heard.event
         if event.kind is EventKind.ANSWER:
             self.note(seen(event.detail))
@@ -218,11 +218,11 @@ class Output:
             self.note(remark)
 
     def note(self, text: str) -> None:
-        """A remark of the terminal itself."""
+        """Print a note from the terminal client itself."""
         self._block(Text(text, "dim"), None, _NOTED)
 
     def letters(self) -> None:
-        """How to play without an emoji keyboard, as an addition to the bot's own help."""
+        """Print how to play without an emoji keyboard, as a supplement to the bot's /help."""
         row, words = self._letters.row(), self._letters.words()
         cells = [f"{letter} {char} {name}" for letter, char, name in row]
         widest = max(map(cell_len, cells), default=0) + 2
@@ -239,7 +239,7 @@ class Output:
         self._block(text, None, _NOTED)
 
     def _highlight(self, text: Text) -> None:
-        """Commands, and the letters of the example."""
+        """Highlight commands and the example guess."""
         text.highlight_regex(r"/[a-z]+", "bold cyan")
         if example := self._letters.example():
             text.highlight_regex(rf"\b{re.escape(example)}\b", "bold yellow")
@@ -259,7 +259,7 @@ class Output:
                 clock, sign = " " * _CLOCK, gutter.rest
 
     def _clock(self, at: datetime | None) -> str:
-        """The time, once a minute."""
+        """Return the time column, which is blank unless the minute has changed."""
         minute = "" if at is None else f"{at:%H:%M}"
         if not minute or minute == self._minute:
             return " " * _CLOCK
@@ -271,7 +271,7 @@ class Output:
 
 
 class _Sheet:
-    """One write: everything printed within goes out at once, so nothing flickers."""
+    """A console that buffers its output and writes it in one call on exit, to avoid flicker."""
 
     def __init__(self, write: Callable[[str], None], columns: int) -> None:
         self._write = write

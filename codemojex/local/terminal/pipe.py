@@ -18,7 +18,7 @@ from codemojex.local.terminal.output import plain, seen
 
 _CHUNK = 65_536
 _AHEAD = 64
-"""Lines read before the bot answered the first of them."""
+"""The maximum number of lines to read ahead of the bot's replies."""
 
 
 async def talk(
@@ -29,10 +29,10 @@ async def talk(
     stdin: TextIO,
     stdout: TextIO,
 ) -> int:
-    """Send each line, wait for its answers, print them; 0 at the end of the input, 1 when nobody reads.
+    """Send each line and print its replies. Return 0 at the end of the input, or 1 if the output pipe is closed.
 
     Raises:
-        TimeoutError: ``settled`` did; what came before is printed.
+        TimeoutError: ``settled`` timed out. The replies to earlier lines have been printed.
     """
     printer = Printer(hearing, letters, stdout)
     try:
@@ -53,7 +53,7 @@ async def talk(
 
 
 async def say(person: Person, line: str, letters: Letters, hearing: InboxReader) -> list[str]:
-    """Send a line, or press the button it names; remarks on what could not be done."""
+    """Send a line or press the button that it names. Return any warnings for the user."""
     pressed = await press(person, hearing.buttons, line)
     if pressed is not None:
         return [pressed] if isinstance(pressed, str) else []
@@ -63,7 +63,7 @@ async def say(person: Person, line: str, letters: Letters, hearing: InboxReader)
 
 
 class Printer:
-    """Prints what the bot does as plain text, one message after another."""
+    """Prints the bot's actions as plain text, one message at a time."""
 
     def __init__(self, hearing: InboxReader, letters: Letters, stdout: TextIO) -> None:
         self._hearing = hearing
@@ -72,12 +72,12 @@ class Printer:
         self._first = True
 
     def print_new(self) -> None:
-        """Everything that was not printed yet."""
+        """Print the events that have not been printed yet."""
         for heard in self._hearing.news():
             self.write(plain(heard, self._letters.words().edited()))
 
     def write(self, text: str) -> None:
-        """One message, a blank line before it unless it is the first."""
+        """Print one message, separated from the previous one by a blank line."""
         before = "" if self._first else "\n"
         self._first = False
         encoding = self._stdout.encoding or "utf-8"
@@ -86,24 +86,24 @@ class Printer:
         self._stdout.flush()
 
     def ask(self, prompt: str) -> None:
-        """Leave the cursor behind ``prompt``."""
+        """Print ``prompt`` without a trailing newline."""
         self._stdout.write(prompt)
         self._stdout.flush()
 
 
 async def lines(stdin: TextIO) -> AsyncIterator[str]:
-    """The lines of ``stdin``, without blocking the loop and without holding up its end.
+    """Yield the lines of ``stdin`` without blocking the event loop or its shutdown.
 
-    Reads the descriptor itself in a daemon thread: a thread inside a buffered reader would hold
-    its lock when the interpreter ends. A last line without a newline counts; CRLF is one newline;
-    an input that fails, like a terminal that was closed, has ended.
+    A daemon thread reads the file descriptor directly, because a thread blocked in a buffered reader would hold its
+    lock at interpreter exit. A last line without a newline is included, and CRLF counts as one newline. A read error,
+    such as a closed terminal, ends the input.
     """
     loop = asyncio.get_running_loop()
     queue: asyncio.Queue[str | None] = asyncio.Queue()
     ahead, left = threading.Semaphore(_AHEAD), threading.Event()
 
     def hand_over(line: str | None) -> None:
-        # The loop is gone when the chat was ended from outside; then nobody wants the rest.
+        # The loop is closed if the chat was stopped from outside. The remaining input is then discarded.
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(queue.put_nowait, line)
 
@@ -152,7 +152,7 @@ def _split(chunks: Iterator[str]) -> Iterator[str]:
 
 
 def _close_quietly(stdout: TextIO) -> None:
-    """Let the interpreter's last flush of a broken pipe go nowhere instead of raising."""
+    """Redirect stdout to /dev/null, so that the interpreter's final flush of a broken pipe does not raise."""
     with contextlib.suppress(OSError, ValueError):
         os.dup2(os.open(os.devnull, os.O_WRONLY), stdout.fileno())
 
@@ -169,13 +169,13 @@ async def converse(
     stdin: TextIO,
     stdout: TextIO,
 ) -> int:
-    """Ask for a line, send it, print its answers, until Ctrl-D; 0 then, 1 when the terminal is gone.
+    """Prompt for lines and print their replies. Return 0 on Ctrl-D, or 1 if the terminal is closed.
 
-    What the bot says by itself meanwhile is printed after the next line: never into one that is typed. An
-    empty line sends nothing.
+    Unprompted messages from the bot are printed after the next line, so that they never interrupt typing. An empty line
+    sends nothing.
 
     Raises:
-        TimeoutError: ``settled`` did.
+        TimeoutError: ``settled`` timed out.
     """
     printer, keyboard = Printer(hearing, letters, stdout), _Row(letters)
     with contextlib.suppress(BrokenPipeError):
@@ -206,7 +206,7 @@ async def _said(person: Person, line: str, letters: Letters, hearing: InboxReade
 
 
 class _Row:
-    """The letters with their emojis, and whether they are others than were shown last."""
+    """The legend of letters and their emojis. Tracks whether it has changed since it was last shown."""
 
     def __init__(self, letters: Letters) -> None:
         self._letters = letters

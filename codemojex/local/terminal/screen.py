@@ -44,7 +44,7 @@ STYLE = Style.from_dict(
 
 
 def footer(letters: Letters, typed: str, leaving: bool) -> StyleAndTextTuples:
-    """The keyboard, wrapped to the width of the terminal; symbols already typed are dimmed."""
+    """Render the keyboard, wrapped to the terminal's width. Symbols that are already typed are dimmed."""
     used = set(letters.symbols(typed) or ())
     columns = get_app().output.get_size().columns
     found: StyleAndTextTuples = []
@@ -65,7 +65,7 @@ def footer(letters: Letters, typed: str, leaving: bool) -> StyleAndTextTuples:
 
 
 def preview(letters: Letters, typed: str) -> StyleAndTextTuples:
-    """The guess so far as emojis, pins in their places, when what is typed reads as one."""
+    """Render the typed text as emojis, with the pins in their places, if it can be read as a guess."""
     found = letters.symbols(typed)
     if not found or len(found) > letters.places() + 1:
         return []
@@ -82,8 +82,10 @@ def preview(letters: Letters, typed: str) -> StyleAndTextTuples:
 
 
 Choices = Mapping[str, Sequence[Sequence[str]]]
-"""By command, without its slash, and by the words behind it where they matter: groups of words, of each of which one
-may follow."""
+"""Argument completions, keyed by the command without its slash, plus its leading arguments where they matter.
+
+Each value is a list of word groups. At most one word from each group may be used.
+"""
 
 _WORD = re.compile(r"[^\W\d_]+\Z")
 
@@ -130,11 +132,11 @@ class ChatCompleter(Completer):
 
 
 _PATIENCE_S = 5.0
-"""How long answers may still take when the person leaves."""
+"""How long to wait for outstanding replies when the user quits."""
 _REDRAWN_S = 1.0
-"""How long pins, letters and a language that changed elsewhere may wait until the prompt shows them."""
+"""How often the prompt is redrawn, to show changes to the pins, letters or language."""
 _LEAVING_S = 3.0
-"""How long a second Ctrl-C leaves."""
+"""A second Ctrl-C within this time quits."""
 
 
 class Screen:
@@ -151,7 +153,7 @@ class Screen:
     async def run(
         self, settled: Callable[[], Awaitable[None]], greeting: str, stdin: TextIO, stdout: TextIO
     ) -> int:
-        """Chat until Ctrl-D, or Ctrl-C twice; then show what is still on its way."""
+        """Chat until Ctrl-D or a double Ctrl-C, then show any outstanding replies."""
         with create_app_session(input=create_input(stdin), output=create_output(stdout)):
             output = get_app_session().output
             self._paper = Output(self._letters, output.write_raw, lambda: output.get_size().columns)
@@ -209,7 +211,7 @@ class Screen:
                 self._paper.note(refused)
 
     async def _follow(self) -> None:
-        """Show what the bot does, as it comes, above the prompt."""
+        """Print the bot's actions above the prompt as they arrive."""
         stream = self._person.events()
         while True:
             if not self._hearing.up_to_date:
@@ -270,7 +272,7 @@ class Screen:
         return keys
 
     def _stay(self) -> None:
-        """A Ctrl-C before means nothing any more: something was typed, or time has passed."""
+        """Forget an earlier Ctrl-C, because the user has typed something or too much time has passed."""
         if self._leaving is not None:
             self._leaving.cancel()
             self._leaving = None

@@ -15,7 +15,7 @@ from codemojex.local.web.feed import Feed
 from codemojex.local.web.storage import People
 
 NEVER = -1
-"""A number of no entry: everything was missed."""
+"""A sequence number that no feed entry has. Resuming from it forces the page to reload its state."""
 
 
 Text = Annotated[str, Field(max_length=10_000)]
@@ -113,7 +113,7 @@ class WriteAccess(_Asked):
 
 
 class Actions:
-    """The acts by name; each takes the asked for values and gives what the page needs to go on."""
+    """The page's actions, by name. Each takes a validated request and returns the JSON response."""
 
     def __init__(self, crowd: People, feed: Feed) -> None:
         self._crowd, self._feed = crowd, feed
@@ -136,17 +136,17 @@ class Actions:
         }
 
     async def do(self, name: str, body: bytes) -> Raw:
-        """Do it.
+        """Validate the request body and run the named action.
 
         Raises:
             KeyError: unknown action.
-            ValidationError: the body is not what it takes.
-            CannotDo: no client would, or could; the text says why.
+            ValidationError: the body is invalid for this action.
+            CannotDo: a Telegram client would not allow the action. The message says why.
         """
         shape, act = self.by_name[name]
         return await act(shape.model_validate_json(body))
 
-    # -- who and where ---------------------------------------------------------------------------
+    # -- people and groups -----------------------------------------------------------------------
 
     async def _person_comes(self, asked: NewPerson) -> Raw:
         person = self._crowd.meet(asked.name, asked.language)
@@ -178,7 +178,7 @@ class Actions:
         return {"press": press}
 
     async def _ask(self, asked: InlineRequest) -> Raw:
-        """What the bot offers in its inline mode."""
+        """Send an inline query and return the bot's results."""
         person, room = self._place(asked.person, asked.chat)
         try:
             offer = await person.ask(asked.text, room)
@@ -241,7 +241,7 @@ class Actions:
         await self._person(asked.person).allow_messages()
         return {}
 
-    # -- inside ----------------------------------------------------------------------------------
+    # -- helpers ---------------------------------------------------------------------------------
 
     def _person(self, identity: int) -> Person:
         found = self._crowd.people.get(identity)
@@ -250,7 +250,7 @@ class Actions:
         return found
 
     def _place(self, person_id: int, chat_id: int) -> tuple[Person, Group | None]:
-        """Somebody, and the group they are in; None is their private chat."""
+        """Return the person and the group, which they must be in. The group is None for their private chat."""
         person = self._person(person_id)
         if chat_id == person.id:
             return person, None
@@ -260,6 +260,6 @@ class Actions:
         return person, group
 
     def _as_seen(self, window: Person | Group, number: int, data: str) -> Message | int:
-        """The message as it stood when it had this button: an edit on its way may have taken it away."""
+        """Return the latest version of the message that had this button, which a concurrent edit may have removed."""
         states = reversed(window.history(number))
         return next((state for state in states if state.callback_data(data) == data), number)

@@ -17,10 +17,10 @@ _MEMBERSHIP = ("new_chat_members", "left_chat_member", "migrate_to_chat_id", "mi
 
 
 class Feed:
-    """Follows every chat of a local Telegram from now on.
+    """Records the events of every chat in a local Telegram, starting now.
 
-    Each entry is a JSON object with ``n``, its number, and ``kind``: ``message`` (new, or as it stands now),
-    ``deleted``, ``pinned`` (all that are now), ``reactions``, ``answer`` (to a pressed button), ``person`` or ``chat``.
+    Each entry is a JSON object with a sequence number ``n`` and a ``kind``: ``message`` (new or edited), ``deleted``,
+    ``pinned`` (all pinned ids), ``reactions``, ``answer`` (to a button press), ``person`` or ``chat``.
 
     Attributes:
         life: identifies this run. Event numbers restart in each run.
@@ -37,7 +37,7 @@ class Feed:
         telegram.world.listen(None, self._hear)
 
     def since(self, number: int) -> list[Raw] | None:
-        """What came after entry ``number``; None when part of that is no longer kept."""
+        """Return the entries after ``number``, or None if some of them have been dropped."""
         if not self.last - len(self._kept) <= number <= self.last:
             return None
         return [entry for entry in self._kept if entry["n"] > number] if number < self.last else []
@@ -55,17 +55,15 @@ class Feed:
         self._stir = asyncio.Event()
 
     def pressed(self, press: str, person: int) -> None:
-        """A button was pressed: its answer will be told with the name ``press``."""
+        """Record a button press, so that its answer can be tagged with the callback query id ``press``."""
         self._presses.append((press, person))
-
-    # -- inside --------------------------------------------------------------------------------
 
     def _hear(self, event: Event) -> None:
         found = event.message
         if event.kind is EventKind.ANSWER:
             self._answered(event)
         elif found is None:
-            return  # nothing to show: the bot is typing
+            return  # a chat action, which the page does not show
         elif event.kind is EventKind.DELETED:
             self.put("deleted", chat=event.chat_id, id=found.message_id)
         elif event.kind is EventKind.UNPINNED:
@@ -84,7 +82,7 @@ class Feed:
         self.put("pinned", chat=chat_id, ids=list(self._telegram.world.chats[chat_id].pinned))
 
     def _meet(self, chat_id: int, *, changed: bool) -> None:
-        """Tell of a chat the page does not know yet, or whose members are others now."""
+        """Add a ``chat`` entry for a group that is new to the page or whose members have changed."""
         group = self._telegram.groups.get(chat_id)
         if group is None or (chat_id in self._chats and not changed):
             return
@@ -92,7 +90,7 @@ class Feed:
         self.put("chat", chat=rendering.group(self._telegram, group))
 
     def _answered(self, event: Event) -> None:
-        """Find out which press this answers: the one that was marked as answered just now."""
+        """Add an ``answer`` entry for the recorded press whose callback query has just been answered."""
         callbacks = self._telegram.world.callbacks
         for entry in self._presses:
             press, person = entry

@@ -16,12 +16,12 @@ _MIGRATED = ("migrate_to_chat_id", "migrate_from_chat_id")
 
 
 def clipped(name: str) -> str:
-    """A name as an account can have it: trimmed, at most 64 code points."""
+    """Return the name trimmed and cut to Telegram's limit of 64 code points."""
     return name.strip()[:_LONGEST_NAME].strip()
 
 
 def author(raw: Raw) -> str:
-    """Who wrote a message, as clients name them."""
+    """Return the sender's display name."""
     chat = raw.get("sender_chat")
     if chat is not None:
         return str(chat.get("title", ""))
@@ -30,7 +30,7 @@ def author(raw: Raw) -> str:
 
 
 def service(raw: Raw) -> str | None:
-    """What a service message says; None for a message somebody wrote."""
+    """Return the text of a service message, or None for an ordinary message."""
     who = author(raw)
     if "new_chat_members" in raw:
         names = ", ".join(author({"from": member}) for member in raw["new_chat_members"])
@@ -52,14 +52,14 @@ def service(raw: Raw) -> str | None:
 
 
 def _beginning(raw: Raw) -> str:
-    """The first line of a message, in quotes; empty without words."""
+    """Return a message's first line, shortened and in quotes, or "" if it has no text."""
     line = Message(raw).text.partition("\n")[0]
     short = line if len(line) <= _LONGEST_TITLE else f"{line[:_LONGEST_TITLE].rstrip()}…"
     return f"“{short}”" if short else ""
 
 
 def origin(raw: Raw) -> str | None:
-    """Where a forwarded message comes from; None for one that was written here."""
+    """Return the name of a forwarded message's original sender, or None if it was not forwarded."""
     found = raw.get("forward_origin")
     if found is None:
         return None
@@ -71,17 +71,17 @@ def origin(raw: Raw) -> str | None:
 
 
 SHOWN_MESSAGES = 400
-"""How many messages of a chat the page is given: the newest."""
+"""The number of recent messages per chat that the page receives."""
 _LONGEST_QUOTE = 160
 
 
 @dataclass(frozen=True, slots=True)
 class Symbols:
-    """Emojis worth a key of their own.
+    """The game's emojis, for the page's palette.
 
     Attributes:
-        names: of every symbol the page may meet, for screen readers.
-        keys: what the palette offers before a chat shows a keyboard.
+        names: the name of every symbol that may appear, for screen readers.
+        keys: the symbols that the palette offers until a chat shows a keyboard.
     """
 
     names: Mapping[str, str]
@@ -89,7 +89,7 @@ class Symbols:
 
 
 def everything(telegram: LocalTelegram, symbols: Symbols) -> Raw:
-    """The whole state: the bot, the people, every chat with its newest messages."""
+    """Render the full state: the bot, the people and every chat with its recent messages."""
     bot, app_label = telegram.world.bot, telegram.world.menu_button(None).get("text")
     return {
         "bot": {"id": bot.id, "name": bot.first_name, "username": bot.username, "app": app_label},
@@ -103,7 +103,7 @@ def everything(telegram: LocalTelegram, symbols: Symbols) -> Raw:
 
 
 def person(found: Person) -> Raw:
-    """Somebody, with the bot's command menu and its description in their language."""
+    """Render a person, with the bot's command menu and description in their language."""
     return {
         "id": found.id,
         "name": found.name,
@@ -114,7 +114,7 @@ def person(found: Person) -> Raw:
 
 
 def private(telegram: LocalTelegram, found: Person) -> Raw:
-    """The private chat of somebody with the bot. Rendering it does not let the bot write there."""
+    """Render a person's private chat without creating it, which would let the bot message them first."""
     return {
         "id": found.id,
         "kind": "private",
@@ -126,7 +126,7 @@ def private(telegram: LocalTelegram, found: Person) -> Raw:
 
 
 def group(telegram: LocalTelegram, found: Group) -> Raw:
-    """A group, with the ids of those who are in it."""
+    """Render a group, with the ids of its members."""
     return {
         "id": found.id,
         "kind": "group",
@@ -138,18 +138,18 @@ def group(telegram: LocalTelegram, found: Group) -> Raw:
 
 
 def _present(found: Group) -> list[int]:
-    """Who is in a group: its owner, then the others as they came."""
+    """Return the ids of a group's members: the owner first, then the others in the order they joined."""
     others = [user for user, status in found.chat.members.items() if status.present]
     return sorted(others, key=lambda user: user != found.owner.id)
 
 
 def newest(telegram: LocalTelegram, messages: Sequence[Message]) -> list[Raw]:
-    """The newest messages of a chat, oldest first."""
+    """Render a chat's most recent messages, oldest first."""
     return [message(telegram, each) for each in messages[-SHOWN_MESSAGES:]]
 
 
 def message(telegram: LocalTelegram, found: Message) -> Raw:
-    """One message as it stands."""
+    """Render one message."""
     raw = found.raw
     shown: Raw = {
         "id": found.message_id,
@@ -176,7 +176,7 @@ def message(telegram: LocalTelegram, found: Message) -> Raw:
 
 
 def reactions(telegram: LocalTelegram, found: Message) -> list[Raw]:
-    """Emojis on a message, each with the ids of those who put it there."""
+    """Render a message's reactions: each emoji with the ids of the users who chose it."""
     chat = telegram.world.chats.get(found.chat_id)
     given = {} if chat is None else chat.reactions.get(found.message_id, {})
     by_emoji: dict[str, list[int]] = {}

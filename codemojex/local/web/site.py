@@ -27,8 +27,8 @@ _APP_SCRIPT = "/js/telegram-web-app.js"
 _HEARTBEAT_S = 20.0
 _LEAVE_S = 2.0
 BODY_BYTES = 100_000
-_PICTURES = frozenset({"image/png"})  # which no browser takes for a page
-# Nothing but what this server serves, and no way for a string to become markup or a script.
+_PICTURES = frozenset({"image/png"})  # served inline, because no browser treats this type as a page
+# Load resources only from this server, and never let a string be interpreted as markup or script.
 _POLICY = "; ".join(
     [
         "default-src 'none'",
@@ -54,11 +54,11 @@ _HEADERS = {
 
 
 class Site:
-    """The page of one local Telegram.
+    """Serves the web client for one local Telegram.
 
     Args:
-        crowd: who sits there.
-        symbols: emojis with their names, and those of the palette.
+        crowd: the people and groups that the page can act as and show.
+        symbols: the emojis' names and the palette's keys.
         listener: where to listen; by default a free port, with a new key.
     """
 
@@ -82,7 +82,7 @@ class Site:
         self.url = f"{listener.origin}/{listener.key}/"
 
     async def stop(self) -> None:
-        """Tell every page that it is over, and close."""
+        """Close every page's socket with a "going away" code, and stop the server."""
         for socket in list(self._sockets):
             with contextlib.suppress(ConnectionError, TimeoutError):
                 async with asyncio.timeout(_LEAVE_S):
@@ -91,12 +91,10 @@ class Site:
             await self._runner.cleanup()
 
     def cut(self) -> None:
-        """Break every page's connection, as a bad network does."""
+        """Abort every page's socket, to simulate a network failure."""
         for request in self._sockets.values():
             if request.transport is not None:
                 request.transport.abort()
-
-    # -- inside ----------------------------------------------------------------------------------
 
     def _app(self) -> web.Application:
         app = web.Application(middlewares=[self._guard], client_max_size=BODY_BYTES)
@@ -170,14 +168,14 @@ class Site:
         except ValueError:
             raise web.HTTPBadRequest(text="`after` must be a number\n") from None
         if request.query.get("life") != self.feed.life:
-            after = NEVER  # that number was one of another run
+            after = NEVER  # the sequence number belongs to an earlier run
         socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=BODY_BYTES)
         await socket.prepare(request)
         self._sockets[socket] = request
         telling = asyncio.create_task(self._tell(socket, after))
         try:
             async for _ in socket:
-                pass  # the page has nothing to say here; reading notices that it is gone
+                pass  # the page sends nothing; reading only detects the disconnect
         finally:
             del self._sockets[socket]
             telling.cancel()
@@ -185,7 +183,7 @@ class Site:
         return socket
 
     async def _tell(self, socket: web.WebSocketResponse, after: int) -> None:
-        """Send every entry after ``after``, and those to come; ``reset`` where some are no longer kept."""
+        """Stream the entries after ``after``, or send ``reset`` if some of them have been dropped."""
         with contextlib.suppress(ConnectionError):
             while not socket.closed:
                 entries = self.feed.since(after)

@@ -20,7 +20,7 @@ from codemojex.local.web.rendering import SHOWN_MESSAGES, clipped
 log = structlog.get_logger(__name__)
 
 FIRST_PERSON = 5_000_000_101
-"""Ids of the page's own people begin here: the same ones in every life, so that their games go on."""
+"""The first id for the page's people. Ids are the same in every run, so that saved games continue."""
 
 FIRST_NAMES = ("Ada", "Bo", "Cy")
 FIRST_GROUP = "Code breakers"
@@ -39,7 +39,7 @@ class People:
 
     @property
     def people(self) -> dict[int, Person]:
-        """Everybody, by id, in the order they came."""
+        """All people, by id, in the order they were added."""
         return self.telegram.people
 
     @property
@@ -48,17 +48,17 @@ class People:
         return self.telegram.groups
 
     def settle(self) -> None:
-        """Make three people and a group of them, where there is nobody yet."""
+        """Create three people and a group for them, unless there are people already."""
         if self.people:
             return
         ada, *others = [self.meet(name) for name in FIRST_NAMES]
         self.gather(FIRST_GROUP, ada, others)
 
     def meet(self, name: str = "", language: str = "en") -> Person:
-        """Somebody new, who has not written to the bot yet; without a name they get one nobody has.
+        """Add a person who has not written to the bot yet. Without a name, they get an unused one.
 
         Raises:
-            CannotDo: there are two hundred already.
+            CannotDo: the limit of 200 people has been reached.
         """
         if len(self.people) >= _MOST_PEOPLE:
             raise CannotDo(f"the page supports at most {_MOST_PEOPLE} players")
@@ -68,12 +68,12 @@ class People:
         return self.telegram.person(clipped(name) or fresh, identity, language)
 
     def gather(self, title: str, owner: Person, members: Iterable[Person]) -> Group:
-        """A new group; its owner adds the bot."""
+        """Create a group whose owner adds the bot."""
         shown = clipped(title) or f"Group of {clipped(owner.name)}"
         return self.telegram.group(shown, [each for each in members if each is not owner], owner=owner)
 
     def join(self, person: Person) -> Group | None:
-        """Let somebody new into the first group there is; None when there is none."""
+        """Add a person to the first group that they are not in. Return that group, or None if there is none."""
         for group in self.groups.values():
             if group.chat.migrated_to is None and not group.status(person).present:
                 group.join(person, group.owner)
@@ -85,10 +85,10 @@ _SAVE_EVERY_S = 2.0
 
 
 class Storage:
-    """A file with the people, groups and messages of a crowd.
+    """Saves the people, groups and messages to a file, and restores them.
 
     Args:
-        path: None keeps nothing.
+        path: the file. With None, nothing is saved.
         group_link: returns the link to a group's game in the Mini App, given the group's id.
     """
 
@@ -100,7 +100,7 @@ class Storage:
         crowd.telegram.world.listen(None, self._hear)
 
     def restore(self) -> None:
-        """Bring back what was kept; a file that cannot be read is left alone and nothing comes back."""
+        """Restore the saved state. An unreadable file is logged and left in place."""
         if self._path is None or not self._path.exists():
             return
         try:
@@ -118,7 +118,7 @@ class Storage:
             )
 
     def save(self) -> None:
-        """Write what there is now; when that is not possible, the next time tries again."""
+        """Write the current state. A failure is logged, and the next save tries again."""
         if self._path is None:
             return
         people = [self._of_person(each) for each in self._crowd.people.values()]
@@ -137,15 +137,13 @@ class Storage:
             )
 
     async def keep(self) -> None:
-        """Save soon after something happened, and once more when cancelled."""
+        """Save periodically if anything has changed, and once more when cancelled."""
         with contextlib.suppress(asyncio.CancelledError):
             while True:
                 await asyncio.sleep(_SAVE_EVERY_S)
                 if self._changed:
                     self.save()
         self.save()
-
-    # -- inside ----------------------------------------------------------------------------------
 
     def _hear(self, event: Event) -> None:
         self._changed = True
@@ -164,7 +162,7 @@ class Storage:
         self._fill(group.chat, raw["chat"])
 
     def _fill(self, chat: Chat, kept: Raw) -> None:
-        """Put back what was said; what the bot of that run said is this bot's, which may go on editing it."""
+        """Restore messages and reactions. Those of the earlier bot are reassigned, so that this one can edit them."""
         bot = self._crowd.telegram.world.bot
         for raw in kept["messages"]:
             message = Message(_said_by(bot.raw(), raw))
@@ -216,7 +214,7 @@ def _of_chat(chat: Chat) -> Raw:
 
 
 def _said_by(bot: Raw, kept: Any) -> Any:
-    """The same with ``bot`` wherever a bot is named: a local Telegram has one, under another id in each run."""
+    """Return a copy with every bot user replaced by ``bot``. There is only one bot, but its id changes in each run."""
     if isinstance(kept, dict):
         return bot if kept.get("is_bot") else {name: _said_by(bot, each) for name, each in kept.items()}
     return [_said_by(bot, each) for each in kept] if isinstance(kept, list) else kept

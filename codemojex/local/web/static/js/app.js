@@ -1,4 +1,4 @@
-// Puts the page together: the place in the address, what happens on the server, and what people do here.
+// The entry point: connects the route in the URL, the server's events and the user's actions.
 
 import { h, icon } from "./dom.js";
 import { Deeds } from "./deeds.js";
@@ -30,7 +30,7 @@ const wire = new Wire(store, {
 const deeds = new Deeds(store, wire, toast);
 const sheets = new Sheets(at("app"), store, deeds, link);
 
-// -- what people do --------------------------------------------------------------------------------
+// -- user actions ----------------------------------------------------------------------------------
 
 async function send(text, replyTo) {
   const { me, here } = store;
@@ -38,7 +38,7 @@ async function send(text, replyTo) {
   if (!sent && store.me === me && store.here === here) composer.restore(text);
 }
 
-/** Follow a deep link to this bot as Telegram does; false for every other link. */
+/** Follow a share link or a deep link to this bot, as Telegram does. Return false for any other link. */
 function link(url, anchor) {
   const shared = deeds.shared(url);
   if (shared !== null) return carry(anchor, shared);
@@ -53,7 +53,7 @@ function link(url, anchor) {
   return true;
 }
 
-/** Begin a message with this text, in a chat that is chosen first. */
+/** Let the user pick a chat, then open it with this text in the message box. */
 function carry(anchor, text) {
   menu(
     anchor,
@@ -70,7 +70,7 @@ function carry(anchor, text) {
   return true;
 }
 
-/** Ask the bot for what it offers, here or in another chat. */
+/** Start an inline query, in the open chat or in one that the user picks. */
 function ask(anchor, text, here) {
   const typed = `@${store.bot.username} ${text}`;
   if (here) composer.fill(typed);
@@ -112,14 +112,14 @@ function chooseWho(anchor) {
   );
 }
 
-/** Where somebody else would be: in the same group, or in their own chat with the bot. */
+/** Return the chat to show after switching to `person`: the same group if they are in it, or their private chat. */
 function stay(person) {
   return store.mayEnter(person, store.here) ? store.here : store.here === null ? null : person;
 }
 
-// -- where one is: in the address, so that back, reload and a second window work --------------------
+// -- routing: the person and chat are in the URL, so that back, reload and a second window work -----
 
-let wanted = null; // a place that is not known yet
+let wanted = null; // a new chat to open as soon as it appears in the store
 
 function go(me, here) {
   const hash = here === null ? `#${me}` : `#${me}/${here}`;
@@ -127,7 +127,7 @@ function go(me, here) {
   else location.hash = hash;
 }
 
-/** Be where the address says. */
+/** Switch to the person and chat that the URL names. */
 function settle() {
   if (wanted && store.chats.has(wanted.here)) {
     const { me, here } = wanted;
@@ -141,7 +141,7 @@ function settle() {
   store.go(person, here || (wide ? (stay(person) ?? person) : null));
 }
 
-// -- what is seen ----------------------------------------------------------------------------------
+// -- rendering -------------------------------------------------------------------------------------
 
 const actions = {
   link,
@@ -188,7 +188,7 @@ function head() {
     chat.kind === "private" ? `bot · private chat of ${name}` : `${names.join(", ")} and the bot`;
 }
 
-/** The newest pinned message, above the chat; a click shows where it stands. */
+/** Show the newest pinned message above the chat. Clicking it scrolls to the message. */
 function pinned() {
   const chat = store.chats.get(store.here);
   const message = chat?.messages.get(chat.pinned.at(-1));
@@ -216,11 +216,11 @@ store.addEventListener("change", ({ detail }) => {
   if (detail.what === "answer" && detail.link) return link(new URL(detail.link));
   if (detail.what === "answer") return detail.alert ? alertWith(detail.text) : toast.show(detail.text);
   if (detail.what === "all" || (detail.what === "chat" && wanted)) settle();
-  if (detail.what === "chat" && detail.chat === store.here) head(); // its members are others now
+  if (detail.what === "chat" && detail.chat === store.here) head(); // its members have changed
   if (detail.what === "place") {
     head();
     sheets.draw();
-    composer.open(); // first: it decides how much room the messages have
+    composer.open(); // first, because its height determines the space left for messages
     thread.open();
   }
   if (detail.what === "message" && detail.chat === store.here) thread.put(detail.id, detail.fresh);

@@ -1,14 +1,14 @@
-// One message as an element: bubble, keyboard, reactions, and the button that opens its menu.
+// Renders one message: its bubble, keyboard, reactions and menu button.
 
 import { h, icon, roam } from "./dom.js";
 import { rendered } from "./entities.js";
 import { avatar, bytes, clusters, emojiSize, time, tone } from "./looks.js";
 
 /**
- * The row of a message.
+ * Build the row element for a message.
  *
- * `view` says how it is seen: `mine`, `group`, the `store`, the `chat`; `act` what can be done: `link`, `command`,
- * `press`, `copy`, `ask`, `app`, `jump`, `react`, `menu`.
+ * `view` holds the `store`, the `chat` and whether it is a `group`. `act` holds the handlers: `link`, `command`,
+ * `press`, `copy`, `ask`, `app`, `jump`, `react` and `menu`.
  */
 export function bubble(message, view, act) {
   if (message.service)
@@ -24,7 +24,7 @@ export function bubble(message, view, act) {
     : message.keyboard.length || message.reply
       ? ""
       : emojiSize(message.text);
-  // As in Telegram, a message with buttons changes all the time and is not marked for it.
+  // As in Telegram, a message with buttons is not marked as edited, because it changes all the time.
   const edited = message.edited && message.keyboard.length === 0;
   const classes = ["row", mine ? "mine" : "theirs", size, edited ? "edited-one" : ""];
   const row = h("div", { class: classes.filter(Boolean).join(" "), data: { id: message.id } });
@@ -60,7 +60,7 @@ export function bubble(message, view, act) {
 }
 
 function who(message, { mine, bot, group }) {
-  // In a chat of two it is plain to see who speaks; to hear, it is not.
+  // The name is visible only on other people's group messages, but screen readers always need it.
   const seen = group && !mine;
   return h(
     "p",
@@ -120,7 +120,7 @@ function file(document) {
   );
 }
 
-/** A picture; its caption says in words what it shows. */
+/** Build a photo. Its caption serves as the description. */
 function picture({ photo, text }) {
   if (!photo.here) return h("p", { class: "text" }, "A picture that is no longer kept");
   const { id, width, height } = photo;
@@ -230,7 +230,7 @@ function key(message, button, place, view, act) {
   );
 }
 
-/** Left and right go along all buttons, up and down from row to row. */
+/** Handle arrow keys in an inline keyboard: left and right step through all buttons, up and down change rows. */
 function roamKeys(event, box) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
   const here = document.activeElement;

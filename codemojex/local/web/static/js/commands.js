@@ -1,9 +1,9 @@
-// The bot's commands above the text box: a list that follows what is typed, or all of them.
+// The command menu above the text box. It lists all of the bot's commands, or those that match the typed text.
 
 import { h } from "./dom.js";
 
 export class Commands {
-  /** `pick(name)` is told which one was chosen. */
+  /** `pick(name)` is called with the chosen command. */
   constructor(list, text, pick) {
     this.list = list;
     this.text = text;
@@ -16,12 +16,12 @@ export class Commands {
     return !this.list.hidden;
   }
 
-  /** The name of the marked command, without its slash; null when none is. */
+  /** The name of the highlighted command without its slash, or null if none is highlighted. */
   get marked() {
     return this.open && this.at >= 0 ? this.list.children[this.at].dataset.name : null;
   }
 
-  /** Show the commands that begin with what is typed; hide the list when that is no command. */
+  /** Show the commands that start with the typed text. Hide the list if the text is not a command. */
   follow(commands, typed) {
     const begun = /^\/([a-z0-9_]*)$/iu.exec(typed);
     const found = begun ? commands.filter((command) => command.name.startsWith(begun[1].toLowerCase())) : [];
@@ -39,7 +39,7 @@ export class Commands {
     this.show([]);
   }
 
-  /** Mark the next or the previous one. */
+  /** Highlight the next (1) or previous (-1) command. */
   step(by) {
     const count = this.list.children.length;
     this.mark((this.at + by + count) % count);

@@ -1,4 +1,4 @@
-// Where one writes: the text box, the commands, the palette, and what is replied to or edited.
+// The message composer: the text box, command menu, emoji palette and the reply or edit bar.
 
 import { icon } from "./dom.js";
 import { Commands } from "./commands.js";
@@ -24,8 +24,8 @@ const PARTS = [
 
 export class Composer {
   /**
-   * `act`: `send(text, replyTo)`, `edit(message, text)`, `start(payload)`, `who(anchor)`, `ask(text)` and
-   * `choose(query, result)` for what the bot offers.
+   * `act` holds the handlers: `send(text, replyTo)`, `edit(message, text)`, `start(payload)`, `who(anchor)` and, for
+   * inline mode, `ask(text)` and `choose(query, result)`.
    */
   constructor(form, store, act) {
     this.form = form;
@@ -50,9 +50,9 @@ export class Composer {
     this.#listen();
   }
 
-  // -- from outside ----------------------------------------------------------------------------
+  // -- public ----------------------------------------------------------------------------------
 
-  /** The place is another: its own draft, palette and person. */
+  /** Switch to the current person and chat. Each combination keeps its own draft. */
   open() {
     this.point(null);
     this.drafts.set(this.place, this.text.value);
@@ -79,7 +79,7 @@ export class Composer {
     this.#typed();
   }
 
-  /** Reply to a message, or edit it; null is neither. */
+  /** Start replying to or editing a message. Passing null cancels either. */
   point(target) {
     if (this.target?.kind === "edit" || target?.kind === "edit")
       this.text.value = target?.kind === "edit" ? target.message.text : "";
@@ -94,13 +94,13 @@ export class Composer {
     this.#typed();
   }
 
-  /** Put back what could not be sent, unless something else was typed meanwhile. */
+  /** Restore text that failed to send, unless the user has typed something else since. */
   restore(text) {
     if (!this.text.value) this.text.value = text;
     this.#typed();
   }
 
-  /** Begin a message with this text. */
+  /** Put this text in the message box and focus it. */
   fill(text) {
     this.#set(text);
     this.focus();
@@ -110,7 +110,7 @@ export class Composer {
     (this.writing.hidden ? this.begin : this.text).focus();
   }
 
-  // -- inside ----------------------------------------------------------------------------------
+  // -- private ---------------------------------------------------------------------------------
 
   #listen() {
     this.form.addEventListener("submit", (event) => {
@@ -173,7 +173,7 @@ export class Composer {
     this.#typed();
   }
 
-  /** The box is as tall as its text; symbols that are in it already are dimmed. */
+  /** After the text changes, resize the box and update the send button, inline results and dimmed symbols. */
   #typed() {
     this.text.style.height = "auto";
     this.text.style.height = `${Math.min(this.text.scrollHeight, TALLEST_PX)}px`;

@@ -1,4 +1,4 @@
-// What people do, sent to the server; a refusal is shown.
+// Sends the user's actions to the server, and shows any error as a toast.
 
 import { menu } from "./overlay.js";
 import { Refused } from "./wire.js";
@@ -12,7 +12,7 @@ export class Deeds {
     this.toast = toast;
   }
 
-  /** Ask the server for an act; what it gives, null when it refuses. */
+  /** Run an action on the server. Resolves to its result, or to null if it was refused. */
   async act(name, body) {
     try {
       return await this.wire.act(name, body);
@@ -23,7 +23,7 @@ export class Deeds {
     }
   }
 
-  /** Say something in the open chat; false when it could not be sent. */
+  /** Send a message to the open chat. Resolves to false if it could not be sent. */
   async say(text, replyTo) {
     return (await this.act("say", { ...this.#place(), text, reply_to: replyTo })) !== null;
   }
@@ -32,7 +32,7 @@ export class Deeds {
     this.act("edit", { ...this.#place(), message: message.id, text });
   }
 
-  /** Press Start, with what a deep link carries. */
+  /** Press Start, with the payload of a deep link. */
   start(payload = "") {
     this.act("start", { person: this.store.me, payload });
   }
@@ -43,36 +43,36 @@ export class Deeds {
     if (found) this.store.pressed(found.press, { chat, message: message.id, data });
   }
 
-  /** React as the chosen person does, or take that reaction back. */
+  /** Toggle the current person's reaction to a message. */
   react(message, emoji) {
     const mine = message.reactions.some((each) => each.emoji === emoji && each.by.includes(this.store.me));
     this.act("react", { ...this.#place(), message: message.id, emojis: mine ? [] : [emoji] });
   }
 
-  /** What the bot offers for a text in the open chat; null when it refuses. */
+  /** Send an inline query from the open chat. Resolves to the bot's results, or to null on an error. */
   ask(text) {
     return this.act("ask", { ...this.#place(), text });
   }
 
-  /** Send one of the offers to the open chat. */
+  /** Send an inline result to the open chat. */
   choose(query, result) {
     this.act("choose", { ...this.#place(), query, result });
   }
 
-  /** What a link of Telegram's own asks to be sent to somebody; null for every other link. */
+  /** Return the text that a t.me/share link shares, or null for any other link. */
   shared(url) {
     if (!/^(?:www\.)?t\.me$/iu.test(url.hostname) || url.pathname !== "/share/url") return null;
     return [url.searchParams.get("text"), url.searchParams.get("url")].filter(Boolean).join("\n");
   }
 
-  /** What a deep link to this bot carries; null for every other link. */
+  /** Return the start payload of a deep link to this bot, or null for any other link. */
   payload(url) {
     const name = url.pathname.slice(1).toLowerCase();
     const ours = /^(?:www\.)?t\.me$/iu.test(url.hostname) && name === this.store.bot.username.toLowerCase();
     return ours ? (url.searchParams.get("start") ?? "") : null;
   }
 
-  /** Open the menu of a message, at its button or where the pointer is; `aim(target)` begins a reply or an edit. */
+  /** Open a message's menu at its button or at the pointer. `setTarget(target)` starts a reply or an edit. */
   menu(event, message, aim) {
     event.preventDefault();
     const pointed =
@@ -91,7 +91,7 @@ export class Deeds {
     menu(pointed, items);
   }
 
-  /** Put a text into the clipboard. */
+  /** Copy text to the clipboard. */
   async copy(text) {
     try {
       await navigator.clipboard.writeText(text);

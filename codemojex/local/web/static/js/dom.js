@@ -1,10 +1,10 @@
-// Building elements. Text only ever becomes text nodes: nothing here, or anywhere on the page, parses markup.
+// DOM helpers. Text always becomes text nodes: no part of the page parses markup.
 
 const SVG = "http://www.w3.org/2000/svg";
 
 /**
- * An element with attributes and children. `on` holds listeners, `data` the dataset; false, null and undefined
- * attributes are left out.
+ * Create an element with attributes and children. `on` holds event listeners and `data` the dataset. Attributes that
+ * are false, null or undefined are omitted.
  */
 export function h(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
@@ -48,7 +48,7 @@ const PATHS = {
     "M12 11.500a4 4 0 100-8 4 4 0 000 8zM4.500 20.500c0-4 3.400-6.500 7.500-6.500s7.500 2.500 7.500 6.500",
 };
 
-/** A line icon that inherits the text colour; screen readers skip it. */
+/** Create a line icon that inherits the text colour and is hidden from screen readers. */
 export function icon(name) {
   const svg = document.createElementNS(SVG, "svg");
   const path = document.createElementNS(SVG, "path");
@@ -60,8 +60,8 @@ export function icon(name) {
 }
 
 /**
- * Make the children of `parent` those of `items`, in order. Elements that stay are kept and updated, so focus and
- * scroll positions survive.
+ * Update the children of `parent` to match `items`, in order. Existing elements are reused by key, which preserves
+ * focus and scroll positions.
  */
 export function keyed(parent, items, keyOf, create, update) {
   const before = new Map([...parent.children].map((child) => [child.dataset.key, child]));
@@ -81,7 +81,7 @@ export function keyed(parent, items, keyOf, create, update) {
   for (const gone of before.values()) gone.remove();
 }
 
-/** Move focus among `elements` with the arrow keys, Home and End; true when the key was one of them. */
+/** Move focus among `elements` with the arrow keys, Home and End. Return whether the key was handled. */
 export function roam(event, elements) {
   const at = elements.indexOf(document.activeElement);
   const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];

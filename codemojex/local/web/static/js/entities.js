@@ -1,4 +1,4 @@
-// A message's text with its entities as elements. Offsets count UTF-16 units, as JavaScript's strings do.
+// Renders a message's text and entities as DOM nodes. Offsets count UTF-16 units, as JavaScript strings do.
 
 import { h } from "./dom.js";
 import { time as clock } from "./looks.js";
@@ -13,17 +13,17 @@ const TAGS = {
   blockquote: "blockquote",
 };
 const BARE_LINK = /(?:https?:\/\/|t\.me\/)[^\s<>"]+[^\s<>".,;:!?)\]]/gu;
-// What a quote shows before it is opened, as in Telegram; shorter ones have nothing to open.
+// As in Telegram, a collapsed quote shows this many lines. Shorter quotes are not collapsible.
 const QUOTED_LINES = 3;
 const A_LINE = 48;
 const BLOCKS = new Set(["blockquote", "expandable_blockquote", "pre"]);
 const OPAQUE = new Set(["code", "pre", "url", "text_link", "email", "mention"]);
 
 /**
- * The text as nodes.
+ * Return the text as an array of nodes.
  *
- * `act` is told what was clicked: `act.link(address)` says whether it took care of a link itself, and
- * `act.command(text)` sends a command.
+ * `act` handles clicks: `act.link(url)` returns whether it handled the link itself, and `act.command(text)` sends a
+ * command.
  */
 export function rendered(text, entities, act) {
   const ordered = [...entities, ...bareLinks(text, entities)]
@@ -37,13 +37,13 @@ export function rendered(text, entities, act) {
     let at = begin;
     while (queue.length && queue[0].offset < end) {
       const entity = queue.shift();
-      // Entities that cross each other are cut where the outer one ends.
+      // An entity that overlaps another is cut off where the outer one ends.
       const from = Math.max(entity.offset, at);
       const to = Math.min(entity.offset + entity.length, end);
       if (to <= from) continue;
       if (from > at) nodes.push(document.createTextNode(text.slice(at, from)));
       nodes.push(element(entity, text.slice(from, to), within(from, to), act));
-      // A block ends its line itself.
+      // A block element already breaks the line, so skip the newline after it.
       at = BLOCKS.has(entity.type) && to < end && text[to] === "\n" ? to + 1 : to;
     }
     if (end > at) nodes.push(document.createTextNode(text.slice(at, end)));
@@ -51,7 +51,7 @@ export function rendered(text, entities, act) {
   }
 }
 
-/** Addresses nobody marked, as clients find them. */
+/** Detect URLs that have no entity, as Telegram clients do. */
 function bareLinks(text, entities) {
   const taken = entities.filter((each) => OPAQUE.has(each.type));
   return [...text.matchAll(BARE_LINK)]
@@ -91,7 +91,7 @@ function element(entity, words, children, act) {
   }
 }
 
-/** A link; one that is not of the web is shown as text. */
+/** Build a link. Anything other than an http or https URL is shown as plain text. */
 function anchor(address, children, act) {
   const url = webAddress(address);
   if (!url) return h("span", {}, children);
@@ -103,7 +103,7 @@ function anchor(address, children, act) {
   );
 }
 
-/** The address as a URL, null when it is none of http or https. */
+/** Parse an address as a URL. Return null unless its scheme is http or https. */
 export function webAddress(address) {
   try {
     const url = new URL(/^[a-z][a-z0-9+.-]*:/iu.test(address) ? address : `https://${address}`);
@@ -113,7 +113,7 @@ export function webAddress(address) {
   }
 }
 
-/** A quote that shows its beginning, and the rest once it is asked for. */
+/** Build a quote that shows only its first lines until it is expanded. */
 function folded(words, children) {
   const lines = words.split("\n").reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / A_LINE)), 0);
   if (lines <= QUOTED_LINES) return h("blockquote", {}, children);
@@ -127,7 +127,7 @@ function folded(words, children) {
   return h("blockquote", {}, inside, button);
 }
 
-/** A time by the reader's own clock; how long it is until then stays as the bot has said it. */
+/** Build a date_time entity. A time of day is shown in the reader's time zone; other formats keep the bot's text. */
 function time(entity, children) {
   const at = new Date(entity.unix_time * 1000);
   const shown = entity.date_time_format === "t" ? [document.createTextNode(clock(entity.unix_time))] : children;

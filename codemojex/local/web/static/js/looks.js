@@ -1,4 +1,4 @@
-// How names, times and emojis look.
+// Formatting of names, avatars, times, file sizes and emojis.
 
 import { h } from "./dom.js";
 
@@ -9,12 +9,12 @@ const PICTURE = /^\p{Extended_Pictographic}/u;
 const MOST_BIG = 8;
 const BIGGER = 3;
 
-/** Grapheme clusters of a text. */
+/** Split a text into grapheme clusters. */
 export function clusters(text) {
   return [...segments.segment(text)].map((each) => each.segment);
 }
 
-/** How large a text of nothing but emojis is shown: "huge", "big", or "" for any other text. */
+/** Return the size class of an emoji-only text, "huge" or "big", or "" for any other text. */
 export function emojiSize(text) {
   if (text.length > 120 || !text.trim()) return "";
   const found = clusters(text).filter((each) => each.trim());
@@ -22,19 +22,19 @@ export function emojiSize(text) {
   return found.length <= BIGGER ? "huge" : "big";
 }
 
-/** The colour of somebody, 0 to 7, by id. */
+/** Return the colour index, 0 to 7, for a user or chat id. */
 export function tone(id) {
   return Math.abs(Number(id)) % TONES;
 }
 
-/** One or two letters for a round picture. */
+/** Return one or two initials for an avatar. */
 export function initials(name) {
   const words = name.trim().split(/\s+/u).filter(Boolean);
   const first = words.slice(0, 2).map((word) => clusters(word)[0] ?? "");
   return first.join("").toUpperCase() || "?";
 }
 
-/** A round picture with initials; the bot's is its logo. */
+/** Build an avatar with initials, or with the logo for the bot. */
 export function avatar(id, name, { bot = false, size = "" } = {}) {
   const classes = `avatar ${size}`.trim();
   if (bot)
@@ -46,18 +46,18 @@ export function avatar(id, name, { bot = false, size = "" } = {}) {
   return h("span", { class: classes, "aria-hidden": "true", data: { tone: tone(id) } }, initials(name));
 }
 
-/** 14:05 */
+/** Format Unix seconds as a local time, like "14:05". */
 export function time(seconds) {
   return clock.format(new Date(seconds * 1000));
 }
 
-/** A number that is the same for all moments of one local day. */
+/** Return a number that identifies the local calendar day. */
 export function day(seconds) {
   const date = new Date(seconds * 1000);
   return date.getFullYear() * 10_000 + date.getMonth() * 100 + date.getDate();
 }
 
-/** "Today", "Yesterday", or the date. */
+/** Return "Today", "Yesterday" or the date. */
 export function dayName(seconds, now = Date.now() / 1000) {
   if (day(seconds) === day(now)) return "Today";
   const yesterday = new Date(now * 1000);
@@ -68,7 +68,7 @@ export function dayName(seconds, now = Date.now() / 1000) {
   return new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "long", year }).format(date);
 }
 
-/** 1.2 kB */
+/** Format a file size, like "1.2 kB". */
 export function bytes(count) {
   if (count < 1000) return `${count} bytes`;
   return count < 1_000_000 ? `${(count / 1000).toFixed(1)} kB` : `${(count / 1_000_000).toFixed(1)} MB`;

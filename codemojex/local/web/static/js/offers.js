@@ -1,18 +1,18 @@
-// What the bot offers for a message that begins with its name: inline mode.
+// Inline mode: the bot's results for a message that starts with its username.
 
 import { h } from "./dom.js";
 
 const PAUSE_MS = 250;
 
 export class Offers {
-  /** `ask(text)` gives what the bot offers, null when it refuses; `pick(query, result)` sends one; `start(payload)`. */
+  /** `ask(text)` resolves to the results or null, `pick(query, result)` sends one, `start(payload)` presses Start. */
   constructor(box, { ask, pick, start }) {
     this.box = box;
     this.act = { ask, pick, start };
     this.typed = null;
   }
 
-  /** Ask for what is typed after the bot's name, once the typing pauses; hide the offers of anything else. */
+  /** Send the text after the bot's username as a query once typing pauses. For any other text, hide the results. */
   follow(username, text) {
     const begun = new RegExp(`^@${username}(?:\\s+([\\s\\S]*))?$`, "iu").exec(text);
     const typed = begun && (begun[1] ?? "").trim();

@@ -1,13 +1,13 @@
-// What lies above the page: toasts and alerts, menus, and dialogs.
+// Overlays: toasts, alerts, menus and dialogs.
 
 import { h, icon, roam } from "./dom.js";
 import { avatar } from "./looks.js";
 
 const TOAST_MS = 3_500;
-// A guess so far: emojis and empty places, nothing to read.
+// Matches a draft guess: only emojis and empty slots, with no letters or digits.
 const DRAFT = /^[^\p{L}\p{N}]{1,40}$/u;
 
-/** Shows one sentence for a moment; the next replaces it. */
+/** Shows a short message briefly. A new message replaces the current one. */
 export class Toast {
   constructor(element) {
     this.element = element;
@@ -19,13 +19,13 @@ export class Toast {
     this.element.textContent = text;
     this.element.classList.remove("shown");
     this.element.classList.toggle("big", DRAFT.test(text));
-    void this.element.offsetWidth; // the animation begins anew only after a layout without it
+    void this.element.offsetWidth; // force a reflow, so that the animation restarts
     this.element.classList.add("shown");
     this.timer = setTimeout(() => (this.element.hidden = true), TOAST_MS);
   }
 }
 
-/** A sentence that waits until it was read. */
+/** Show a modal alert until the user dismisses it. */
 export function alertWith(text) {
   const dialog = h("dialog", { class: "dialog alert", "aria-label": "Answer" });
   dialog.append(
@@ -40,8 +40,8 @@ export function alertWith(text) {
 }
 
 /**
- * A menu at `anchor` (an element, or a point). Items: `{label, icon, run}`, `{label, face, checked, run}`, or
- * `{emojis, run}` for a row of reactions.
+ * Open a menu at `anchor`, an element or a point. Each item is `{label, icon, run}`, `{label, face, checked, run}` or,
+ * for a row of reactions, `{emojis, run}`.
  */
 export function menu(anchor, items) {
   document.querySelector(".menu")?.dispatchEvent(new Event("leave"));
@@ -107,7 +107,7 @@ function emojiRow(item, pick) {
   return h("div", { class: "menu-row", role: "none" }, buttons);
 }
 
-/** Next to the anchor, within the window. */
+/** Position the menu next to its anchor, keeping it inside the window. */
 function place(box, anchor) {
   const at =
     anchor instanceof Element
@@ -120,7 +120,7 @@ function place(box, anchor) {
   box.style.top = `${Math.max(8, top)}px`;
 }
 
-/** Asks for a name and a language; `done({name, language})`. */
+/** Ask for a name and a language, then call `done({name, language})`. */
 export function askPerson(done) {
   const name = h("input", {
     name: "name",
@@ -139,7 +139,7 @@ export function askPerson(done) {
   form("Somebody new", "Add", fields, () => done({ name: name.value, language: language.value }));
 }
 
-/** Asks for a title and members; `done({title, members})`. */
+/** Ask for a title and members, then call `done({title, members})`. */
 export function askGroup(people, me, done) {
   const title = h("input", {
     name: "title",

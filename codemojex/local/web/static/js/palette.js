@@ -1,4 +1,4 @@
-// The emojis of the running game under the text box.
+// The palette under the text box, with the emojis of the running game.
 
 import { h } from "./dom.js";
 import { clusters } from "./looks.js";
@@ -6,7 +6,7 @@ import { clusters } from "./looks.js";
 const OPEN = "codemojex.palette";
 
 export class Palette {
-  /** `opener` shows and hides `box`; `type(symbol)` is told which was chosen. */
+  /** The button `opener` toggles `box`. `type(symbol)` is called with the chosen symbol. */
   constructor(box, opener, type) {
     this.box = box;
     this.opener = opener;
@@ -16,14 +16,14 @@ export class Palette {
     this.#show(localStorage.getItem(OPEN) === "open");
   }
 
-  /** Offer these symbols; `names` are for screen readers. */
+  /** Show these symbols. `names` are their labels for screen readers. */
   offer(symbols, names) {
     if (this.symbols === symbols.join(" ")) return;
     this.symbols = symbols.join(" ");
     this.box.replaceChildren(...symbols.map((symbol) => this.#key(symbol, names[symbol])));
   }
 
-  /** Dim what stands in the text already. */
+  /** Dim the symbols that the text already contains. */
   dim(text) {
     const used = new Set(clusters(text));
     for (const key of this.box.children) key.classList.toggle("used", used.has(key.textContent));

@@ -27,7 +27,7 @@ const THEME = {
 export class Sheet {
   #listening = new AbortController();
   #resizes = new ResizeObserver(() => this.#sendLayout());
-  #listens = false; // until the app has spoken, the frame may still hold about:blank
+  #listens = false; // until the app sends a message, the frame may still hold about:blank
 
   /** `client` handles `close()`, `openLink(url)`, `sharePrepared(id)` and `allowMessages()`. */
   constructor(launch, botName, personName, client) {

@@ -53,7 +53,7 @@ export class Sheets {
     }
   }
 
-  /** Tell every app the client's current colours. */
+  /** Send the client's current colours to every app. */
   sendTheme() {
     for (const sheet of this.open.values()) sheet.sendTheme();
   }

@@ -1,4 +1,4 @@
-// The side: who one is, and which chats there are.
+// The sidebar: the person switcher and the chat list.
 
 import { h, icon, keyed, roam } from "./dom.js";
 import { avatar, dayName, day, time } from "./looks.js";
@@ -38,7 +38,7 @@ export class Side {
     );
   }
 
-  /** Where people stand beyond an edge of the row, that edge says so; a wheel and its arrow go there. */
+  /** Make the row of people scrollable by wheel and arrow buttons, and mark the edges where it overflows. */
   #scroll(row) {
     const look = () => {
       row.classList.toggle("before", row.scrollLeft > 1);
@@ -58,7 +58,7 @@ export class Side {
     new MutationObserver(look).observe(row, { childList: true });
   }
 
-  /** The chosen one is in sight, whoever chose them and wherever. */
+  /** Scroll the current person into view when they change, however they were selected. */
   #reveal(chip) {
     if (this.shown === this.store.me) return;
     this.shown = this.store.me;

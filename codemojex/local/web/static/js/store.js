@@ -1,4 +1,4 @@
-// What the page knows: people, chats, who one is and where, what was read. Views listen for "change" events.
+// The page's state: people, chats, the current person and chat, and read markers. Views listen for "change" events.
 
 const READ = "codemojex.read";
 const WAIT_MS = 15_000;
@@ -12,14 +12,14 @@ export class Store extends EventTarget {
     this.symbols = { names: {}, keys: [] };
     this.me = null; // id of the chosen person
     this.here = null; // id of the open chat
-    this.life = ""; // the run of the server that numbers its feed
-    this.n = 0; // the last entry of the server's feed that is in here
+    this.life = ""; // identifies the server run that the feed's numbers belong to
+    this.n = 0; // the number of the last feed entry applied
     this.waiting = new Map(); // press -> {chat, message, data}
-    this.answers = new Map(); // answers that came before the page knew the name of its press
+    this.answers = new Map(); // answers that arrived before the id of their press was known
     this.read = recall();
   }
 
-  /** Take over the whole state. */
+  /** Replace the whole state. */
   load(state) {
     this.bot = state.bot;
     this.symbols = state.symbols;
@@ -33,7 +33,7 @@ export class Store extends EventTarget {
     this.tell("all");
   }
 
-  /** Take over one entry of the feed; entries that were seen already change nothing. */
+  /** Apply one feed entry. An entry that was already applied is ignored. */
   apply(entry) {
     if (entry.n <= this.n) return;
     this.n = entry.n;
@@ -63,7 +63,6 @@ export class Store extends EventTarget {
   }
 
   #message(entry) {
-    // Somebody's private chat begins with their first message.
     const chat = this.chats.get(entry.chat);
     if (!chat) return;
     const fresh = !chat.messages.has(entry.message.id);
@@ -80,7 +79,7 @@ export class Store extends EventTarget {
       this.tell("answer", { text: entry.text, alert: entry.alert, link: entry.link });
   }
 
-  /** A button was pressed and waits for its answer. */
+  /** Mark a button as busy until its press is answered or times out. */
   pressed(press, button) {
     if (this.answers.delete(press)) return;
     this.waiting.set(press, button);
@@ -93,14 +92,14 @@ export class Store extends EventTarget {
     );
   }
 
-  /** Whether a button of a message waits for its answer. */
+  /** Return whether a press of this button is awaiting its answer. */
   waits(chat, message, data) {
     return [...this.waiting.values()].some(
       (each) => each.chat === chat && each.message === message && each.data === data,
     );
   }
 
-  /** Be somebody, somewhere; a chat they are not in is replaced by their private one. */
+  /** Set the current person and chat. If the person is not in that chat, no chat is open. */
   go(me, here) {
     this.me = me;
     this.here = here !== null && this.mayEnter(me, here) ? here : null;
@@ -111,7 +110,7 @@ export class Store extends EventTarget {
     return this.chats.get(chatId)?.members.includes(person) ?? false;
   }
 
-  /** The chats of somebody: the one with the bot first, then groups, the liveliest first. */
+  /** Return a person's chats: the private chat first, then the groups by most recent activity. */
   chatsOf(person) {
     const mine = [...this.chats.values()].filter((chat) => chat.members.includes(person));
     return mine.sort(
@@ -120,7 +119,7 @@ export class Store extends EventTarget {
     );
   }
 
-  /** How many messages of others somebody has not seen in a chat. */
+  /** Count the messages from others that a person has not seen in a chat. */
   unread(person, chat) {
     const seen = this.read[key(person, chat.id)] ?? 0;
     let count = 0;
@@ -131,7 +130,7 @@ export class Store extends EventTarget {
     return count;
   }
 
-  /** The chosen person has seen everything in the open chat. */
+  /** Mark the open chat as read by the current person. */
   markRead() {
     const chat = this.chats.get(this.here);
     if (!chat) return;
@@ -143,7 +142,7 @@ export class Store extends EventTarget {
     this.tell("read");
   }
 
-  /** The symbols a chat plays with: those of its newest keyboard, else the palette's own. */
+  /** Return the symbols on the chat's newest emoji keyboard, or else the default palette. */
   keysOf(chat) {
     for (const message of [...chat.messages.values()].reverse()) {
       const labels = message.keyboard.flat().map((button) => button.label);
@@ -158,7 +157,7 @@ export class Store extends EventTarget {
   }
 }
 
-/** The last message of a chat, undefined where nothing was said. */
+/** Return the last message of a chat, or undefined if it is empty. */
 export function lastMessage(chat) {
   return [...chat.messages.values()].at(-1);
 }
@@ -179,7 +178,7 @@ function key(person, chat) {
   return `${person}/${chat}`;
 }
 
-/** What was read before this page was loaded again. */
+/** Load the read markers that were saved before the page was reloaded. */
 function recall() {
   try {
     return JSON.parse(sessionStorage.getItem(READ)) ?? {};

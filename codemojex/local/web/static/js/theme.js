@@ -1,9 +1,9 @@
-// Light, dark, or as the machine is set. The choice is kept for the next time.
+// The colour theme: light, dark or the system setting. The choice is saved in localStorage.
 
 const KEY = "codemojex.theme";
 const ORDER = ["auto", "light", "dark"];
 
-/** "auto", "light" or "dark". */
+/** Return the saved theme: "auto", "light" or "dark". */
 export function theme() {
   const kept = localStorage.getItem(KEY);
   return ORDER.includes(kept) ? kept : "auto";

@@ -1,4 +1,4 @@
-// The open chat: its messages in order, kept at the bottom while one reads there.
+// The open chat's message list. It follows new messages while it is scrolled to the bottom.
 
 import { h } from "./dom.js";
 import { bubble } from "./bubbles.js";
@@ -25,14 +25,14 @@ export class Thread {
     return this.store.chats.get(this.store.here);
   }
 
-  /** Show the open chat from its newest messages on. */
+  /** Render the open chat, scrolled to its newest message. */
   open() {
     this.shown = SHOWN;
     this.#draw();
     this.#toBottom();
   }
 
-  /** A message is new, or other than before. */
+  /** Add a new message, or update an existing one. */
   put(id, fresh) {
     const message = this.chat?.messages.get(id);
     if (!message) return;
@@ -51,17 +51,17 @@ export class Thread {
     else this.#draw();
   }
 
-  /** Bring a message into view and show which one it is. */
+  /** Scroll a message into view and highlight it. */
   jump(id) {
     const row = this.#row(id);
     if (!row) return;
     row.scrollIntoView({ block: "center" });
     row.classList.remove("found");
-    void row.offsetWidth; // the animation begins anew only after a layout without it
+    void row.offsetWidth; // force a reflow, so that the animation restarts
     row.classList.add("found");
   }
 
-  // -- inside ----------------------------------------------------------------------------------
+  // -- private ---------------------------------------------------------------------------------
 
   #row(id) {
     return this.log.querySelector(`[data-id="${CSS.escape(String(id))}"]`);
@@ -101,7 +101,7 @@ export class Thread {
     );
   }
 
-  /** What the bot says of itself before anybody has written to it. */
+  /** Return the title and text for an empty private chat, from the bot's description. */
   #introduction() {
     const [first, ...rest] = (this.store.people.get(this.store.me)?.description ?? "").split("\n");
     return first
@@ -119,7 +119,7 @@ export class Thread {
     return h("button", { type: "button", class: "earlier", on: { click: show } }, "Show earlier messages");
   }
 
-  /** Put the row in its place; the focused button of the old one stays focused. */
+  /** Append or replace a message's row, keeping the focus on the same button. */
   #replace(message) {
     const before = this.#row(message.id);
     const row = this.#bubble(message);
@@ -133,7 +133,7 @@ export class Thread {
     target?.focus({ preventScroll: true });
   }
 
-  /** Days between the rows, and which rows belong together. */
+  /** Insert the day separators, and mark the first and last row of each group of messages. */
   #arrange() {
     for (const separator of this.log.querySelectorAll(".day")) separator.remove();
     const rows = [...this.log.querySelectorAll("[data-id]")];
@@ -164,7 +164,7 @@ export class Thread {
   }
 
   #look() {
-    // A resize scrolls too, but says nothing of what somebody wants to read.
+    // A resize also fires scroll events, which must not be mistaken for the user scrolling.
     if (this.log.clientHeight !== this.height) return;
     this.following = this.log.scrollHeight - this.log.scrollTop - this.log.clientHeight < NEAR_PX;
     if (this.following) this.#seen();
@@ -183,7 +183,7 @@ export class Thread {
   }
 }
 
-/** Whether two messages look like one block: same author, same day, soon after each other. */
+/** Return whether two messages are grouped: they have the same sender and day, and are close in time. */
 function together(one, other) {
   return (
     Boolean(one && other && !one.service && !other.service) &&

@@ -1,23 +1,23 @@
-// The way to the server: acts go out one after the other, the feed comes in over a socket that comes back.
+// The connection to the server: actions are posted one at a time, and the feed arrives on a reconnecting WebSocket.
 
 const FIRST_WAIT_MS = 150;
 const LONGEST_WAIT_MS = 3_000;
 const STOPPED = 1001;
 
-/** What the server refused, as a sentence for the person. */
+/** A failed request. Its message is shown to the user. */
 export class Refused extends Error {}
 
 export class Wire {
-  /** `heard(entries)`, `lost(stopped)` and `found()` are called as things happen. */
+  /** The callbacks are `onEntries(entries)`, `onDisconnect(stopped)` and `onConnect()`. */
   constructor(store, { heard, lost, found }) {
     this.store = store;
     this.told = { heard, lost, found };
     this.last = Promise.resolve();
     this.wait = FIRST_WAIT_MS;
-    this.stopped = false; // the server said good-bye, and did not come back yet
+    this.stopped = false; // the server shut down cleanly and has not come back yet
   }
 
-  /** Get the whole state, and follow what happens from then on. */
+  /** Load the full state, then subscribe to the feed. */
   async open() {
     const response = await fetch("state");
     if (!response.ok) throw new Refused("The state could not be loaded.");
@@ -26,8 +26,7 @@ export class Wire {
   }
 
   /**
-   * Ask the server for an act. Acts are sent in the order they were asked for, each after the answer to the one
-   * before it: two quick taps never overtake each other.
+   * Post an action. Each is sent only after the previous one is answered, so two quick taps are never reordered.
    */
   act(name, body) {
     const next = this.last.then(() => post(name, body));
@@ -50,7 +49,7 @@ export class Wire {
 
   #take(said, socket) {
     if (said.kind === "entries") return this.told.heard(said.entries);
-    // Too much was missed: begin anew. The close that follows must not begin a second time.
+    // Too many entries were missed. The close handler reloads the state instead of also reconnecting.
     this.restart = true;
     socket.close();
   }
