@@ -1,4 +1,4 @@
-"""Calls that gather while one is served."""
+"""`Batcher` combines the calls that arrive while a batch is in flight."""
 
 from __future__ import annotations
 

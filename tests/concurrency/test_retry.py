@@ -1,4 +1,4 @@
-"""Pauses between tries: longer each time, out of step with others, and never through a stop."""
+"""Retry delays grow exponentially, have jitter, and end early on a stop."""
 
 from __future__ import annotations
 

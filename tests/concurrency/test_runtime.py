@@ -1,4 +1,4 @@
-"""A process that answers does not stop to look at everything it holds."""
+"""`reduced_gc` keeps the garbage collector from scanning long-lived objects."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from codemojex.concurrency.runtime import reduced_gc
 
 
 class _Ring:
-    """Holds itself, so that only a collector frees it."""
+    """An object in a reference cycle, which only the garbage collector can free."""
 
     def __init__(self) -> None:
         self.itself = self
@@ -20,7 +20,7 @@ class _Ring:
 
 @pytest.fixture
 def nothing_frozen() -> Iterator[None]:
-    """A process as it begins; tests/tiers.py has set aside what these tests hold."""
+    """Restore the collector's default state, because tests/tiers.py freezes the test session's objects."""
     thresholds = gc.get_threshold()
     gc.unfreeze()
     gc.set_threshold(700, 10, 10)
@@ -51,7 +51,7 @@ def test_who_was_not_the_first_leaves_the_end_to_the_first() -> None:
     with reduced_gc():
         with reduced_gc():
             pass
-        # then: a command that ends in a process of somebody else's costs it nothing
+        # A command that runs inside another program must not undo that program's freeze.
         assert gc.get_freeze_count() > 0
 
 
@@ -60,5 +60,5 @@ def test_a_ring_made_meanwhile_is_freed() -> None:
         freed = weakref.ref(_Ring())
         for _ in range(2 * gc.get_threshold()[0]):
             [_Ring()]
-        # then: nobody asked for it
+        # Freed without an explicit collection.
         assert freed() is None

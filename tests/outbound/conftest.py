@@ -1,4 +1,4 @@
-"""The desk, once on SQLite and once on PostgreSQL."""
+"""The `desk` fixture, which runs each test on SQLite and on PostgreSQL."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.outbound.desk import Desk, MoodyStore, make_bot
 
 @pytest.fixture
 async def desk(database_url: str) -> AsyncIterator[Desk]:
-    """Everything the outbound path needs."""
+    """A local Telegram server, a bot that talks to it, and a database."""
     async with LocalTelegram() as tg:
         bot = make_bot(tg)
         await bot.initialize()

@@ -1,4 +1,4 @@
-"""The outbound path on a desk: a steered clock, a database that can fail, a bot on a local Telegram."""
+"""The harness for delivery tests: a manual clock, a database that can fail, and a bot on a local Telegram server."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ UNLIMITED = Budgets(private=ANY, group=ANY, bulk=ANY, drafts=ANY, draft_delay_s=
 
 
 def longest() -> float:
-    """Dice by which every pause is as long as it can be."""
+    """Replace the random jitter, so that every backoff delay is at its maximum."""
     return 1.0
 
 
@@ -45,7 +45,7 @@ OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=2.0, dice=longest)
 
 
 class SteeredClock(Clock):
-    """Time that passes when the test says so."""
+    """A clock that moves only when the test advances it."""
 
     def __init__(self) -> None:
         self.at_s = 0.0
@@ -103,13 +103,13 @@ class MoodyStore(Store):
 
 @dataclass
 class Desk:
-    """Everything a test of the outbound path needs."""
+    """The parts that a delivery test needs, with helpers for writing notices and checking their delivery."""
 
     tg: LocalTelegram
     bot: Bot
     store: MoodyStore
     looking: Store
-    """The same database, never down: what the test looks through."""
+    """A second connection to the same database, which never fails. Tests use it for their checks."""
     clock: SteeredClock = field(default_factory=SteeredClock)
 
     def notifier(
@@ -123,18 +123,18 @@ class Desk:
         return Notifier(store or self.store, self.bot, texts_in, options, clock or self.clock, shared)
 
     def ledger(self, store: Store | None = None) -> Outbox:
-        """What a notifier writes down and reads, by itself."""
+        """Return an `Outbox`, to claim and settle messages without running a notifier."""
         return Outbox(store or self.store, texts_in, self.clock, OPTIONS)
 
     @contextlib.asynccontextmanager
     async def running(self, options: NotifierOptions = OPTIONS) -> AsyncIterator[Notifier]:
-        """A notifier at work."""
+        """Run a notifier for the duration of the block."""
         notifier = self.notifier(options)
         async with at_work(notifier):
             yield notifier
 
     async def person(self, name: str = "Ada") -> Person:
-        """Somebody the bot may write to, known to the game."""
+        """Create a registered player to whom the bot can send messages."""
         person = self.tg.person(name, known=True)
         await self.meet(person)
         return person
@@ -154,13 +154,13 @@ class Desk:
         )
 
     async def tell_all(self, notices: Sequence[tuple[int, str]], **more: Any) -> list[NoticeRef]:
-        """Commit text notices, (chat, text) each, in one transaction."""
+        """Commit a text notice for each (chat id, text) pair, in one transaction."""
         drafts = [Draft(chat_id, "text", {"text": text, **more}) for chat_id, text in notices]
         now = self.clock.now()
         return await self.store.transact(lambda tx: outbox.write_many(tx, emq.mint, now, drafts))
 
     async def row(self, ref: NoticeRef) -> Any:
-        """The notice as it stands in the database."""
+        """Return the notice's database row."""
         query = select(schema.notices).where(schema.notices.c.id == ref.id)
 
         def one(tx: Any) -> Any:
@@ -182,11 +182,11 @@ class Desk:
         return await self.looking.read(lambda tx: outbox.waiting(tx, chat_id, 1_000))
 
     async def waiting_in_flight(self, chat_id: int) -> bool:
-        """Whether a chat's message is on its way."""
+        """Return whether a chat has a claimed notice."""
         return any(notice.sending_at is not None for notice in await self.waiting(chat_id))
 
     async def settled(self, *refs: NoticeRef) -> None:
-        """Wait until every one of ``refs`` is told or dropped."""
+        """Wait until all of these notices are delivered or dropped."""
         row = schema.notices.c
         query = select(row.id).where(
             row.id.in_([ref.id for ref in refs]), row.sent_at.is_(None), row.failure.is_(None)
@@ -198,7 +198,7 @@ class Desk:
         await until(lambda: self.looking.read(none_waits))
 
     def sent_to(self, chat_id: int) -> list[str]:
-        """The texts of every request to send to a chat that Telegram accepted, its answer lost or not."""
+        """Return the texts that Telegram accepted for a chat, including those whose response was lost."""
         return [
             str(request.params["text"])
             for request in self.tg.requests
@@ -208,13 +208,13 @@ class Desk:
         ]
 
     def tries(self, chat_id: int) -> int:
-        """How many requests to send to a chat there were."""
+        """Return the number of ``sendMessage`` requests for a chat."""
         return sum(r.method == "sendMessage" and r.chat_id == chat_id for r in self.tg.requests)
 
 
 @contextlib.asynccontextmanager
 async def at_work(*notifiers: Notifier) -> AsyncIterator[None]:
-    """Notifiers run while the block does, then stop well."""
+    """Run notifiers for the duration of the block, then stop them gracefully."""
     runs = [asyncio.create_task(notifier.run()) for notifier in notifiers]
     try:
         yield
@@ -225,10 +225,10 @@ async def at_work(*notifiers: Notifier) -> AsyncIterator[None]:
 
 
 async def until(wanted: Callable[[], Awaitable[bool] | bool], within_s: float = 60.0) -> None:
-    """Return as soon as ``wanted`` holds.
+    """Wait until the condition is true.
 
     Raises:
-        TimeoutError: it does not come to hold.
+        TimeoutError: it did not become true in time.
     """
     async with asyncio.timeout(within_s):
         while True:
@@ -241,7 +241,7 @@ async def until(wanted: Callable[[], Awaitable[bool] | bool], within_s: float = 
 
 
 def make_bot(tg: LocalTelegram, token: str | None = None) -> Bot:
-    """A real bot that talks to ``tg``."""
+    """Return a real bot that talks to ``tg``."""
     return Bot(
         token or tg.token,
         base_url=f"{tg.url}/bot",

@@ -1,4 +1,4 @@
-"""A game in a group of the local Telegram, with its board, and a game of one with its composer."""
+"""Test games with their cards: a group game with a board, and a solo game with a composer."""
 
 from __future__ import annotations
 
@@ -35,19 +35,19 @@ class Match:
     chat_id: int
 
     async def refresh(self) -> NoticeRef | None:
-        """Have the card brought up to date."""
+        """Request an update of the card."""
         now = self.desk.clock.now()
         return await self.desk.store.transact(lambda tx: cards.refresh(tx, emq.mint, now, self.card_id))
 
     async def repost(self) -> NoticeRef | None:
-        """Have the card sent below what waits."""
+        """Request that the card be sent as a new message."""
         now = self.desk.clock.now()
         return await self.desk.store.transact(lambda tx: cards.repost(tx, emq.mint, now, self.card_id))
 
     async def guess(
         self, symbols: str = makers.NEAR, person: Person | None = None, **more: Any
     ) -> list[NoticeRef]:
-        """Somebody's guess, scored; the notices of that."""
+        """Admit and score a guess, and return its notices."""
         who = makers.ADA if person is None else _met(person)
         receipt = await self.table.guess(symbols, who, **more)
         return (await self.table.score(receipt)).notices
@@ -63,15 +63,15 @@ class Match:
         return settled.notices
 
     async def card(self) -> Any:
-        """The card's row."""
+        """Return the card's database row."""
         return (await rows(self.desk.looking, schema.cards, id=self.card_id))[0]
 
     async def told(self) -> list[bool]:
-        """Of each guess of the game, in order: whether it counts as told."""
+        """Return whether each guess of the game is marked as delivered, in order."""
         return [row.told_at is not None for row in await self.table.guesses()]
 
     def requests(self, method: str) -> list[str]:
-        """The texts of requests of a method to this chat that Telegram accepted."""
+        """Return the texts of this chat's accepted requests with the given method."""
         return [
             str(request.params["text"])
             for request in self.desk.tg.requests
@@ -88,7 +88,7 @@ def _met(person: Person) -> players.Person:
 async def group_match(
     desk: Desk, people: Sequence[Person], *, supergroup: bool = True, **options: Any
 ) -> tuple[Group, Match]:
-    """A group with an open game whose board is still to be shown."""
+    """Create a group with an open game whose board has not been sent yet."""
     group = desk.tg.group("Fruit", people, supergroup=supergroup, known=True)
     chat = ChatRef(group.id, "supergroup" if supergroup else "group", "Fruit")
     table = await makers.seat(desk.store, [_met(person) for person in people], chat=chat, **options)
@@ -97,7 +97,7 @@ async def group_match(
 
 
 async def shown_match(desk: Desk, people: Sequence[Person], **options: Any) -> tuple[Group, Match]:
-    """A group whose game's board has been shown, long enough ago to be edited."""
+    """Create a group with an open game whose board has been sent and is past its cooldown."""
     group, match = await group_match(desk, people, **options)
     ref = await match.refresh()
     assert ref is not None
@@ -108,13 +108,13 @@ async def shown_match(desk: Desk, people: Sequence[Person], **options: Any) -> t
 
 
 async def solo_match(desk: Desk, person: Person, **options: Any) -> Match:
-    """A private chat with an open game whose composer is still to be shown."""
+    """Create a private chat with an open game whose composer has not been sent yet."""
     table = await makers.seat(desk.store, [_met(person)], **options)
     card_id = await makers.composer(desk.store, table.game.id, person.id)
     return Match(desk, table, card_id, person.id)
 
 
 async def told(desk: Desk, notifier: Notifier, *refs: NoticeRef) -> None:
-    """Wake the chats of notices and wait until they are told."""
+    """Wake the chats of these notices, and wait until the notices are delivered or dropped."""
     notifier.wake({ref.chat_id for ref in refs})
     await desk.settled(*refs)

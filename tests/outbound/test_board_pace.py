@@ -1,4 +1,4 @@
-"""Boards under load: few edits, no chat that waits for another, and reactions only where there is room."""
+"""Boards under load: edits are coalesced, chats do not delay each other, and reactions use only spare capacity."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ async def test_sixty_guesses_in_a_group_are_told_by_a_handful_of_edits_while_ano
     edited_at: list[float] = []
 
     async with desk.running(NotifierOptions()) as notifier:
-        # when: a guess every twelfth of a second for five seconds
+        # Twelve guesses a second, for five seconds.
         for n in range(60):
             symbols = WRONG[n]
             refs += await match.submit(symbols, people[n % len(people)], seconds=1 + n)

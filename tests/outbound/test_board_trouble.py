@@ -1,4 +1,4 @@
-"""Boards in trouble: deleted messages, lost answers, flood waits, crashes and company."""
+"""Board delivery under failures: deleted messages, lost responses, flood waits, crashes and concurrent notifiers."""
 
 from __future__ import annotations
 
@@ -149,7 +149,7 @@ async def test_a_refresh_asked_for_while_the_board_is_taken_is_shown_afterwards(
 
     def rename(tx):  # type: ignore[no-untyped-def]
         if tx.dialect.name == "postgresql":
-            # Idle for as long as a notifier takes to begin.
+            # The transaction stays idle while the notifier starts.
             tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))
         tx.execute(schema.players.update().values(first_name="Grace"))
         cards.refresh(tx, emq.mint, desk.clock.now(), match.card_id)

@@ -1,4 +1,4 @@
-"""The board of a group: one message, edited as results come, that tells every guess exactly once."""
+"""A group's board is one message that is edited as results arrive, and delivers each result exactly once."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ async def test_a_blind_board_says_nothing_of_points(desk: Desk) -> None:
 
     [edit] = match.requests(EDIT)
     assert NEAR in edit
-    assert not re.search(r"\b560\b", edit)  # the seal has any digits
+    assert not re.search(r"\b560\b", edit)  # the fingerprint may contain the same digits
 
 
 async def test_a_crack_is_not_on_the_board_before_the_game_is_settled(desk: Desk) -> None:

@@ -1,4 +1,4 @@
-"""Answers to taps: several at once, each once or not at all, and never in the way of anything."""
+"""Answers to taps are sent concurrently and at most once, and never block anything else."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
 
 @contextlib.asynccontextmanager
 async def answering(tg: LocalTelegram, **options: float) -> AsyncIterator[CallbackAnswers]:
-    """Answers at work."""
+    """Run a `CallbackAnswers` for the duration of the block."""
     async with make_bot(tg) as bot:
         answers = CallbackAnswers(bot, **options)  # type: ignore[arg-type]
         run = asyncio.create_task(answers.run())
@@ -39,7 +39,7 @@ async def answering(tg: LocalTelegram, **options: float) -> AsyncIterator[Callba
 
 
 async def buttons(tg: LocalTelegram, person: Person) -> int:
-    """A message with a button in somebody's chat; its id."""
+    """Send a message with a button to a person, and return its id."""
     async with make_bot(tg) as bot:
         sent = await bot.send_message(person.id, "Press!", api_kwargs={"reply_markup": GO})
     return sent.message_id

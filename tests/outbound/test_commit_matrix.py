@@ -145,7 +145,7 @@ async def later_board_move(desk: Desk) -> Case:
 
 
 async def shown(desk: Desk, match: Match) -> Match:
-    """Send a game's card for the first time, and let it rest."""
+    """Send a game's card for the first time, and wait out its cooldown."""
     ref = await desk.store.transact(lambda tx: cards.refresh(tx, emq.mint, desk.clock.now(), match.card_id))
     assert ref is not None
     async with desk.running():

@@ -1,4 +1,4 @@
-"""The card of a private chat: edited tap by tap and guess by guess, sent anew when it is out of sight."""
+"""The card in a private chat is edited on each tap and guess, and sent again when it has scrolled out of sight."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ APPLE, BANANA = SECRET[0], SECRET[1]
 
 
 async def shown(desk: Desk, *refs: NoticeRef | None) -> None:
-    """Let a notifier tell what waits."""
+    """Run a notifier until these notices are delivered or dropped."""
     async with desk.running():
         await desk.settled(*(ref for ref in refs if ref is not None))
 
 
 def _said(desk: Desk, person: TelegramPerson) -> list[Message]:
-    """What the bot's messages to somebody are now."""
+    """Return the bot's messages to a person, in their current state."""
     return [message for message in person.messages if message.sender_id == desk.bot.id]
 
 
@@ -43,7 +43,7 @@ async def _nothing_waits(desk: Desk, chat_id: int) -> bool:
 
 
 async def tap(match: Match, key: Any, version: int = 0) -> drafts.DraftView:
-    """Ada taps a button."""
+    """Tap a button as the game's player."""
     table = match.table
     player = next(iter(table.people.values()))
     return await match.desk.store.transact(
@@ -52,7 +52,7 @@ async def tap(match: Match, key: Any, version: int = 0) -> drafts.DraftView:
 
 
 async def compose(match: Match, symbols: str, version: int) -> list[NoticeRef]:
-    """A guess put together with buttons, submitted and scored; the notices of that."""
+    """Compose a guess with buttons, submit and score it, and return its notices."""
     chars = match.table.game.keyboard.chars
     draft = None
     for symbol in symbols:
@@ -116,7 +116,7 @@ async def test_a_card_out_of_sight_is_sent_anew_and_the_old_one_is_deleted(desk:
     [first] = _said(desk, ada)
     await shown(desk, await desk.tell(ada.id, "an aside"))
 
-    # when: with one message below it, then with two
+    # Guess with one message below the card, and again with two.
     await shown(desk, *await match.guess(NEAR, ada))
     near = [each.message_id for each in _said(desk, ada) if NEAR in each.text]
     await shown(desk, await desk.tell(ada.id, "one more"))
@@ -140,7 +140,7 @@ async def test_a_card_that_cannot_be_deleted_loses_its_buttons_at_least(desk: De
 
     old, new = _said(desk, ada)
     assert new.keyboard
-    assert (old.keyboard == []) == ("can't" in trouble)  # one that is not there has none
+    assert (old.keyboard == []) == ("can't" in trouble)  # only an undeletable message has its buttons removed
 
 
 async def test_what_takes_the_place_of_a_card_waits_until_that_is_gone(desk: Desk) -> None:
@@ -164,7 +164,7 @@ async def test_what_takes_the_place_of_a_card_waits_until_that_is_gone(desk: Des
 
 
 async def test_a_game_that_was_dealt_keeps_its_rules_and_seal_through_taps_and_to_its_end(desk: Desk) -> None:
-    # given: the way that /new sends a game
+    # /new sends the card with a repost.
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await shown(desk, await match.repost())
@@ -188,7 +188,7 @@ async def test_a_card_that_is_asked_for_comes_again_with_all_there_is_to_it(desk
     await shown(desk, *await compose(match, NEAR, 0))
     [first] = _said(desk, ada)
 
-    # when: /board, /daily or /join once more
+    # /board, /daily and /join all repost the card.
     await shown(desk, await match.repost())
 
     [again] = _said(desk, ada)
@@ -232,7 +232,7 @@ async def test_a_composer_that_was_to_come_again_when_the_game_ended_does_not(de
 
 
 async def test_a_game_that_is_over_before_anybody_saw_it_still_shows_its_seal(desk: Desk) -> None:
-    # given: given up before the first message went out
+    # The player gives up before the first message is sent.
     ada = await desk.person()
     match = await solo_match(desk, ada)
     dealt = await match.repost()
@@ -244,7 +244,7 @@ async def test_a_game_that_is_over_before_anybody_saw_it_still_shows_its_seal(de
 
 
 async def test_a_seal_that_could_not_be_sent_at_first_is_sent_when_the_game_is_over(desk: Desk) -> None:
-    # given: the first message is handed over, and does not leave
+    # The first message is claimed, but the connection fails.
     ada = await desk.person()
     match = await solo_match(desk, ada)
     await match.repost()
@@ -324,7 +324,7 @@ async def test_a_composer_that_cannot_be_read_leaves_those_taken_with_it_alone(d
     await desk.store.transact(lambda tx: tx.execute(later))
     ledger = desk.ledger()
 
-    # when: by one transaction
+    # Claim both chats in one transaction.
     before = desk.store.transactions
     hers, his = await asyncio.gather(ledger.claim(ada.id), ledger.claim(bo.id))
 

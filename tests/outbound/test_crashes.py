@@ -1,4 +1,4 @@
-"""Crashes and company: a sender that dies in mid-send, and several senders on one database."""
+"""Senders that crash during a send, and several senders on one database."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.outbound.desk import OPTIONS, Desk, at_work, until
 
 
 async def send_and_die(desk: Desk, chat_id: int) -> None:
-    """A sender that had its message accepted and died before it wrote that down."""
+    """Simulate a sender that crashes after Telegram accepts its message, before recording the outcome."""
     taken = await desk.ledger().claim(chat_id)
     assert taken.message is not None
     await deliver(desk.bot, taken.message, 5.0)
@@ -68,7 +68,7 @@ async def test_a_task_killed_in_mid_send_leaves_its_message_to_the_next_notifier
     await asyncio.gather(run, return_exceptions=True)
 
     async with desk.running() as notifier:
-        # when: while the dead one might still be sending
+        # Until its claim expires, the killed notifier could still be sending.
         bo = await desk.person("Bo")
         sign = await desk.tell(bo.id, "a sign that everything possible was done")
         notifier.wake([bo.id])
@@ -121,8 +121,8 @@ async def test_a_process_that_stood_still_does_not_send_what_another_may_be_send
 
 
 async def test_a_process_that_is_slow_again_and_again_makes_no_chat_wait_for_it(desk: Desk) -> None:
-    """A wait that doubles would outlast the slowness by a minute, and for every chat there is."""
-    # given: each of eight takings lasts so long that nothing may be sent any more
+    """Exponential backoff would delay every chat for up to a minute after the process has recovered."""
+    # Each of the first eight claims expires before its message can be sent.
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     notifier = desk.notifier()
@@ -140,7 +140,7 @@ async def test_a_process_that_is_slow_again_and_again_makes_no_chat_wait_for_it(
     async with at_work(notifier):
         notifier.wake([ada.id])
 
-        # then: told without a moment passing after the last of them
+        # The clock does not advance after the last slow claim, so any backoff would block this.
         await desk.settled(ref)
     assert desk.clock.at_s == 8 * OPTIONS.abandoned_s
     assert desk.sent_to(ada.id) == ["hello"]
@@ -148,7 +148,7 @@ async def test_a_process_that_is_slow_again_and_again_makes_no_chat_wait_for_it(
 
 
 async def test_letters_may_be_sent_for_as_long_after_a_slow_look_as_after_a_quick_one(desk: Desk) -> None:
-    # given: a database on which a look takes nearly all the time there is
+    # Reading the notices takes nearly as long as a claim lasts.
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     ledger = desk.ledger()
@@ -185,7 +185,7 @@ async def test_an_answer_that_comes_after_another_took_over_changes_nothing_of_t
 
 async def test_several_notifiers_on_one_database_tell_everything_once_and_in_order(desk: Desk) -> None:
     people = [await desk.person(f"P{n}") for n in range(12)]
-    markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # a message each
+    markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # prevents merging
     refs = await desk.tell_all(
         [(person.id, f"line {n}") for n in range(4) for person in people], markup=markup
     )

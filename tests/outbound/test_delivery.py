@@ -1,4 +1,4 @@
-"""What an error of Telegram proves."""
+"""How Telegram's errors are classified into send outcomes."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from tests.outbound.desk import NOON
 
 
 class FakeBot:
-    """Raises what a test wants; what python-telegram-bot raises for what was measured there."""
+    """A bot whose every request raises the given error."""
 
     base_url = "http://telegram.invalid/bot"
 

@@ -1,4 +1,4 @@
-"""Documents: sent whole from memory, once, between the messages around them."""
+"""A document is sent once, with its full content, and in order with the messages around it."""
 
 from __future__ import annotations
 

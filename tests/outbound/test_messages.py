@@ -1,4 +1,4 @@
-"""What merges into one message, and what is reacted to."""
+"""Merging notices into one message, and choosing the reaction to a guess."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_only_a_lone_notice_is_a_reply() -> None:
 
 
 def test_the_same_words_again_are_said_once_and_told_to_all() -> None:
-    """A flood of guesses that are refused alike, or ten people who start a game at once."""
+    """This happens when many guesses are refused for one reason, or when ten people start a game at once."""
     letter = compose([notice(1), notice(2, "other"), notice(3), notice(4, "other")], TEXTS)
 
     assert letter.message is not None

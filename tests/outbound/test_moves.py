@@ -1,4 +1,4 @@
-"""Chats that move, throw the bot out, or come back while something is on its way to them."""
+"""Delivery to chats that migrate, remove the bot or add it again while a message is in flight."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.play.makers import NEAR, mint, rows
 
 
 async def met(desk: Desk, group: Group) -> None:
-    """The bot hears from a group."""
+    """Register a group, as an update from it would."""
     ref = ChatRef(group.id, "supergroup", group.name)
     await desk.store.transact(lambda tx: rooms.enter(tx, ref, desk.clock.now()))
 
@@ -87,7 +87,7 @@ async def test_what_a_group_was_sent_counts_after_it_moved(desk: Desk) -> None:
     ada = await desk.person()
     group, _ = await group_match(desk, [ada], supergroup=False)
     options = NotifierOptions(budgets=Budgets())
-    markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # a message each
+    markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # prevents merging
     before = await desk.tell_all([(group.id, f"line {n}") for n in range(4)], markup=markup)
 
     async with desk.running(options) as notifier:
@@ -95,7 +95,7 @@ async def test_what_a_group_was_sent_counts_after_it_moved(desk: Desk) -> None:
         await desk.settled(*before)
         large = group.upgrade()
 
-        # when: one request finds out about the move, and the fifth of the budget is spent
+        # The request that discovers the migration uses the last of the group's five tokens.
         last = await desk.tell(group.id, "after the move")
         notifier.wake([group.id])
         await until(lambda: notifier.counts.moved == 1)
@@ -121,14 +121,14 @@ async def test_a_group_that_removed_the_bot_is_unreachable_until_the_bot_is_back
         await until(lambda: notifier.counts.blocked == 1)
         assert not await reachable(desk, group.id)
 
-        # then: what is written meanwhile is dropped without a word to Telegram
+        # Later notices are dropped without a request to Telegram.
         more = await desk.tell(group.id, "hello?")
         notifier.wake([group.id])
         await desk.settled(more)
         assert (await desk.row(more)).failure == UNREACHABLE
         assert await match.told() == [False]
 
-        # and when the bot is back
+        # Delivery resumes when the bot is added again.
         group.add_bot()
         await met(desk, group)
         welcome = await desk.tell(group.id, "welcome back")
@@ -146,7 +146,7 @@ async def test_a_block_drops_only_what_was_there_when_the_message_left(desk: Des
     taken = (await ledger.claim(ada.id)).message
     assert taken is not None
 
-    # when: they block the bot, come back and are answered before the refusal is written down
+    # The player blocks and unblocks the bot, and gets a reply, before the refusal is recorded.
     desk.clock.advance(1.0)
     await desk.meet(ada)
     newer = await desk.tell(ada.id, "welcome back")

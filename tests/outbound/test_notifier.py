@@ -1,4 +1,4 @@
-"""Telling: what is committed reaches its chat, in order, merged, within the budgets, and once."""
+"""Committed notices reach their chats once, in order, merged and within the rate limits."""
 
 from __future__ import annotations
 
@@ -156,7 +156,7 @@ async def test_many_chats_share_their_transactions(desk: Desk) -> None:
 async def test_a_private_chat_is_written_to_three_times_at_once_and_then_once_a_second(desk: Desk) -> None:
     ada = await desk.person()
     options = NotifierOptions(budgets=Budgets())
-    markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # keeps them apart
+    markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # prevents merging
     refs = await desk.tell_all([(ada.id, f"line {n}") for n in range(5)], markup=markup)
 
     async with desk.running(options) as notifier:

@@ -1,4 +1,4 @@
-"""Pictures: drawn from what a notice holds, uploaded once, and left out where nothing can draw them."""
+"""A picture is drawn from its notice's data, uploaded once, and omitted if Pillow is missing."""
 
 from __future__ import annotations
 

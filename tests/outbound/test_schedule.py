@@ -1,4 +1,4 @@
-"""Whose turn it is, and how long an outage is waited out."""
+"""The order in which chats are served, and the backoff during an outage."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Trouble: every answer Telegram can give, every way a connection and a database can fail."""
+"""Delivery under failures: Telegram's error responses, broken connections and database outages."""
 
 from __future__ import annotations
 
@@ -62,14 +62,14 @@ async def test_a_player_who_blocked_the_bot_is_unreachable_and_their_notices_are
         assert desk.tries(ada.id) == 1
         assert await _unreachable(desk, ada.id)
 
-        # then: what is written meanwhile is dropped without a word to Telegram
+        # Later notices are dropped without a request to Telegram.
         more = await desk.tell(ada.id, "hello?")
         notifier.wake([ada.id])
         await desk.settled(more)
         assert (await desk.row(more)).failure == UNREACHABLE
         assert desk.tries(ada.id) == 1
 
-        # and when they write again
+        # Delivery resumes when the player writes to the bot again.
         await ada.unblock()
         await desk.meet(ada)
         welcome = await desk.tell(ada.id, "welcome back")
@@ -197,13 +197,13 @@ async def test_what_telegram_will_never_take_is_dropped_with_its_reason(
         assert row.failure.lower() in description.lower()
         assert desk.tries(ada.id) == tries
 
-        # and then the chat goes on
+        # Later messages to the chat are still delivered.
         after = await desk.tell(ada.id, "hello again")
         notifier.wake([ada.id])
         await ada.heard("hello again")
         await desk.settled(after)
 
-        # when: an operator has it tried again; what Telegram refused has surely not arrived
+        # An operator can retry it. A rejected message certainly did not arrive, so it has used no attempt.
         assert (await desk.row(ref)).sends == 0
         await desk.store.transact(lambda tx: sweep.retry(tx, [], [ref.id]))
         notifier.wake([ada.id])
@@ -279,7 +279,7 @@ async def test_a_message_whose_answers_are_all_lost_is_sent_twice_and_never_agai
         await until(lambda: notifier.counts.unknown == 1)
         desk.clock.advance(REPEAT_AFTER_S)
         await desk.settled(ref)
-        await until(lambda: notifier.counts.unknown == 2)  # it has noted until when the chat waits
+        await until(lambda: notifier.counts.unknown == 2)  # the chat's backoff has been set
         desk.tg.faults.heal()
         after = await desk.tell(ada.id, "news")
         desk.clock.advance(100.0)
@@ -343,7 +343,7 @@ async def test_whoever_answers_in_telegrams_place_uses_up_nothing_and_drops_noth
     desk.tg.intercept(body, status=status, times=1_000)
 
     async with desk.running() as notifier:
-        # when: each has had a try, and the line many more
+        # Each message gets one attempt, and after that only probes are sent.
         await until(lambda: notifier.counts.unknown == 5)
         for n in range(1, 9):
             desk.clock.advance(60.0)
@@ -362,7 +362,7 @@ async def test_whoever_answers_in_telegrams_place_uses_up_nothing_and_drops_noth
 async def test_while_telegram_says_nothing_to_anybody_no_message_is_repeated_or_given_up(
     desk: Desk, arrives: bool
 ) -> None:
-    # given: it does nothing of what it is asked, or all of it
+    # Telegram never responds, and carries out either none of the requests or all of them.
     people = [await desk.person(f"P{n}") for n in range(5)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
     silence = desk.tg.lose_answer if arrives else desk.tg.drop_next
@@ -374,7 +374,7 @@ async def test_while_telegram_says_nothing_to_anybody_no_message_is_repeated_or_
             desk.clock.advance(60.0)
             await until(lambda n=n: notifier.counts.unsent == n)  # type: ignore[misc]
 
-        # then: who tries asks for nothing that anybody sees
+        # The probes are invisible to players.
         assert [desk.sent_to(person.id) for person in people] == [["hello"] if arrives else []] * 5
         desk.tg.faults.heal()
         desk.clock.advance(60.0)
@@ -384,7 +384,7 @@ async def test_while_telegram_says_nothing_to_anybody_no_message_is_repeated_or_
 
 
 async def test_a_bot_that_starts_while_telegram_is_silent_uses_up_no_repeat(desk: Desk) -> None:
-    # given: a message in doubt from the bot before
+    # The previous process leaves a message in doubt.
     ada = await desk.person()
     ref = await desk.tell(ada.id, "hello")
     desk.tg.drop_next("sendMessage", times=1_000)
@@ -410,7 +410,7 @@ async def test_a_chat_whose_answers_are_lost_makes_no_other_wait(desk: Desk) -> 
         for n in range(1, 5):
             await until(lambda n=n: notifier.counts.unknown == n)  # type: ignore[misc]
 
-            # when, then: told without a moment passing
+            # Bo's message is delivered without the clock advancing.
             prompt = await desk.tell(bo.id, "hello")
             notifier.wake([bo.id])
             await desk.settled(prompt)
@@ -442,10 +442,10 @@ async def test_in_an_outage_one_message_at_a_time_tries_whether_it_is_over(desk:
     await desk.tell_all([(person.id, "hello") for person in people])
 
     async with desk.running(dataclasses.replace(OPTIONS, parallel=4)) as notifier:
-        # when: the first round ends
+        # The first four sends run concurrently.
         await until(lambda: notifier.counts.unsent == 4)
 
-        # then: each later one is a single try
+        # After that, each retry is a single probe.
         for n in range(5, 8):
             desk.clock.advance(60.0)
             await until(lambda n=n: notifier.counts.unsent == n)  # type: ignore[misc]
@@ -511,7 +511,7 @@ async def test_an_outcome_the_database_cannot_take_yet_is_kept_and_never_sent_ag
 
 
 async def _beat(desk: Desk) -> bool:
-    """Let time pass until nothing is in flight any more."""
+    """Advance the clock, and return whether no message is in flight."""
     desk.clock.advance(60.0)
     return not any([await desk.waiting_in_flight(person.id) for person in desk.tg.people.values()])
 
@@ -567,11 +567,11 @@ async def test_a_notice_that_somebody_keeps_locked_delays_its_own_chat_only(
     desk: Desk, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if desk.store.kind == "SQLite":
-        return  # it has one lock for all
+        return  # SQLite has one lock for the whole database
     ada, bo = await desk.person("Ada"), await desk.person("Bo")
     refs = await desk.tell_all([(ada.id, "hello Ada"), (bo.id, "hello Bo")])
     await desk.store.aclose()
-    monkeypatch.setattr(postgres, "LOCK_S", 0.2)  # of connections from now on
+    monkeypatch.setattr(postgres, "LOCK_S", 0.2)  # applies to new connections
     kept, released = asyncio.Event(), asyncio.Event()
 
     def keep(tx: Connection) -> None:
@@ -596,13 +596,13 @@ async def test_a_notice_that_somebody_keeps_locked_delays_its_own_chat_only(
 
 
 async def test_a_row_that_nobody_can_read_costs_the_chats_of_its_batch_nothing(desk: Desk) -> None:
-    """Chats share a transaction, and one of them fails it again and again."""
+    """Chats share a transaction, which one of them keeps failing."""
     people = [await desk.person(f"P{n}") for n in range(5)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
     broken = update(schema.notices).where(schema.notices.c.id == refs[2].id).values(data="{")
     await desk.store.transact(lambda tx: tx.execute(broken))
 
-    # when: no clock moves, so who fails once is not tried again
+    # The clock does not advance, so a chat that failed once would never be retried.
     with capture_logs() as logs:
         async with desk.running():
             await desk.settled(*refs[:2], *refs[3:])
@@ -628,7 +628,7 @@ async def test_an_outcome_that_cannot_be_written_down_repeats_no_message_of_othe
     with capture_logs() as logs:
         async with desk.running():
             await desk.settled(*refs[:2], *refs[3:])
-            # Not before it has noted when the chat is looked at again, or the clock stands still at that time.
+            # Wait until the chat's backoff is set. If the clock advanced first, the backoff would never end.
             await until(lambda: any(entry["log_level"] == "error" for entry in logs))
             monkeypatch.undo()
             desk.clock.advance(OPTIONS.abandoned_s)

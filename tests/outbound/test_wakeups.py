@@ -1,4 +1,4 @@
-"""Wake-ups: a committed notice becomes a job, the job wakes the chat, and a queue in trouble only costs time."""
+"""A committed notice becomes a job that wakes its chat. A queue outage only delays delivery."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.servers import ServerProcess
 
 @contextlib.asynccontextmanager
 async def listening(conn: emq.Connector, queue: str) -> AsyncIterator[list[int]]:
-    """An intake at work, and the chats it has woken so far."""
+    """Run a `NoticeIntake`, and yield the list of chats that it has woken."""
     woken: list[int] = []
     intake = NoticeIntake(conn, queue, lambda chats, _: woken.extend(chats))
     run = asyncio.create_task(intake.run())
@@ -112,7 +112,7 @@ async def test_a_storm_of_wake_ups_for_one_chat_wakes_another_with_the_next_clai
     valkey_url: str, queue: str
 ) -> None:
     async with await emq.connect(valkey_url) as conn:
-        # given a chat with a thousand wake-ups, and behind them one for a group
+        # One chat has a thousand wake-ups, and a group has one behind them.
         lanes = emq.Lanes(conn, queue)
         assert await announce(lanes, refs([5] * 1_000))
         assert await announce(lanes, refs([-1_009_000_000_001]))
@@ -169,7 +169,7 @@ async def test_an_announcer_outlasts_a_queue_that_is_away(own_real_server: Serve
 
 
 class CountedLanes(emq.Lanes):
-    """Lanes that count the flushes."""
+    """Lanes that count the calls to `enqueue_many`."""
 
     flushes = 0
 
@@ -179,7 +179,7 @@ class CountedLanes(emq.Lanes):
 
 
 async def waking(conn: emq.Connector, queue: str) -> int:
-    """How many wake-ups wait, in lanes and outside of them."""
+    """Return the number of pending wake-ups, in lanes or outside them."""
     return (await conn.queue(queue).admin.counts()).waiting
 
 
@@ -211,7 +211,7 @@ async def test_stopping_sends_what_is_left_or_leaves_it_to_the_database(
 
         assert await waking(conn, queue) == 3
 
-        # and with nobody there it ends all the same
+        # It also returns if the queue is unavailable.
         own_real_server.kill()
         announcer = Waker(lanes)
         announcer.announce(refs([4]))

@@ -1,4 +1,4 @@
-"""A burst sent again converges: the buffer between admission and the queue, over a connection that breaks."""
+"""`Bursts` buffers admitted guesses and resends them safely when the queue connection breaks."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ PATIENCE = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 
 
 async def admitted(table: Table, count: int) -> list[GuessJob]:
-    """Admit ``count`` guesses and return them as the intake would hand them on."""
+    """Admit ``count`` guesses and return their jobs."""
     receipts = [await table.guess(WRONG[n]) for n in range(count)]
     return [receipt.item for receipt in receipts]
 
 
 @asynccontextmanager
 async def running(part: Bursts | ScoreWorker | outage_notices.OutageNotifier) -> AsyncIterator[None]:
-    """Run a part for a while; stop it well at the end."""
+    """Run a component for the duration of the block, then stop it gracefully."""
     task = asyncio.create_task(part.run())
     try:
         yield
@@ -73,12 +73,12 @@ async def empty(conn: emq.Connector, queue: str) -> bool:
 
 
 async def waiting(conn: emq.Connector, queue: str) -> int:
-    """How many guesses wait, in lanes and outside of them."""
+    """Return the number of pending guesses, in lanes or outside them."""
     return (await conn.queue(queue).admin.counts()).waiting
 
 
 class ShortCalls(GuessLanes):
-    """Ten guesses in a script call, so that a burst of sixty can be cut between calls."""
+    """Enqueues ten guesses per script call, so that a burst of sixty can be cut between calls."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         super().__init__(conn, queue)
@@ -97,11 +97,10 @@ CUTS = {
 async def test_a_burst_cut_anywhere_goes_again_under_the_same_ids_and_each_guess_is_scored_once(
     store, real_server_url, queue, where
 ):
-    # given: a group with guesses that have been admitted, and a connection that will break
     table = await group(store, limits=_many())
     items = await admitted(table, 60)
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
-        # The script is loaded and the connection made, so that the cut falls into the burst.
+        # Connect and load the script first, so that the cut happens during the burst.
         await ShortCalls(conn, f"{queue}.other").enqueue_many([GuessJob(emq.mint("JOB"), 1, b"{}")])
         bursts = Bursts(ShortCalls(conn, queue), store, PATIENCE)
         CUTS[where](proxy)
@@ -114,7 +113,6 @@ async def test_a_burst_cut_anywhere_goes_again_under_the_same_ids_and_each_guess
         assert bursts.counts.enqueued + bursts.counts.duplicate == 60
         assert await waiting(conn, queue) == 60
 
-    # and then
     async with await emq.connect(real_server_url) as conn:
         await every_guess_scored_once(store, conn, queue, [item.id for item in items])
 
@@ -194,7 +192,7 @@ async def test_a_job_that_names_no_guess_is_set_aside_and_its_neighbours_go_on(s
 
 
 async def test_the_buffer_refills_itself_from_rows_that_an_earlier_process_left(store, valkey_url, queue):
-    # given: admitted, and the process died before its first flush
+    # The process that admitted these guesses died before its first flush.
     table = await seat(store)
     items = await admitted(table, 5)
 
@@ -245,7 +243,7 @@ async def _fail(*_: object) -> None:
 
 
 class Refuses:
-    """A queue whose user lacks a permission, or where a key of another type is in the way."""
+    """A queue that refuses every job permanently, as it would if its user lacked a permission."""
 
     async def enqueue_many(self, jobs: Sequence[GuessJob]) -> list[emq.Verdict]:
         return [emq.Refused("NOPERM", "no permissions") for _ in jobs]

@@ -1,4 +1,4 @@
-"""One player's flood delays another player by at most one turn: bursts, lanes and a scoring worker on a real queue."""
+"""One player's flood delays another player by at most one batch. These tests use a real queue and worker."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ from tests.play.makers import ADA, MISS, SECRET, WRONG, seat
 from tests.system.deployment import until
 
 FLOOD = 2_000
-SHORT = 600  # a line that is long enough to wait in
+SHORT = 600  # enough to fill several batches
 
 
 def _different(n: int) -> list[str]:
-    """So many guesses, none of them the secret."""
+    """Return ``n`` distinct wrong guesses."""
     return ["".join(six) for six in itertools.islice(itertools.permutations(MISS + SECRET, 6), n)]
 
 
@@ -38,7 +38,7 @@ OTHERS = [Person(5_000_000_200 + n, f"Player {n}") for n in range(10)]
 
 
 class InOneLine:
-    """All guesses in one line, as it was before there were lanes."""
+    """Enqueues all guesses in one FIFO queue, as versions without lanes did."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._jobs = emq.Jobs(conn, queue)
@@ -53,7 +53,7 @@ class MakesQueue(Protocol):
 
 @dataclass
 class Scoring:
-    """Bursts and a worker at work on a queue that can be held, and whose chats each scored batch told."""
+    """A running `Bursts` and worker on a queue that can be paused, and the chats notified by each scored batch."""
 
     bursts: Bursts
     admin: Admin
@@ -63,7 +63,7 @@ class Scoring:
         self.batches.append([ref.chat_id for ref in refs])
 
     async def queued(self, count: int) -> None:
-        """Wait until ``count`` guesses have landed in the queue."""
+        """Wait until ``count`` guesses are enqueued."""
 
         async def landed() -> bool:
             return self.bursts.counts.enqueued == count
@@ -71,7 +71,7 @@ class Scoring:
         await until(landed, f"{count} guesses are in the queue", 200)
 
     async def hold(self) -> None:
-        """Let no more batches be claimed; wait for the one in hand."""
+        """Pause the queue and wait for the batch in flight."""
         await self.admin.pause()
 
         async def idle() -> bool:
@@ -80,7 +80,7 @@ class Scoring:
         await until(idle, "no batch is in hand")
 
     async def scored(self, count: int) -> None:
-        """Wait until ``count`` guesses have been told to somebody."""
+        """Wait until ``count`` results have been announced."""
 
         async def told() -> bool:
             return sum(map(len, self.batches)) >= count
@@ -103,7 +103,10 @@ async def scoring(store: Store, url: str, queue: str, make: MakesQueue) -> Async
 
 
 async def flood_then_others(store: Store, at: Scoring, flood: int) -> int:
-    """One player's flood is partly scored when ten others guess once each; how many batches there were before."""
+    """Score part of one player's flood, pause, and enqueue a guess from each of ten other players.
+
+    Return the number of batches scored so far.
+    """
     flooder = await seat(store, (ADA,), limits=LIFTED)
     at.bursts.add(
         [receipt.item for receipt in await flooder.admit(*((six, ADA) for six in _different(flood)))]
@@ -127,7 +130,7 @@ async def test_ten_players_who_guess_behind_a_flood_of_two_thousand_are_all_answ
         await at.admin.resume()
         await at.scored(sum(map(len, at.batches)) + BATCH)
 
-        # then: and the flood has what is left of that batch
+        # The flood fills the rest of that batch.
         told = at.batches[before]
         assert sorted(set(told)) == [ADA.id, *(person.id for person in OTHERS)]
         assert all(told.count(person.id) == 1 for person in OTHERS)
@@ -150,7 +153,7 @@ async def test_in_one_line_with_the_flood_they_would_wait_for_all_of_it(
 async def test_guesses_that_an_earlier_version_queued_are_scored_beside_those_in_lanes(
     store: Store, valkey_url: str, queue: str, lane: bool
 ) -> None:
-    # given: some guesses wait outside of lanes, some in them, and the earlier version sends one of both again
+    # Three guesses wait outside lanes and three in lanes, and then all six are resent.
     table = await seat(store, (ADA,), limits=LIFTED)
     items = [receipt.item for receipt in await table.admit(*((wrong, ADA) for wrong in WRONG[:6]))]
     async with await emq.connect(valkey_url) as conn:

@@ -1,4 +1,4 @@
-"""What cannot be encoded, scored or locked fails alone: its neighbours in a burst, a batch or a sweep go on."""
+"""An item that cannot be encoded, scored or locked does not affect the rest of its burst, batch or sweep."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ async def test_a_row_that_somebody_keeps_holds_up_its_own_guess_only(
 
 
 async def test_a_game_that_cannot_be_settled_holds_up_no_other_and_no_other_step(store, monkeypatch):
-    # given: two cracks that nobody settled
+    # Two games are cracked but not settled.
     first, second = await seat(store, [ADA]), await seat(store, [BO])
     await first.score(*await first.admit((SECRET, ADA)))
     await second.score(*await second.admit((SECRET, BO)))

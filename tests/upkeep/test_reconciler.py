@@ -1,4 +1,4 @@
-"""The sweep mends: damage made by hand is named by the audit, put right by one round, and gone."""
+"""The audit reports each kind of injected damage, and one sweep repairs it."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ LATER = T0 + timedelta(hours=3)
 
 @dataclass
 class Bench:
-    """A game in a group, and the queue beside it."""
+    """A group game with its database and queues."""
 
     table: Table
     store: Store
@@ -50,7 +50,7 @@ class Bench:
 
     @property
     def queue(self) -> str:
-        """The shard of the game."""
+        """The name of the game's shard."""
         lanes = self.lanes
         return lanes.queues[lanes.shard_of(guess_job("", 0, self.table.game.id))].name
 
@@ -59,7 +59,7 @@ class Bench:
         return self.conn.queue(self.queue).admin
 
     async def audit(self, now: datetime = LATER) -> set[str]:
-        """The lines of the audit that say what is broken."""
+        """Return the names of the audit checks that fail."""
         report = await examine(self.store, self.settings, now)
         assert report.unasked is None
         return {bad.name for bad in report.violations}
@@ -70,19 +70,19 @@ class Bench:
         return Reconciler(self.store, self.lanes, wakeups, self.woken.extend)
 
     async def sweep(self) -> None:
-        """One round of a sweep that has just started."""
+        """Run one sweep with a new sweeper, so that every step is due."""
         await Sweeper(
             self.store, self.lanes, self.woken.extend, SweepIntervals(), self.reconciler, lambda: LATER
         ).once()
 
     async def everything(self) -> tuple[object, ...]:
-        """All rows, and all keys of the queues."""
+        """Return a snapshot of all rows and all queue keys."""
         tables = [await rows(self.store, table) for table in schema.metadata.sorted_tables]
         held = [pair async for pair in queues.contents(self.settings)]
         return str(tables), sorted(held)
 
     async def do(self, *statements: object) -> None:
-        """Change rows by hand."""
+        """Execute SQL statements in one transaction."""
 
         def do(tx):
             for statement in statements:
@@ -91,7 +91,7 @@ class Bench:
         await self.store.transact(do)
 
     async def guess(self, *entries: tuple[str, object], queued: bool = True) -> list[str]:
-        """Admit guesses and put them into the queue; their ids."""
+        """Admit guesses, enqueue them if ``queued`` is set, and return their ids."""
         items = [receipt.item for receipt in await self.table.admit(*entries)]  # type: ignore[arg-type]
         if queued:
             await self.lanes.enqueue_many(items)
@@ -102,7 +102,7 @@ class Bench:
         await self.store.transact(lambda tx: enqueued.mark_enqueued(tx, ids, self.table.at(1)))
 
     async def tell(self) -> None:
-        """Everything that waits is sent, as by a notifier."""
+        """Mark all pending notices as delivered, as a notifier would."""
 
         def tell(tx):
             ids = list(tx.execute(select(notices.c.id).where(notices.c.sent_at.is_(None))).scalars())
@@ -111,13 +111,13 @@ class Bench:
         await self.store.transact(tell)
 
     async def bury(self, id: str) -> None:
-        """Have a job set aside."""
+        """Claim a job and dead-letter it."""
         lanes = emq.Lanes(self.conn, self.queue)
         [claim] = [claim for claim in await lanes.claim_batch(100) if claim.id == id]
         assert await lanes.retry(claim.id, claim.token, max_attempts=1, error="planted") == "dead"
 
     async def score(self) -> None:
-        """A worker scores what it finds, until every guess has its score."""
+        """Run a worker until every guess is scored."""
 
         async def scored() -> bool:
             return all(row.scored_at is not None for row in await self.table.guesses())
@@ -237,7 +237,7 @@ async def _for_nobody(bench: Bench) -> None:
     await bench.do(notices.insert().values(**nobody))
 
 
-# How the damage is done, and what the audit calls it.
+# For each kind of damage: the function that causes it, and the audit checks that it fails.
 DAMAGE: dict[str, tuple[Callable[[Bench], Awaitable[None]], set[str]]] = {
     "lost": (_lost, {"lost_by_the_queue", "not_scored_in_time"}),
     "never sent": (_never_sent, {"lost_by_the_queue", "not_queued_in_time", "not_scored_in_time"}),
@@ -266,19 +266,19 @@ async def test_damage_is_named_put_right_by_one_round_and_gone(bench: Bench, dam
 
     await bench.sweep()
 
-    # then the queue and the rows are in order, and what waits is scored and told
+    # After normal scoring and delivery, the audit passes.
     await bench.score()
     await bench.tell()
     assert await bench.audit() == set()
 
-    # and another round finds nothing to do
+    # A second sweep changes nothing.
     before = await bench.everything()
     await bench.sweep()
     assert await bench.everything() == before
 
 
 async def test_a_guess_whose_job_is_in_no_set_is_sent_again_by_the_next_beat(bench: Bench) -> None:
-    # given: a sweep that has just mended everything, and will not for ten minutes
+    # The first sweep runs the ten-minute steps, so the second skips them.
     sweeper = Sweeper(
         bench.store, bench.lanes, bench.woken.extend, SweepIntervals(), bench.reconciler, lambda: LATER
     )
@@ -292,7 +292,7 @@ async def test_a_guess_whose_job_is_in_no_set_is_sent_again_by_the_next_beat(ben
 
 
 async def test_who_is_in_order_is_left_alone(bench: Bench) -> None:
-    # given: one guess waits, one is in hand, one belongs to a paused player, all for long
+    # Three old guesses: one pending, one claimed, and one from a paused player.
     await bench.lanes.pause(CY.id)
     await bench.guess((NEAR, ADA), (FAR, BO), (MISS, CY))
     await emq.Lanes(bench.conn, bench.queue).claim(lease_ms=3_600_000)
@@ -320,7 +320,7 @@ async def test_sweeps_of_several_processes_at_once_are_one(bench: Bench) -> None
 
 
 async def test_a_chat_is_woken_even_where_its_wake_up_was_set_aside(bench: Bench) -> None:
-    # given: a result that waits, and whose wake-up is dead
+    # A result is pending, and its wake-up is a dead letter.
     await _waiting(bench)
     [notice] = await rows(bench.store, notices)
     lanes = emq.Lanes(bench.conn, bench.settings.notify_queue)

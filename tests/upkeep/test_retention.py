@@ -1,4 +1,4 @@
-"""Retention: what has been kept for long enough goes, and whatever players and the audit hold on to stays."""
+"""Retention deletes expired rows without changing what players see or what the audit needs."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ _messages = itertools.count(1)
 
 
 async def _play(table, *guesses, cause=None):
-    """Somebody guesses, everybody is told, and the game ends."""
+    """Score the guesses, settle the game and return it."""
     table.messages = _messages
     await table.score(*await table.admit(*guesses))
     await table.settle(cause)
@@ -91,8 +91,8 @@ async def _broken(store, now):
 
 
 async def test_old_games_are_folded_and_nobody_sees_a_difference(store, monkeypatch):
-    # given: of old games those alone, in a group, of a day; one whose code was passed on; and one that is on
-    monkeypatch.setattr(retention, "_MOST_PLAYERS", 2)  # the game of the day is too large for one step
+    # Old solo, group and daily games, one game shared as a challenge, and one that is still open.
+    monkeypatch.setattr(retention, "_MOST_PLAYERS", 2)  # so that the daily needs several steps
     alone = await seat(store)
     passed_on = await _play(alone, (NEAR, ADA), (SECRET, ADA))
     code = await store.transact(lambda tx: challenges.code_of(tx, alone.ada, passed_on, T0, random.Random(1)))
@@ -123,7 +123,7 @@ async def test_old_games_are_folded_and_nobody_sees_a_difference(store, monkeypa
     [gone] = await rows(store, schema.deployment)
     assert (gone.games_folded, gone.guesses_folded) == (4, 10)
 
-    # and: the code is still there for a friend, and whoever asks is forgotten with what was folded
+    # The challenge still works, and a privacy deletion also removes the folded results.
     friend = await seat(store, [CY])
     await friend.settle(EndReason.GAVE_UP)
     opened = await store.transact(
@@ -146,7 +146,7 @@ async def test_what_waits_and_what_is_young_stays(store):
     await store.transact(write)
 
     await Retention(store, RetentionTimes()).let_go(LATER)
-    assert len(await rows(store, schema.notices)) == 3  # for ever
+    assert len(await rows(store, schema.notices)) == 3  # by default, notices are kept forever
     await Retention(store, KEPT).let_go(LATER)
 
     assert [(row.sent_at, row.created_at) for row in await rows(store, schema.notices)] == [
@@ -170,7 +170,7 @@ async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeyp
     assert left[0] > left[1] > left[2] > left[3]
     assert await _broken(store, now) == []
 
-    # and: the summaries do not grow with the history
+    # The summaries do not grow with the history.
     rated = sum(row.games for row in await rows(store, schema.sums, scope=EVERYBODY, player_id=ADA.id))
     assert len(await rows(store, schema.rating_changes, player_id=ADA.id)) == min(rated, trend.GAMES)
     assert {row.period for row in await rows(store, schema.points) if row.period.startswith("2026")} == {

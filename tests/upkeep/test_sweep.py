@@ -1,4 +1,4 @@
-"""The sweep: finds what a crash left, and finds nothing where nothing is left."""
+"""The sweep's queries find the work that a crash left behind, and nothing else."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ async def test_a_queued_guess_without_a_score_is_stuck_after_a_while(table):
 
 
 async def test_a_queued_guess_of_a_paused_player_waits_on_purpose_and_one_never_queued_does_not(store):
-    # given: two guesses of each, the first of which are in the queue
+    # Each player has two guesses, of which only the first is enqueued.
     table = await group(store)
     queued = await table.admit((NEAR, ADA), (NEAR, BO))
     await _mark(table, queued, 2)
@@ -95,7 +95,7 @@ async def test_a_guess_that_was_sent_again_is_not_stuck_again_at_once(table):
 
 
 async def test_guesses_behind_ones_that_are_stuck_for_good_are_found_by_asking_on(table):
-    # given: more than one answer holds, and none of them ever gets its mark
+    # There is more than one page of guesses, and none is ever marked as enqueued.
     receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:5]))
     ids = [receipt.id for receipt in receipts]
 
@@ -122,11 +122,9 @@ async def test_games_with_a_reason_to_end_are_found_each_by_its_reason(store):
         [clock.game.id, *at_once]
     )
 
-    # and when they are settled
     for table in (clock, cracked, exhausted):
         assert await table.settle(seconds=60) is not None
 
-    # then nothing is left
     assert await _read(clock, sweep.unsettled, T0 + timedelta(seconds=60)) == []
 
 
@@ -146,7 +144,7 @@ async def test_a_scored_guess_without_a_notice_gets_one(table):
 
 
 async def test_whoever_takes_no_messages_is_not_looked_at_again_and_again(table):
-    # given: what they guessed was dropped, and then somebody deleted old notices
+    # The results were dropped, and retention later deleted their notices.
     await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
     await table.store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "blocked", T0))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))
@@ -156,7 +154,8 @@ async def test_whoever_takes_no_messages_is_not_looked_at_again_and_again(table)
 
 
 async def test_what_was_dropped_is_tried_again_and_what_was_told_is_not(store):
-    # given: of five guesses one is told, one may have arrived twice; and a card, a reminder, a reply without words
+    # Five results, of which one is delivered and one has no attempts left, plus a card, a reminder and a reply whose
+    # text is erased when it is dropped.
     table = await seat(store)
     await table.score(*await table.admit(*((wrong, ADA) for wrong in WRONG[:5])))
     told, spent, *others = [notice.id for notice in await rows(store, schema.notices)]
@@ -179,13 +178,13 @@ async def test_what_was_dropped_is_tried_again_and_what_was_told_is_not(store):
     one = await store.transact(lambda tx: sweep.retry(tx, [], [others[0], told]))
     rest = await store.transact(lambda tx: sweep.retry(tx, [ADA.id], []))
 
-    # then: one refresh of the card is enough
+    # The card's dropped refresh is merged into its newer one.
     assert (one, rest) == (sweep.RetryResult(1, 0, 0), sweep.RetryResult(3, 0, 3))
     waiting = await store.read(lambda tx: outbox.waiting(tx, ADA.id, 10))
     assert [notice.id for notice in waiting] == [*others, newer.id]
     assert [bool(guess.dropped_at) for guess in await table.guesses()] == [False, True, False, False, False]
 
-    # when: whoever has blocked the bot has to let it back in
+    # Nothing is retried while the player is blocking the bot.
     await store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "blocked", T0))
     await store.transact(lambda tx: players.unreachable(tx, ADA.id, T0))
     assert await store.transact(lambda tx: sweep.retry(tx, [ADA.id], [])) == sweep.RetryResult(0, 4, 3)
@@ -232,7 +231,7 @@ async def test_marks_of_updates_are_forgotten_after_a_while(store):
 
 
 async def test_what_was_told_to_a_stranger_is_forgotten_once_nothing_waits_for_them(store):
-    # given: somebody who is not known was answered; Ada is known, and a group is no person
+    # Only the stranger is affected: Ada is a registered player, and a group is not a person.
     drafts = [Draft(chat_id, "text", {"text": "Help!"}) for chat_id in (STRANGER, ADA.id, GROUP)]
 
     def answer(tx):
@@ -244,13 +243,13 @@ async def test_what_was_told_to_a_stranger_is_forgotten_once_nothing_waits_for_t
 
     refs = await store.transact(answer)
 
-    # then: not while they wait for the answer
+    # Nothing is erased while the reply is pending.
     assert await forget_strangers(store) == 0
     await store.transact(lambda tx: outbox.sent(tx, [ref.id for ref in refs], 1, T0))
     assert await forget_strangers(store) == 1
     assert await forget_strangers(store) == 0
 
-    # and the update that comes again is still known
+    # The update's id is kept, so a redelivery is still recognized.
     assert [row.chat_id for row in await rows(store, schema.notices)] == [ADA.id, GROUP]
     marks = [(row.update_id, row.chat_id) for row in await rows(store, schema.updates)]
     assert marks == [(0, None), (1, ADA.id), (2, GROUP)]
@@ -258,7 +257,7 @@ async def test_what_was_told_to_a_stranger_is_forgotten_once_nothing_waits_for_t
 
 
 async def test_strangers_are_looked_for_a_part_at_a_time(store):
-    # given: many marks of Ada's, and of three who are not known
+    # Ada has many updates, and three strangers have one or two each.
     def record(tx):
         players.seen(tx, ADA, T0)
         for n, chat_id in enumerate(
@@ -274,7 +273,7 @@ async def test_strangers_are_looked_for_a_part_at_a_time(store):
         looks.append(look)
         after = look.upto
 
-    # then: each person is looked at once
+    # Each person is examined once.
     assert sum(look.people for look in looks) == 3
     assert [look.upto for look in looks] == [
         sorted([ADA.id, STRANGER, STRANGER + 1, STRANGER + 2])[n] for n in (1, 3)
@@ -283,7 +282,7 @@ async def test_strangers_are_looked_for_a_part_at_a_time(store):
 
 
 async def forget_strangers(store):
-    """Look at everybody once; how many were forgotten."""
+    """Run one full scan and return the number of people forgotten."""
     look = await store.transact(lambda tx: sweep.forget_strangers(tx, 100))
     assert look.upto is None
     return look.people

@@ -34,7 +34,7 @@ class Simulation:
         self._responses: deque[tuple[float, int, float]] = deque()
 
     def run(self, seconds: float, replies: float = 0, bulk: float = 0) -> None:
-        """Offer so many messages per second."""
+        """Offer ``replies`` and ``bulk`` messages per second for ``seconds``."""
         for step in range(round(seconds / STEP_S)):
             for priority, rate in ((Priority.REPLY, replies), (Priority.BULK, bulk)):
                 count = int((step + 1) * STEP_S * rate) - int(step * STEP_S * rate)

@@ -1,4 +1,4 @@
-"""Budgets: bursts after a quiet time, the sustained rate under pressure, and no window that sees too much."""
+"""Token buckets: the burst after an idle period, the sustained rate, and the limit for any window."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from codemojex.outbound.limits.rate_limits import Budgets, Pace, Rate
 
 
 def greedy(pace: Pace, start: float, count: int) -> list[float]:
-    """The times at which ``count`` messages leave when each goes as early as it may."""
+    """Return the send times of ``count`` messages if each is sent as early as the limit allows."""
     times, now = [], start
     for _ in range(count):
         now = max(now, pace.ready_at())
@@ -23,21 +23,18 @@ def most_within(times: list[float], window_s: float) -> int:
 
 
 def test_a_quiet_private_chat_takes_three_messages_at_once_and_then_one_a_second() -> None:
-    # given / when
     times = greedy(Pace(Budgets().private), 100.0, 6)
 
     assert times == [100.0, 100.0, 100.0, 101.0, 102.0, 103.0]
 
 
 def test_a_group_never_sees_more_than_twenty_messages_in_a_minute() -> None:
-    # given / when
     times = greedy(Pace(Budgets().of(-1001)), 0.0, 100)
 
     assert most_within(times, 60.0) <= 20
 
 
 def test_bulk_messages_stay_under_25_a_second() -> None:
-    # given / when
     times = greedy(Pace(Budgets().bulk), 0.0, 300)
 
     assert most_within(times, 1.0) < 25

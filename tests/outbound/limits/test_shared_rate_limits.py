@@ -1,4 +1,4 @@
-"""Telegram's limits are a token's: however many processes send with it, they keep them together."""
+"""All processes that send with one token share Telegram's rate limits."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ BUDGETS = Budgets()
 
 @contextlib.asynccontextmanager
 async def sharing(url: str, count: int, bot_id: int | None = None) -> AsyncIterator[list[SharedBudgets]]:
-    """What so many processes with one bot's token ask, each over a connection of its own."""
+    """Yield the shared limits of ``count`` processes with one token, each on its own connection."""
     bot_id = bot_id or time.time_ns()
     async with contextlib.AsyncExitStack() as stack:
         found = []
@@ -69,7 +69,7 @@ async def test_processes_share_the_bot_wide_limits(
 @pytest.mark.parametrize("chat_id", [7, -1007])
 async def test_a_chat_gets_from_many_what_it_gets_from_one(real_server_url: str, chat_id: int) -> None:
     async with sharing(real_server_url, 4) as all_of_them:
-        # when: each asks until the chat has to wait
+        # Each process requests permits until one is refused.
         began, granted = time.monotonic(), 0
         for each in all_of_them:
             while (await ask(each, chat_id)).granted:
@@ -113,7 +113,7 @@ async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_anothe
 
 
 async def test_four_notifiers_stay_below_one_ceiling(desk: Desk, real_server_url: str) -> None:
-    # given: a Telegram that refuses more than 30 messages a second
+    # Telegram refuses more than 30 messages a second.
     people = [await desk.person(f"P{n}") for n in range(50)]
     refs = await desk.tell_all([(person.id, "hello") for person in people])
     desk.tg._api.budgets = TelegramBudgets(time.time, global_limit=30)

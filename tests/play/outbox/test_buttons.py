@@ -1,4 +1,4 @@
-"""Buttons: what they carry fits Telegram's limit, and what comes back is believed only in its form."""
+"""Callback data fits Telegram's limit, and is accepted only if it is well formed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Players whose guesses the queue does not take are told once that they are safe."""
+"""During a queue outage, players are notified once that their guesses are saved."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ async def table(store):
 
 
 async def notify_outage(table, seconds: float, limit: int = 10) -> list[int]:
-    """The chats told at this moment; a guess may take three seconds."""
+    """Return the chats notified at this time. A guess counts as delayed after three seconds."""
     now, late = table.at(seconds), table.at(seconds - 3)
     refs = await table.store.transact(lambda tx: outage_notices.notify_outage(tx, mint, now, late, limit))
     return [ref.chat_id for ref in refs]
@@ -44,7 +44,7 @@ async def test_guesses_that_come_later_in_the_same_outage_are_not_told_of_again(
 
 
 async def test_the_next_outage_is_told_of_again(table):
-    # given: the first is over
+    # The first outage ends.
     first = await table.guess(seconds=1)
     await notify_outage(table, 5)
     await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [first.id], table.at(7)))
@@ -62,7 +62,6 @@ async def test_guesses_that_were_scored_meanwhile_are_not_told_of(table):
 
 
 async def test_more_chats_than_fit_come_with_the_next_look(table):
-    # given: in three chats
     for n in range(3):
         await table.guess(f"{NEAR[n:]}{NEAR[:n]}", seconds=1, chat_id=GROUP + n)
 

@@ -1,4 +1,4 @@
-"""The outbox: in order, taken by one sender, settled once, and never lost."""
+"""The outbox keeps notices in order, gives each to one sender, records its outcome once and loses none."""
 
 from __future__ import annotations
 
@@ -146,7 +146,6 @@ async def test_a_notice_that_can_never_be_told_waits_no_more_and_its_guess_stays
 
 
 async def test_what_is_dropped_with_a_chat_is_marked_at_its_guesses_and_told_ones_are_not(table):
-    # given: two guesses, one of them told
     await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
     told, _ = await _waiting(table.store, ADA.id)
     await _do(table.store, outbox.sent, [told.id], 5, table.at(7))
@@ -166,7 +165,7 @@ ENDS = {
 
 @pytest.mark.parametrize("end", ENDS)
 async def test_a_reply_keeps_no_words_once_it_is_told_or_dropped(store, end):
-    """Nothing would find it by whom it names, when they ask to be forgotten."""
+    """A privacy deletion could not find the names in a notice that has no player or game."""
     await _write(store, ONE)
     [notice] = await _waiting(store)
     assert notice.data
