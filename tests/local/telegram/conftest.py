@@ -1,4 +1,4 @@
-"""One local Telegram a test, with a person and the stock client of python-telegram-bot."""
+"""Fixtures: a local Telegram for each test, two people, a group and a python-telegram-bot client."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ async def tg() -> AsyncIterator[LocalTelegram]:
 
 
 def client(tg: LocalTelegram, token: str | None = None) -> telegram.Bot:
-    """A stock client, not yet connected."""
-    # Plain HTTP: no need to load a store of certificates in each test.
+    """Return a python-telegram-bot client that is not yet initialized."""
+    # The server uses plain HTTP, so skip loading the certificate store in each test.
     plain = {"verify": False}
     return telegram.Bot(
         token or tg.token,
@@ -48,7 +48,7 @@ def bo(tg: LocalTelegram) -> Person:
 
 @pytest.fixture
 def fruit(tg: LocalTelegram, ada: Person, bo: Person) -> Group:
-    """A group the bot is in; Ada made it, Bo is a member."""
+    """A group with the bot in it. Ada is the owner and Bo is a member."""
     return tg.group("Fruit", members=[bo], admins=[ada], known=True)
 
 
@@ -60,7 +60,7 @@ async def bot(tg: LocalTelegram) -> AsyncIterator[telegram.Bot]:
 
 @pytest.fixture
 async def call(tg: LocalTelegram) -> AsyncIterator[Call]:
-    """Any method with any form fields, as no client library would let one: status and body."""
+    """A function that calls any method with unvalidated form fields, and returns the status and body."""
     async with httpx.AsyncClient(verify=False) as client:
 
         async def calling(method: str, **params: Any) -> tuple[int, dict[str, Any]]:

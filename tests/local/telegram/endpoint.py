@@ -1,4 +1,4 @@
-"""A webhook on loopback that a test steers."""
+"""A scriptable webhook endpoint on loopback."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from aiohttp.web_request import BaseRequest
 
 
 class Endpoint:
-    """A webhook that answers as it is told, and remembers what it was asked."""
+    """A webhook that records the updates it receives, and can be made to fail or stall."""
 
     def __init__(self) -> None:
         self.url = ""
         self.taken: list[dict[str, Any]] = []
         self.secrets: list[str | None] = []
         self.refusals: dict[str, list[int]] = {}
-        """Text of a message -> the statuses its next tries get."""
+        """For each message text, the error statuses to return on its next delivery attempts."""
         self.gate: asyncio.Event | None = None
         self.inside = 0
         self.most_inside = 0
@@ -42,7 +42,7 @@ class Endpoint:
         return web.Response()
 
     async def got(self, number: int) -> list[str]:
-        """The texts taken, once there are so many."""
+        """Wait until ``number`` updates have been accepted, then return their texts."""
         async with self._came, asyncio.timeout(60):
             await self._came.wait_for(lambda: len(self.taken) >= number)
         return [update.get("message", {}).get("text", "") for update in self.taken]

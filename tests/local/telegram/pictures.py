@@ -1,4 +1,4 @@
-"""Small pictures."""
+"""Minimal PNG images for tests."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import zlib
 
 
 def png(width: int = 8, height: int = 8, grey: int = 128) -> bytes:
-    """A grey rectangle."""
+    """Return a PNG of a grey rectangle."""
     rows = (b"\0" + bytes([grey]) * width) * height
     head = struct.pack(">IIBBBBB", width, height, 8, 0, 0, 0, 0)
     parts = [(b"IHDR", head), (b"IDAT", zlib.compress(rows)), (b"IEND", b"")]

@@ -1,4 +1,4 @@
-"""The bot's identity, its commands, its callbacks, and who may call at all."""
+"""The bot's identity, token checks, request parsing, commands and callback queries."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from codemojex.local.telegram import CannotDo, EventKind, LocalTelegram, Person
 from tests.local.telegram.conftest import Call, client
 
 
-async def test_the_bot_knows_itself(tg: LocalTelegram, bot: telegram.Bot) -> None:
+async def test_get_me_returns_the_bot_identity(tg: LocalTelegram, bot: telegram.Bot) -> None:
     me = await bot.get_me()
     assert (str(me.id), me.username, me.is_bot) == (tg.token.partition(":")[0], "codemojex_bot", True)
     assert me.can_read_all_group_messages is False
@@ -52,7 +52,7 @@ async def test_the_log_never_holds_the_token(tg: LocalTelegram, ada: Person, cal
     assert secret not in repr(tg.requests)
 
 
-async def test_method_names_and_bodies_are_read_as_telegram_reads_them(
+async def test_method_names_ignore_case_and_parameters_accept_every_encoding(
     tg: LocalTelegram, ada: Person
 ) -> None:
     await ada.send("hi")
@@ -108,7 +108,9 @@ async def test_a_bad_command_is_refused(call: Call, command: dict[str, object], 
     assert why in body["description"]
 
 
-async def test_a_pressed_button_is_answered_once_to_the_person(ada: Person, bot: telegram.Bot) -> None:
+async def test_only_the_first_callback_answer_is_shown_and_invalid_answers_are_refused(
+    ada: Person, bot: telegram.Bot
+) -> None:
     await ada.send("/start")
     sent = await bot.send_message(
         ada.id, "board", reply_markup=InlineKeyboardMarkup([[Button("⌫", callback_data="g:42:back:3")]])
@@ -130,7 +132,7 @@ async def test_a_pressed_button_is_answered_once_to_the_person(ada: Person, bot:
         await bot.answer_callback_query("12345")
 
 
-async def test_a_button_of_an_old_message_carries_no_text_and_may_expire(
+async def test_press_can_simulate_an_inaccessible_message_and_an_expired_query(
     ada: Person, bot: telegram.Bot
 ) -> None:
     await ada.send("/start")
@@ -142,7 +144,7 @@ async def test_a_button_of_an_old_message_carries_no_text_and_may_expire(
 
     query = (await bot.get_updates(offset=-1, timeout=0))[0].callback_query
     assert query is not None
-    # The stock client makes a Message of it even so; only is_accessible tells.
+    # python-telegram-bot still builds a Message, so only is_accessible shows the difference.
     assert query.message is not None
     assert not query.message.is_accessible
     assert getattr(query.message, "text", None) is None
@@ -152,7 +154,7 @@ async def test_a_button_of_an_old_message_carries_no_text_and_may_expire(
         await ada.press(sent.message_id, "stop")
 
 
-async def test_a_chat_is_described(ada: Person, bot: telegram.Bot) -> None:
+async def test_get_chat_describes_a_private_chat(ada: Person, bot: telegram.Bot) -> None:
     await ada.send("hi")
     chat = await bot.get_chat(ada.id)
     assert (chat.type, chat.first_name, chat.username) == ("private", "Ada", "ada_l")

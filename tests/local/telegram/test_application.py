@@ -1,4 +1,4 @@
-"""A stock Application of python-telegram-bot plays against it; a killed bot loses nothing here."""
+"""The local Telegram with a real python-telegram-bot Application, and as a separate process."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from codemojex.local.telegram import LocalTelegram, Person
 Context = ContextTypes.DEFAULT_TYPE
 
 
-async def test_a_stock_application_answers_over_long_polling(tg: LocalTelegram, ada: Person) -> None:
+async def test_a_ptb_application_replies_over_long_polling(tg: LocalTelegram, ada: Person) -> None:
     async def new(update: Update, context: Context) -> None:
         assert update.message is not None
         await update.message.reply_html("<b>Go</b>", do_quote=True)
@@ -86,7 +86,9 @@ async def elsewhere(tmp_path: Path) -> AsyncIterator[Control]:
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_the_control_api_moves_people_and_shows_what_they_see(elsewhere: Control) -> None:
+async def test_the_control_api_performs_user_actions_and_returns_the_resulting_state(
+    elsewhere: Control,
+) -> None:
     ada = (await elsewhere("POST", "people", name="Ada"))["id"]
     first = await elsewhere("POST", f"people/{ada}/send", text="/new", at=1796000000)
     button = {"inline_keyboard": [[{"text": "go", "callback_data": "go"}]]}
@@ -126,7 +128,7 @@ async def test_the_control_api_moves_people_and_shows_what_they_see(elsewhere: C
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_the_control_api_makes_trouble_and_says_what_is_wrong(elsewhere: Control) -> None:
+async def test_the_control_api_injects_faults_and_reports_invalid_requests(elsewhere: Control) -> None:
     ada = (await elsewhere("POST", "people", name="Ada", known=True))["id"]
     await elsewhere("POST", "faults", kind="refuse", method="sendMessage", status=429, retry_after_s=3)
     await elsewhere("POST", "faults", kind="hang")
@@ -143,7 +145,7 @@ async def test_the_control_api_makes_trouble_and_says_what_is_wrong(elsewhere: C
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_updates_wait_while_the_bot_is_dead(elsewhere: Control) -> None:
+async def test_unconfirmed_updates_survive_a_killed_poller(elsewhere: Control) -> None:
     ada = (await elsewhere("POST", "people", name="Ada"))["id"]
     for number in range(3):
         await elsewhere("POST", f"people/{ada}/send", text=f"guess {number}")
@@ -173,7 +175,7 @@ async def test_updates_wait_while_the_bot_is_dead(elsewhere: Control) -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_taken_port_is_one_clear_sentence(tmp_path: Path) -> None:
+def test_main_reports_a_port_in_use_in_one_line(tmp_path: Path) -> None:
     process, said = _serve(tmp_path / "state.json")
     port = said["url"].rpartition(":")[2]
 

@@ -36,7 +36,9 @@ def clock() -> Clock:
 
 @pytest.fixture
 async def tg(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[LocalTelegram]:
-    monkeypatch.setenv("PTB_TIMEDELTA", "1")  # the stock client warns about its old type otherwise
+    monkeypatch.setenv(
+        "PTB_TIMEDELTA", "1"
+    )  # otherwise python-telegram-bot warns about the deprecated int type
     async with LocalTelegram(options=Options(budgets=True, clock=clock)) as strict:
         yield strict
 
@@ -47,7 +49,7 @@ async def bot(tg: LocalTelegram) -> AsyncIterator[telegram.Bot]:
         yield connected
 
 
-async def test_beyond_the_budget_of_a_private_chat_it_answers_429_and_others_go_on(
+async def test_exceeding_a_private_chat_limit_returns_429_for_that_chat_only(
     tg: LocalTelegram, bot: telegram.Bot, clock: Clock
 ) -> None:
     ada, bo = tg.person("Ada", known=True), tg.person("Bo", known=True)
@@ -63,7 +65,7 @@ async def test_beyond_the_budget_of_a_private_chat_it_answers_429_and_others_go_
     assert [event.text for event in ada.inbox] == ["0", "1", "2", "in time"]
 
 
-async def test_a_group_takes_20_a_minute_edits_and_files_included(
+async def test_a_group_allows_20_requests_a_minute_including_edits_and_files(
     tg: LocalTelegram, bot: telegram.Bot, clock: Clock
 ) -> None:
     fruit = tg.group("Fruit", known=True)
@@ -83,7 +85,7 @@ async def test_a_group_takes_20_a_minute_edits_and_files_included(
         await board.edit_text("22")
 
 
-async def test_answers_to_buttons_and_reactions_cost_nothing(tg: LocalTelegram, bot: telegram.Bot) -> None:
+async def test_reactions_do_not_count_against_the_rate_limit(tg: LocalTelegram, bot: telegram.Bot) -> None:
     ada = tg.person("Ada")
     said = await ada.send("x")
     for _ in range(10):
@@ -161,7 +163,7 @@ def _taken(budgets: Budgets, chat_id: int) -> bool:
 
 
 def _wait_s(budgets: Budgets, chat_id: int) -> int:
-    """What the refusal asks for; 0 when it was taken."""
+    """Count one request. Return its ``retry_after`` if it was refused, or 0 if it was accepted."""
     try:
         budgets.spend(chat_id)
     except Refusal as refusal:
@@ -170,7 +172,7 @@ def _wait_s(budgets: Budgets, chat_id: int) -> int:
 
 
 @given(st.lists(st.tuples(st.floats(0, 5), st.sampled_from([1, 2, -3])), max_size=150))
-def test_no_window_ever_holds_more_than_its_budget(steps: list[tuple[float, int]]) -> None:
+def test_accepted_requests_never_exceed_the_limit_in_any_window(steps: list[tuple[float, int]]) -> None:
     clock = Clock()
     budgets = Budgets(clock)
     accepted: list[tuple[float, int]] = []
@@ -188,7 +190,7 @@ def test_no_window_ever_holds_more_than_its_budget(steps: list[tuple[float, int]
 
 
 @given(st.integers(1, 40), st.sampled_from([1, -3]))
-def test_after_the_time_that_was_named_it_is_taken(number: int, chat_id: int) -> None:
+def test_a_request_is_accepted_after_waiting_for_retry_after(number: int, chat_id: int) -> None:
     clock = Clock()
     budgets = Budgets(clock)
     for _ in range(number):

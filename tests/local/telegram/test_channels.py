@@ -1,4 +1,4 @@
-"""Channels: posts without an author, forwarded to the group that discusses them."""
+"""Channels: posts without a sender, linked discussion groups and forwards."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from telegram import MessageOriginChannel, MessageOriginHiddenUser, MessageOrigi
 from codemojex.local.telegram import CannotDo, LocalTelegram, Person
 
 
-async def test_a_post_has_no_user_and_an_edit_of_it_neither(
+async def test_channel_posts_and_their_edits_have_no_user(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     news = tg.channel("News", admins=[ada])
@@ -26,7 +26,7 @@ async def test_a_post_has_no_user_and_an_edit_of_it_neither(
     assert edited.edited_channel_post.text == "/help"
 
 
-async def test_a_linked_group_gets_each_post_from_telegram_itself(
+async def test_a_channel_post_is_automatically_forwarded_to_the_linked_group(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     news = tg.channel("News", admins=[ada])
@@ -46,7 +46,7 @@ async def test_a_linked_group_gets_each_post_from_telegram_itself(
     assert (await bot.get_chat(talk.id)).linked_chat_id == news.id
 
 
-async def test_somebody_may_write_in_a_group_as_their_channel(
+async def test_a_person_can_write_in_a_group_as_their_channel(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     news = tg.channel("News", admins=[ada])
@@ -61,7 +61,7 @@ async def test_somebody_may_write_in_a_group_as_their_channel(
     assert (message.from_user.id, message.sender_chat.id) == (136817688, news.id)
 
 
-async def test_only_admins_post_and_only_an_admin_bot_does(
+async def test_the_bot_posts_as_the_channel_and_a_non_member_cannot_post(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     news = tg.channel("News", admins=[ada])
@@ -74,7 +74,9 @@ async def test_only_admins_post_and_only_an_admin_bot_does(
         await tg.person("Bo").say(news, "me too")
 
 
-async def test_a_forward_says_whose_words_they_are(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+async def test_a_forward_has_the_original_sender_in_forward_origin(
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot
+) -> None:
     bo = tg.person("Bo")
     fruit = tg.group("Fruit", [ada, bo], privacy=False, known=True)
     said = await bo.say(fruit, "🍎🍌")

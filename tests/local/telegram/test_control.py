@@ -1,4 +1,4 @@
-"""The control API with groups: everything people do in a test is also there for another process."""
+"""The control API: group actions, inspection, error messages and access control."""
 
 from __future__ import annotations
 
@@ -42,7 +42,9 @@ def seen(tg: LocalTelegram) -> list[str]:
     return [update["message"].get("text", "") for update in tg.pending() if "message" in update]
 
 
-async def test_a_group_is_made_talks_and_moves(tg: LocalTelegram, remote: Remote, bot: telegram.Bot) -> None:
+async def test_the_control_api_creates_changes_and_upgrades_a_group(
+    tg: LocalTelegram, remote: Remote, bot: telegram.Bot
+) -> None:
     ada, bo = await remote.person("Ada"), await remote.person("Bo")
     fruit = (await remote.post("groups", title="Fruit", members=[bo], admins=[ada], known=True))["id"]
     said = await remote.post(f"people/{bo}/say", chat=fruit, text="/new")
@@ -68,7 +70,9 @@ async def test_a_group_is_made_talks_and_moves(tg: LocalTelegram, remote: Remote
     assert [event["text"] for event in await remote.get(f"groups/{fruit}/inbox?since=0")] == ["board"]
 
 
-async def test_topics_channels_and_forwards(tg: LocalTelegram, remote: Remote) -> None:
+async def test_the_control_api_supports_topics_channels_and_forwards(
+    tg: LocalTelegram, remote: Remote
+) -> None:
     ada = await remote.person("Ada")
     forum = (await remote.post("groups", title="F", admins=[ada], forum=True, privacy=False))["id"]
     topic = (await remote.post(f"groups/{forum}/topics", name="Games"))["id"]
@@ -89,7 +93,9 @@ async def test_topics_channels_and_forwards(tg: LocalTelegram, remote: Remote) -
     assert tg.world.options.privacy is False
 
 
-async def test_files_and_deliveries_are_shown(tg: LocalTelegram, remote: Remote, bot: telegram.Bot) -> None:
+async def test_the_control_api_returns_files_and_deliveries(
+    tg: LocalTelegram, remote: Remote, bot: telegram.Bot
+) -> None:
     ada = await remote.person("Ada")
     await remote.post(f"people/{ada}/start")
 
@@ -111,7 +117,9 @@ async def test_files_and_deliveries_are_shown(tg: LocalTelegram, remote: Remote,
         ("people/{ada}/fly", {}, "no POST people/"),
     ],
 )
-async def test_what_is_wrong_is_said(remote: Remote, path: str, body: dict[str, Any], why: str) -> None:
+async def test_an_invalid_control_request_returns_an_error_message(
+    remote: Remote, path: str, body: dict[str, Any], why: str
+) -> None:
     ada = await remote.person("Ada")
     assert why in (await remote.post(path.format(ada=ada), **body))["error"]
 
@@ -127,7 +135,7 @@ async def test_what_is_wrong_is_said(remote: Remote, path: str, body: dict[str, 
         ({"Content-Type": "text/plain"}, "", 415),
     ],
 )
-async def test_it_answers_whoever_was_told_its_address(
+async def test_the_control_api_requires_its_token_a_local_origin_and_json(
     tg: LocalTelegram, headers: dict[str, str], token: str, status: int
 ) -> None:
     async with httpx.AsyncClient(verify=False) as client:
@@ -137,13 +145,13 @@ async def test_it_answers_whoever_was_told_its_address(
     assert len(tg.people) == (status == 200)
 
 
-async def test_without_being_asked_for_there_is_none() -> None:
+async def test_control_url_raises_unless_the_control_api_is_enabled() -> None:
     async with LocalTelegram() as tg:
         with pytest.raises(RuntimeError, match="control=True"):
             assert tg.control_url
 
 
-def test_an_address_that_others_reach_has_to_be_meant(
+def test_main_refuses_a_non_loopback_host_without_the_public_flag(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("sys.argv", ["telegram", "--host", "192.0.2.1"])
@@ -152,7 +160,7 @@ def test_an_address_that_others_reach_has_to_be_meant(
     assert "--public" in capsys.readouterr().err
 
 
-def test_the_docstring_lists_every_act() -> None:
+def test_the_control_api_docstring_lists_every_action() -> None:
     listed = set(re.findall(r"people/<id>/(\w+)", control_api.__doc__ or ""))
     assert set(OF_PEOPLE) | {"inbox"} == listed
     for act in OF_GROUPS:

@@ -1,4 +1,4 @@
-"""Numbers that never repeat, and a file that cannot be written."""
+"""Counters never reuse a number, even if the state file is damaged or cannot be written."""
 
 from __future__ import annotations
 
@@ -26,31 +26,31 @@ def full_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def kept(tg: LocalTelegram, tmp_path: Path) -> Path:
-    """The file of a running Telegram that has not used a number yet."""
+    """Give the running Telegram fresh counters with a state file, and return its path."""
     path = tmp_path / "telegram.json"
     tg.world.counters = Counters(path)
     return path
 
 
-def test_numbers_go_on_above_every_earlier_one_in_another_life(tmp_path: Path) -> None:
+def test_counters_continue_above_earlier_numbers_after_a_restart(tmp_path: Path) -> None:
     first = Counters(tmp_path / "state.json")
     used = [first.next("update") for _ in range(3)]
     assert Counters(tmp_path / "state.json").next("update") > used[-1]
 
 
 @pytest.mark.parametrize("left", [b"", bytes(40), b"[]", b'{"update": null}'])
-def test_a_damaged_file_is_as_good_as_a_lost_one(tmp_path: Path, left: bytes) -> None:
+def test_a_damaged_state_file_is_treated_as_missing(tmp_path: Path, left: bytes) -> None:
     path = tmp_path / "state.json"
     used = Counters(path).next("update")
 
     path.write_bytes(left)
 
-    # then: numbers begin above those of before, as they go by the time of the start
+    # Counters restart from the current time, so they do not go back.
     assert Counters(path).next("update") >= used
 
 
 @pytest.mark.usefixtures("full_disk")
-def test_a_full_disk_is_one_sentence_with_its_cause(tmp_path: Path) -> None:
+def test_a_full_disk_raises_cannot_do_with_the_os_error_as_cause(tmp_path: Path) -> None:
     counters = Counters(tmp_path / "state.json")
     for act in (lambda: counters.next("update"), lambda: counters.past("update", 10**12)):
         with pytest.raises(
@@ -60,8 +60,8 @@ def test_a_full_disk_is_one_sentence_with_its_cause(tmp_path: Path) -> None:
         assert isinstance(wrong.value.__cause__, OSError)
 
 
-def test_no_number_is_used_that_the_file_does_not_guard(tmp_path: Path) -> None:
-    # given: a folder that cannot be made, because a file stands in its way
+def test_next_issues_no_number_until_the_state_file_is_written(tmp_path: Path) -> None:
+    # A file is in the way, so the folder cannot be created.
     (tmp_path / "home").write_text("")
     counters = Counters(tmp_path / "home" / "state.json")
     for _ in range(2):
@@ -75,20 +75,22 @@ def test_no_number_is_used_that_the_file_does_not_guard(tmp_path: Path) -> None:
     assert [path.name for path in (tmp_path / "home").iterdir()] == ["state.json"]
 
 
-async def test_a_person_is_told_why_nothing_can_be_sent(ada: Person, kept: Path, full_disk: None) -> None:
+async def test_the_terminal_reports_a_full_disk_when_sending(
+    ada: Person, kept: Path, full_disk: None
+) -> None:
     note = await send(ada, "/new", Letters(()))
     assert note is not None
     assert note.startswith("Couldn't send that: ")
     assert note.endswith("telegram.json cannot be written: No space left on device.")
 
 
-async def test_a_bot_is_told_so_too_and_may_try_again(
+async def test_send_message_returns_500_on_a_full_disk_and_succeeds_on_retry(
     kept: Path, ada: Person, bot: telegram.Bot, call: Call, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await ada.send("/new")
     await bot.get_updates(timeout=0)
 
-    # when: the numbers below the ceiling are used up
+    # Use up the reserved block of ids, so that the state file must be written again.
     with monkeypatch.context() as full:
         full.setattr(Path, "write_text", lambda *_: (_ for _ in ()).throw(OSError(errno.ENOSPC, "full")))
         answers = [await call("sendMessage", chat_id=ada.id, text="hi") for _ in range(1_001)]

@@ -1,4 +1,4 @@
-"""deleteMessage and deleteMessages: what a bot may take away, and for how long."""
+"""deleteMessage and deleteMessages: which messages a bot may delete, and for how long."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ HOUR_S = 3_600.0
 
 
 class Clock:
-    """Unix seconds, moved by hand."""
+    """A fake clock in Unix seconds that the test advances."""
 
     def __init__(self) -> None:
         self.now = time.time()
@@ -36,7 +36,7 @@ async def tg(clock: Clock) -> AsyncIterator[LocalTelegram]:
         yield local
 
 
-async def test_after_two_days_a_message_stays(
+async def test_a_message_older_than_two_days_cannot_be_deleted(
     clock: Clock, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     fruit.promote_bot()
@@ -55,7 +55,9 @@ async def test_after_two_days_a_message_stays(
         assert await message.delete()
 
 
-async def test_a_dice_in_private_stays_for_a_day(clock: Clock, ada: Person, bot: telegram.Bot) -> None:
+async def test_a_dice_message_in_a_private_chat_cannot_be_deleted_for_a_day(
+    clock: Clock, ada: Person, bot: telegram.Bot
+) -> None:
     thrown = await ada.dice()
     with pytest.raises(BadRequest, match="can't be deleted"):
         await bot.delete_message(ada.id, thrown.message_id)
@@ -63,9 +65,7 @@ async def test_a_dice_in_private_stays_for_a_day(clock: Clock, ada: Person, bot:
     assert await bot.delete_message(ada.id, thrown.message_id)
 
 
-async def test_many_go_at_once_and_those_that_are_gone_are_passed_over(
-    ada: Person, bot: telegram.Bot
-) -> None:
+async def test_delete_messages_skips_missing_and_duplicate_ids(ada: Person, bot: telegram.Bot) -> None:
     await ada.send("/start")
     sent = [(await bot.send_message(ada.id, str(number))).message_id for number in range(3)]
 
@@ -74,7 +74,9 @@ async def test_many_go_at_once_and_those_that_are_gone_are_passed_over(
     assert [message.text for message in ada.messages] == ["/start", "2"]
 
 
-async def test_of_many_none_goes_when_one_may_not(fruit: Group, bo: Person, bot: telegram.Bot) -> None:
+async def test_delete_messages_deletes_nothing_if_one_message_is_not_deletable(
+    fruit: Group, bo: Person, bot: telegram.Bot
+) -> None:
     board = await bot.send_message(fruit.id, "board")
     said = await bo.say(fruit, "mine")
 
@@ -93,7 +95,9 @@ async def test_of_many_none_goes_when_one_may_not(fruit: Group, bo: Person, bot:
         ("7", "must be of type Array"),
     ],
 )
-async def test_a_list_that_is_none_is_refused(ada: Person, call: Call, numbers: str, why: str) -> None:
+async def test_delete_messages_refuses_an_invalid_id_list(
+    ada: Person, call: Call, numbers: str, why: str
+) -> None:
     await ada.send("/start")
     status, body = await call("deleteMessages", chat_id=ada.id, message_ids=numbers)
     assert (status, why in body["description"]) == (400, True)

@@ -1,4 +1,4 @@
-"""getUpdates: what is handed out, what is confirmed, and by what alone."""
+"""getUpdates: delivery, confirmation by offset, long polling and injected updates."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ async def held(tg: LocalTelegram) -> None:
         await asyncio.sleep(0.005)
 
 
-async def test_an_update_is_handed_out_until_a_higher_offset_confirms_it(
+async def test_an_update_is_redelivered_until_a_higher_offset_confirms_it(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     for text in ("one", "two", "three"):
@@ -111,7 +111,7 @@ async def test_a_second_poller_ends_the_first_with_409(
     assert len(await asyncio.wait_for(second, 60)) == 1
 
 
-async def test_a_poller_that_went_away_leaves_no_trace(tg: LocalTelegram, ada: Person) -> None:
+async def test_a_disconnected_poller_does_not_consume_updates(tg: LocalTelegram, ada: Person) -> None:
     async with client(tg) as killed:
         poll = asyncio.create_task(killed.get_updates(timeout=30))
         await held(tg)
@@ -124,7 +124,7 @@ async def test_a_poller_that_went_away_leaves_no_trace(tg: LocalTelegram, ada: P
         assert len(await next_one.get_updates(timeout=1)) == 1
 
 
-async def test_a_kind_that_was_not_asked_for_is_never_queued(
+async def test_a_kind_missing_from_allowed_updates_is_never_queued(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     await bot.get_updates(timeout=0, allowed_updates=["message"])
@@ -132,14 +132,14 @@ async def test_a_kind_that_was_not_asked_for_is_never_queued(
 
     await ada.edit(said, "hello!")
     await ada.block()
-    await bot.get_updates(timeout=0)  # no list: the earlier one holds
+    await bot.get_updates(timeout=0)  # without allowed_updates, the earlier list still applies
     await ada.unblock()
 
     assert [set(update) - {"update_id"} for update in tg.pending()] == [{"message"}]
     assert (await bot.get_webhook_info()).allowed_updates == ("message",)
 
 
-async def test_pending_updates_are_dropped_when_asked(
+async def test_delete_webhook_can_drop_pending_updates(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     await ada.send("old news")
@@ -167,7 +167,7 @@ async def test_ids_never_repeat_across_restarts_with_one_state_file(tmp_path: Pa
     assert len(set(people)) == 3
 
 
-async def test_a_lost_state_file_does_not_bring_its_numbers_back(tmp_path: Path) -> None:
+async def test_ids_do_not_go_back_after_the_state_file_is_lost(tmp_path: Path) -> None:
     state = tmp_path / "telegram.json"
     before = (await LocalTelegram(state=state).person("Ada").send("1")).message_id
 
@@ -178,7 +178,7 @@ async def test_a_lost_state_file_does_not_bring_its_numbers_back(tmp_path: Path)
     assert after >= before
 
 
-async def test_an_injected_repeat_is_delivered_once_more_whatever_the_offset(
+async def test_an_injected_duplicate_is_delivered_once_regardless_of_the_offset(
     tg: LocalTelegram, bot: telegram.Bot
 ) -> None:
     chat = {"id": 5000000101, "type": "private", "first_name": "Ada"}
@@ -206,7 +206,7 @@ async def test_an_injected_repeat_is_delivered_once_more_whatever_the_offset(
     assert (await bot.send_message(5000000101, "seen you", reply_to_message_id=11)).reply_to_message
 
 
-async def test_an_unknown_update_kind_arrives_with_everything_none(
+async def test_an_unknown_update_kind_is_delivered_with_no_known_fields(
     tg: LocalTelegram, bot: telegram.Bot
 ) -> None:
     tg.inject({"update_id": 900030, "brand_new_thing": {"x": 1}})

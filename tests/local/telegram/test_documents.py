@@ -1,4 +1,4 @@
-"""sendDocument: a file that is uploaded, kept in memory, and sent again by its id."""
+"""sendDocument: uploading a file, and resending it by file id."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ async def test_a_document_reaches_the_person_as_it_was_uploaded(
     assert sent.document is not None
     assert (sent.document.file_size, sent.caption) == (8, "Yours")
     assert [entity.type for entity in sent.caption_entities] == ["bold"]
-    # The log says that there was a file, not what is in it.
+    # The log describes the file but omits its content.
     assert tg.requests[-1].params["document"] == "<file 'you.json', application/json, 8 bytes>"
 
 
@@ -83,7 +83,7 @@ async def test_an_empty_file_and_an_edit_of_its_text_are_refused(bot: telegram.B
         await bot.send_document(chat, b"", filename="a.txt")
 
 
-async def test_a_request_beyond_the_largest_file_is_refused(
+async def test_a_request_over_the_size_limit_returns_413(
     tg: LocalTelegram, monkeypatch: pytest.MonkeyPatch, chat: int
 ) -> None:
     monkeypatch.setattr("codemojex.local.telegram.server.MAX_BYTES", 1_000)

@@ -1,4 +1,4 @@
-"""Trouble on demand: what the stock client makes of it, and what was done all the same."""
+"""Injected faults: the error that the client sees, and whether the request took effect."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ async def chat(ada: Person, monkeypatch: pytest.MonkeyPatch) -> int:
         (502, NetworkError),
     ],
 )
-async def test_the_next_requests_fail_and_then_no_more(
+async def test_fail_next_fails_only_the_given_number_of_requests(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, status: int, error: type[Exception]
 ) -> None:
     tg.fail_next("sendMessage", status=status, times=2)
@@ -55,7 +55,7 @@ async def test_the_next_requests_fail_and_then_no_more(
     assert [request.status for request in tg.requests[1:]] == [status, status, 200]
 
 
-async def test_a_flood_wait_names_its_seconds_and_holds_one_chat_only(
+async def test_fail_next_returns_retry_after_for_the_given_chat_only(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     bo = tg.person("Bo", known=True)
@@ -69,7 +69,9 @@ async def test_a_flood_wait_names_its_seconds_and_holds_one_chat_only(
     assert (len(bo.inbox), len(ada.inbox)) == (1, 0)
 
 
-async def test_a_migrated_chat_names_its_successor(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+async def test_fail_next_can_report_a_chat_migration(
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot
+) -> None:
     tg.fail_next("sendMessage", migrate_to_chat_id=-1009000000002)
     with pytest.raises(ChatMigrated) as caught:
         await bot.send_message(ada.id, "x")
@@ -114,14 +116,16 @@ async def test_a_held_request_is_sent_after_the_client_timed_out(
     await ada.heard("held")
 
 
-async def test_a_dropped_request_leaves_nothing(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+async def test_a_dropped_request_has_no_effect(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
     tg.drop_next("sendMessage")
     with pytest.raises(NetworkError):
         await bot.send_message(ada.id, "x")
     assert ada.inbox == []
 
 
-async def test_a_lost_batch_of_updates_comes_again(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+async def test_updates_are_redelivered_after_a_lost_get_updates_response(
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot
+) -> None:
     tg.lose_answer("getUpdates")
     with pytest.raises(NetworkError):
         await bot.get_updates(timeout=0)
@@ -145,7 +149,7 @@ async def test_a_hanging_poll_hangs_until_it_is_released(tg: LocalTelegram, bot:
     assert len(await bot.get_updates(timeout=0)) == 1
 
 
-async def test_a_delayed_request_is_done_after_its_delay(
+async def test_a_delayed_request_completes_after_its_delay(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     tg.delay(0.2, "sendMessage")
@@ -154,7 +158,7 @@ async def test_a_delayed_request_is_done_after_its_delay(
     assert asyncio.get_running_loop().time() - started >= 0.2
 
 
-async def test_stopping_does_not_wait_for_what_hangs(
+async def test_stop_does_not_wait_for_hanging_or_delayed_requests(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     faults = [tg.hang("sendMessage"), tg.delay(60, "getMe")]

@@ -1,4 +1,4 @@
-"""Groups: who is there, what of it the bot sees, and what it may do."""
+"""Groups: privacy mode, membership updates and the bot's permissions."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from codemojex.local.telegram import CannotDo, Group, LocalTelegram, Person
 
 
 def seen(tg: LocalTelegram) -> list[str]:
-    """The texts that reached the bot."""
+    """Return the texts of the messages that reached the bot."""
     messages = [update["message"] for update in tg.pending() if "message" in update]
     return [message["text"] for message in messages if "text" in message]
 
@@ -21,7 +21,7 @@ def kinds(tg: LocalTelegram) -> list[str]:
     return [next(kind for kind in update if kind != "update_id") for update in tg.pending()]
 
 
-async def test_privacy_mode_shows_the_bot_only_what_is_meant_for_it(
+async def test_privacy_mode_delivers_only_commands_and_replies_to_the_bot(
     tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     board = await bot.send_message(fruit.id, "board")
@@ -54,7 +54,7 @@ async def test_an_admin_bot_or_one_without_privacy_mode_sees_everything(
     assert seen(tg) == ["while admin", "in the open"]
 
 
-async def test_switching_privacy_mode_tells_only_in_groups_the_bot_joins_later(
+async def test_set_privacy_applies_only_to_groups_that_the_bot_joins_later(
     tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     assert (await bot.get_me()).can_read_all_group_messages is False
@@ -69,7 +69,7 @@ async def test_switching_privacy_mode_tells_only_in_groups_the_bot_joins_later(
     assert (await bot.get_me()).can_read_all_group_messages is True
 
 
-async def test_an_edit_reaches_the_bot_if_what_it_says_now_is_meant_for_it(
+async def test_privacy_mode_delivers_an_edit_only_if_the_new_text_addresses_the_bot(
     tg: LocalTelegram, bo: Person, fruit: Group
 ) -> None:
     said = await bo.say(fruit, "hello")
@@ -79,7 +79,7 @@ async def test_an_edit_reaches_the_bot_if_what_it_says_now_is_meant_for_it(
     assert [version.text for version in fruit.history(said)] == ["hello", "hallo", "/new"]
 
 
-async def test_the_bot_hears_that_it_was_added_promoted_and_removed(
+async def test_the_bot_gets_updates_when_added_promoted_and_removed(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     fruit = tg.group("Fruit", admins=[ada])
@@ -112,7 +112,7 @@ async def test_the_bot_hears_that_it_was_added_promoted_and_removed(
         await bot.send_message(fruit.id, "let me in")
 
 
-async def test_a_supergroup_kicks_and_a_bot_that_was_never_there_finds_no_chat(
+async def test_sending_returns_403_after_a_kick_and_400_for_a_group_never_joined(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     large, foreign = tg.group("Large", supergroup=True), tg.group("Foreign", bot=False)
@@ -130,7 +130,7 @@ async def test_a_supergroup_kicks_and_a_bot_that_was_never_there_finds_no_chat(
     await bot.send_message(foreign.id, "hello")
 
 
-async def test_an_anonymous_admin_is_named_by_the_group(
+async def test_an_anonymous_admin_message_has_the_group_as_sender_chat(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
     large = tg.group("Large", [bo], [ada], supergroup=True, known=True)
@@ -146,12 +146,12 @@ async def test_an_anonymous_admin_is_named_by_the_group(
         await bo.say(large, "/new", send_as=large)
 
 
-async def test_an_admin_of_a_small_group_cannot_be_anonymous(ada: Person, fruit: Group) -> None:
+async def test_an_admin_of_a_basic_group_cannot_be_anonymous(ada: Person, fruit: Group) -> None:
     with pytest.raises(CannotDo):
         await ada.say(fruit, "/new", send_as=fruit)
 
 
-async def test_only_admin_bots_delete_what_others_wrote(
+async def test_only_admins_can_delete_other_peoples_messages(
     bo: Person, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     said = await bo.say(fruit, "/new")
@@ -165,7 +165,9 @@ async def test_only_admin_bots_delete_what_others_wrote(
         await bo.delete(await ada.say(fruit, "mine"))
 
 
-async def test_what_people_delete_the_bot_cannot_edit(ada: Person, fruit: Group, bot: telegram.Bot) -> None:
+async def test_the_bot_cannot_edit_a_message_that_a_person_deleted(
+    ada: Person, fruit: Group, bot: telegram.Bot
+) -> None:
     sent = await bot.send_message(fruit.id, "board")
     await ada.delete(fruit.messages[0])
     with pytest.raises(BadRequest, match="Message to edit not found"):
@@ -182,6 +184,8 @@ async def test_what_people_delete_the_bot_cannot_edit(ada: Person, fruit: Group,
         (lambda group, ada, bo: group.topic("x"), "has no topics"),
     ],
 )
-async def test_what_cannot_be_is_refused(fruit: Group, ada: Person, bo: Person, act: Any, why: str) -> None:
+async def test_an_invalid_group_action_raises_cannot_do(
+    fruit: Group, ada: Person, bo: Person, act: Any, why: str
+) -> None:
     with pytest.raises(CannotDo, match=why):
         act(fruit, ada, bo)

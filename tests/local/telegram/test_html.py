@@ -1,4 +1,4 @@
-"""Telegram's HTML: what becomes of good markup, and the words for bad markup."""
+"""HTML parsing: the entities for valid markup, and the errors for invalid markup."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from codemojex.local.telegram.refusals import Refusal
 
 
 def read(html: str) -> tuple[str, list[dict[str, Any]]]:
-    """What Telegram would keep of a message with this markup."""
+    """Return the text and entities that Telegram would store for this markup."""
     text, entities = parse_html(html, {7: {"id": 7, "is_bot": False, "first_name": "Ada"}}.get)
     return clean(text, entities)
 
@@ -100,7 +100,7 @@ def test_links_mentions_languages_and_custom_emoji_carry_their_argument() -> Non
         ('<tg-time unix="1" format="x">x</tg-time>', "Invalid date-time specified"),
     ],
 )
-def test_bad_markup_is_refused_in_telegrams_words(html: str, why: str) -> None:
+def test_invalid_markup_is_refused_with_telegrams_error_message(html: str, why: str) -> None:
     with pytest.raises(Refusal) as caught:
         read(html)
     assert caught.value.status == 400
@@ -108,7 +108,7 @@ def test_bad_markup_is_refused_in_telegrams_words(html: str, why: str) -> None:
 
 
 @given(st.text(st.characters(exclude_categories=["Cs", "Cc", "Zl", "Zp"]), max_size=60))
-def test_an_escaped_text_comes_back_as_it_was(text: str) -> None:
+def test_escaped_text_round_trips_through_parse_html(text: str) -> None:
     escaped = stdlib_html.escape(text)
     kept, entities = parse_html(f"<b>{escaped}</b>", lambda _: None)
     assert kept == text
@@ -116,7 +116,7 @@ def test_an_escaped_text_comes_back_as_it_was(text: str) -> None:
 
 
 @given(st.text("<>/=\"'& abiu#x;🍎-", max_size=40))
-def test_no_text_at_all_breaks_the_reader(html: str) -> None:
+def test_parse_html_returns_valid_entities_or_a_refusal_for_any_input(html: str) -> None:
     entities: list[dict[str, Any]] = []
     refused = "Bad Request: can't parse entities: "
     try:

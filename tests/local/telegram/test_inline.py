@@ -1,4 +1,4 @@
-"""Inline mode: what people ask by the bot's name, what it may offer, and the messages sent by way of it."""
+"""Inline mode: queries, result validation, caching and messages sent via the bot."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ async def tg() -> AsyncIterator[LocalTelegram]:
 
 
 async def asked(tg: LocalTelegram) -> str:
-    """The id of the query that waits for its answer."""
+    """Wait for an inline query and return its id."""
     while True:
         for update in reversed(tg.pending()):
             if "inline_query" in update:
@@ -49,14 +49,14 @@ async def asked(tg: LocalTelegram) -> str:
 async def offered(
     tg: LocalTelegram, bot: telegram.Bot, ada: Person, text: str, where: Group | None = None, **answer: Any
 ) -> InlineAnswer:
-    """Ada asks, the bot answers."""
+    """Send an inline query as Ada, answer it as the bot, and return the answer."""
     tg.world.updates.clear()
     asking = asyncio.create_task(ada.ask(text, where))
     await bot.answer_inline_query(await asked(tg), **{"results": [article()], **answer})
     return await asking
 
 
-async def test_a_result_is_sent_by_its_person_by_way_of_the_bot(
+async def test_a_chosen_inline_result_is_sent_as_the_person_via_the_bot(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     offer = await offered(
@@ -76,7 +76,7 @@ async def test_a_result_is_sent_by_its_person_by_way_of_the_bot(
     assert chosen.chosen_inline_result.inline_message_id is not None
 
 
-async def test_the_bot_knows_such_a_message_by_an_id_alone(
+async def test_an_inline_message_is_identified_only_by_inline_message_id(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
     strange = tg.group("No bots", members=[bo], admins=[ada], bot=False)
@@ -94,7 +94,7 @@ async def test_the_bot_knows_such_a_message_by_an_id_alone(
         await bot.edit_message_text("x", inline_message_id="inline_1_1")
 
 
-async def test_an_answer_is_remembered_for_its_time_and_its_person(
+async def test_inline_answers_are_cached_according_to_cache_time_and_is_personal(
     tg: LocalTelegram, ada: Person, bo: Person, bot: telegram.Bot
 ) -> None:
     mine = await offered(tg, bot, ada, "me", cache_time=60, is_personal=True)
@@ -118,13 +118,15 @@ async def test_an_answer_that_comes_too_late_is_refused(
         await ada.choose("1", "a")
 
 
-async def test_without_inline_mode_nobody_asks() -> None:
+async def test_ask_raises_if_inline_mode_is_disabled() -> None:
     ada = LocalTelegram(options=Options(inline=False)).person("Ada")
     with pytest.raises(CannotDo, match="no inline mode"):
         await ada.ask()
 
 
-async def test_a_picture_is_offered_by_its_id(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
+async def test_a_cached_photo_can_be_sent_as_an_inline_result(
+    tg: LocalTelegram, ada: Person, bot: telegram.Bot
+) -> None:
     await ada.send("/start")
     photo = (await bot.send_photo(ada.id, png())).photo[-1].file_id
 
@@ -154,7 +156,7 @@ _ARTICLE = {"type": "article", "id": "a", "title": "A", "input_message_content":
         ([], {"next_offset": "x" * 65}, "NEXT_OFFSET_INVALID"),
     ],
 )
-async def test_what_cannot_be_offered_is_refused(
+async def test_answer_inline_query_refuses_invalid_results(
     call: Call, results: list[object], more: dict[str, str], why: str
 ) -> None:
     status, body = await call("answerInlineQuery", inline_query_id="1", results=json.dumps(results), **more)
@@ -172,7 +174,7 @@ async def test_what_cannot_be_offered_is_refused(
         ({"switch_inline_query": 1}, 'Field "switch_inline_query" must be of type String'),
     ],
 )
-async def test_buttons_that_ask_and_copy(
+async def test_switch_inline_query_and_copy_text_buttons_are_validated(
     ada: Person, call: Call, action: dict[str, object], why: str
 ) -> None:
     await ada.send("/start")

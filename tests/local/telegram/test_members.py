@@ -1,4 +1,4 @@
-"""Members and admins: they come and go, and the bot may ask who is what."""
+"""Members and admins: joining, leaving, and the bot's membership queries."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from telegram.error import BadRequest
 from codemojex.local.telegram import CannotDo, Group, LocalTelegram, Person
 
 
-async def test_members_come_and_go_by_service_messages(
+async def test_joining_and_leaving_produce_service_messages(
     tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     cy = tg.person("Cy")
@@ -27,7 +27,7 @@ async def test_members_come_and_go_by_service_messages(
         await bo.say(fruit, "hello?")
 
 
-async def test_changes_of_members_reach_an_admin_bot_that_asks_for_them(
+async def test_chat_member_updates_reach_an_admin_bot_that_subscribed(
     tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     await bot.get_updates(timeout=0, allowed_updates=["chat_member"])
@@ -42,7 +42,7 @@ async def test_changes_of_members_reach_an_admin_bot_that_asks_for_them(
     assert update.chat_member.new_chat_member.status == "member"
 
 
-async def test_the_bot_may_ask_who_is_what(
+async def test_get_chat_member_and_get_chat_administrators_report_each_status(
     tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     stranger = tg.person("Cy")
@@ -70,6 +70,8 @@ async def test_a_private_chat_has_a_member_and_no_administrators(ada: Person, bo
         await bot.get_chat_administrators(ada.id)
 
 
-async def test_members_alone_do_not_become_admins(tg: LocalTelegram, ada: Person, bo: Person) -> None:
+async def test_a_group_without_admins_gets_a_separate_owner(
+    tg: LocalTelegram, ada: Person, bo: Person
+) -> None:
     group = tg.group("Fruit", members=[ada, bo])
     assert [group.status(person) for person in (ada, bo, group.owner)] == ["member", "member", "creator"]

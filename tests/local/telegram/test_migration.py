@@ -1,4 +1,4 @@
-"""A group becomes a supergroup: a new chat, told of from both sides, and an old one that takes nothing."""
+"""Upgrading a group to a supergroup: both chats report it, and the old one rejects requests."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def fruit(tg: LocalTelegram, ada: Person) -> Group:
     return tg.group("Fruit", admins=[ada], known=True)
 
 
-async def test_both_chats_tell_and_message_ids_start_again(
+async def test_upgrade_posts_a_service_message_in_both_chats_and_restarts_message_ids(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     await ada.say(fruit, "/new")
@@ -29,14 +29,14 @@ async def test_both_chats_tell_and_message_ids_start_again(
     assert (old.message.chat.id, old.message.migrate_to_chat_id) == (fruit.id, large.id)
     assert (new.message.chat.id, new.message.migrate_from_chat_id) == (large.id, fruit.id)
     assert new.message.message_id == 1
-    # Telegram tells of the bot in the new chat too, as if it had just come.
+    # Telegram also sends my_chat_member for the new chat, as if the bot had just joined.
     assert joined.my_chat_member is not None
     assert joined.my_chat_member.chat.id == large.id
     assert (await ada.say(large, "/board")).message_id == 2
     assert (await bot.send_message(large.id, "board")).message_id == 3
 
 
-async def test_what_is_sent_to_the_old_chat_names_the_new_one(
+async def test_requests_to_an_upgraded_group_fail_with_the_new_chat_id(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     sent = await bot.send_message(fruit.id, "board")
@@ -57,13 +57,15 @@ async def test_what_is_sent_to_the_old_chat_names_the_new_one(
         await ada.say(fruit, "anybody?")
 
 
-async def test_the_new_chat_may_tell_first(fruit: Group, bot: telegram.Bot) -> None:
+async def test_upgrade_with_new_first_sends_the_new_chats_message_first(
+    fruit: Group, bot: telegram.Bot
+) -> None:
     fruit.upgrade(new_first=True)
     messages = [update.message for update in await bot.get_updates(timeout=0) if update.message]
     assert [message.migrate_to_chat_id is None for message in messages] == [True, False]
 
 
-async def test_members_rights_and_privacy_move_along(
+async def test_upgrade_keeps_members_and_rights_and_cannot_be_repeated(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     fruit.promote_bot()
@@ -79,7 +81,7 @@ async def test_members_rights_and_privacy_move_along(
         fruit.upgrade()
 
 
-async def test_message_ids_start_again_at_1_where_a_state_file_keeps_the_others_high(tmp_path: Path) -> None:
+async def test_supergroup_message_ids_start_at_1_even_with_a_state_file(tmp_path: Path) -> None:
     tg = LocalTelegram(state=tmp_path / "telegram.json")
     fruit = tg.group("Fruit", known=True)
     said = await fruit.owner.say(fruit, "/new")

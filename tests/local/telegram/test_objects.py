@@ -1,4 +1,4 @@
-"""Every object the local Telegram emits is one aiogram's types accept, with nothing they do not know."""
+"""Every object that the local Telegram emits validates against aiogram's types, with no unknown fields."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ _UPDATES = {
 
 @pytest.fixture(scope="session")
 def aiogram() -> Any:
-    """The library, which takes seconds to load."""
+    """The aiogram package, imported lazily because it takes seconds to load."""
     import aiogram.methods
     import aiogram.types
 
@@ -56,7 +56,7 @@ def aiogram() -> Any:
 
 
 def _strict(found: Any, where: str = "") -> None:
-    """No field anywhere that the types do not declare."""
+    """Assert that no model in the value has an undeclared field."""
     if isinstance(found, BaseModel):
         assert not found.model_extra, f"{where}: {found.model_extra}"
         for name in type(found).model_fields:
@@ -67,7 +67,7 @@ def _strict(found: Any, where: str = "") -> None:
 
 
 async def _alone(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
-    """Everything a person and the bot can do in a private chat."""
+    """Perform every action available in a private chat."""
     start = await ada.send("/start 🍎")
     sent = await bot.send_message(
         ada.id,
@@ -119,7 +119,7 @@ async def _alone(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
 
 
 async def _together(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
-    """Everything that can happen in groups and channels."""
+    """Perform every action available in groups and channels."""
     bo = tg.person("Bo")
     fruit = tg.group("Fruit", [bo], [ada])
     board = await bot.send_message(fruit.id, "board", reply_markup=_KEYBOARD)
@@ -155,7 +155,7 @@ async def _together(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
 
 
 async def _itself(bot: telegram.Bot) -> None:
-    """What the bot does about itself."""
+    """Call every method that configures the bot's account."""
     await bot.set_my_commands([("new", "Start a game")])
     await bot.get_my_commands()
     await bot.delete_my_commands()
@@ -172,7 +172,7 @@ async def _itself(bot: telegram.Bot) -> None:
     await bot.delete_webhook()
 
 
-async def test_every_update_and_every_answer_to_the_stock_client_is_valid(
+async def test_every_update_and_response_validates_against_aiogram_types(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, aiogram: Any
 ) -> None:
     tg.world.options = replace(tg.world.options, feedback=True)
@@ -198,11 +198,10 @@ async def test_every_update_and_every_answer_to_the_stock_client_is_valid(
     assert len(tg.pending()) == len(await bot.get_updates(timeout=0))
 
 
-async def test_every_carried_update_is_one_the_types_read(
+async def test_group_upgrade_updates_parse_in_both_client_libraries(
     tg: LocalTelegram, ada: Person, aiogram: Any
 ) -> None:
-    """The stock client reads each of them too, and finds a chat in it."""
-
+    """python-telegram-bot must also parse each update and find a chat in it.
     fruit = tg.group("Fruit", admins=[ada])
     fruit.upgrade()
 
@@ -212,7 +211,7 @@ async def test_every_carried_update_is_one_the_types_read(
         assert read.effective_chat is not None
 
 
-async def test_what_telegram_keeps_renders_back_to_the_same_markup(
+async def test_html_rendered_from_a_sent_message_gives_the_same_entities(
     ada: Person, bot: telegram.Bot, call: Call
 ) -> None:
     await ada.send("/start")
@@ -224,6 +223,6 @@ async def test_what_telegram_keeps_renders_back_to_the_same_markup(
 
 
 @pytest.mark.parametrize("raw", [{"x": 1}, {"id": "not a number"}])
-def test_the_check_itself_can_fail(raw: dict[str, Any], aiogram: Any) -> None:
+def test_validation_rejects_an_unknown_field_or_a_wrong_type(raw: dict[str, Any], aiogram: Any) -> None:
     with pytest.raises((AssertionError, ValueError)):
         _strict(aiogram.types.User.model_validate({"id": 1, "is_bot": False, "first_name": "A", **raw}))

@@ -1,4 +1,4 @@
-"""What simulated people can do, and that it is no more than a Telegram client could."""
+"""The actions of simulated people, which are limited to what a Telegram client allows."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ async def test_an_edit_arrives_as_an_edited_message(ada: Person, bot: telegram.B
     assert edited.edit_date is not None
 
 
-async def test_a_reply_names_the_message(ada: Person, bot: telegram.Bot) -> None:
+async def test_a_reply_includes_the_original_message(ada: Person, bot: telegram.Bot) -> None:
     await ada.send("hi")
     board = await bot.send_message(ada.id, "board")
     await ada.send("🍎", reply_to=board.message_id)
@@ -56,7 +56,7 @@ async def test_a_reply_names_the_message(ada: Person, bot: telegram.Bot) -> None
     assert reply.reply_to_message.text == "board"
 
 
-async def test_blocking_is_told_to_the_bot(ada: Person, bot: telegram.Bot) -> None:
+async def test_block_and_unblock_send_my_chat_member_updates(ada: Person, bot: telegram.Bot) -> None:
     await ada.send("hi")
     await ada.block()
     with pytest.raises(CannotDo, match="unblock it before writing"):
@@ -74,13 +74,15 @@ async def test_start_carries_a_deep_link_payload(ada: Person, bot: telegram.Bot)
 
 
 @pytest.mark.parametrize("text", ["", "  \n ", "\u200b", "x" * 4097])
-async def test_what_no_client_sends_cannot_be_sent(tg: LocalTelegram, ada: Person, text: str) -> None:
+async def test_send_refuses_blank_or_overlong_text(tg: LocalTelegram, ada: Person, text: str) -> None:
     with pytest.raises(CannotDo):
         await ada.send(text)
     assert tg.pending() == []
 
 
-async def test_heard_waits_for_words_and_says_what_came_instead(ada: Person, bot: telegram.Bot) -> None:
+async def test_heard_waits_for_matching_text_and_lists_other_events_on_timeout(
+    ada: Person, bot: telegram.Bot
+) -> None:
     await ada.send("hi")
     waiting = asyncio.create_task(ada.heard("the answer"))
     stream = ada.events()
@@ -95,6 +97,6 @@ async def test_heard_waits_for_words_and_says_what_came_instead(ada: Person, bot
         await ada.heard("never said", since=1, timeout_s=0.05)
 
 
-async def test_the_same_id_is_the_same_person(tg: LocalTelegram) -> None:
+async def test_person_returns_the_existing_person_for_a_known_id(tg: LocalTelegram) -> None:
     assert tg.person("Cy", 77) is tg.person("Cy", 77)
     assert tg.person("Cy") is not tg.person("Cy")

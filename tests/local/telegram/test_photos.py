@@ -1,4 +1,4 @@
-"""sendPhoto, editMessageCaption, editMessageMedia: pictures, sent again by their id and put in each other's place."""
+"""sendPhoto, editMessageCaption and editMessageMedia: uploading, resending and replacing photos."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ async def test_a_picture_is_sent_again_by_its_id(bot: telegram.Bot, chat: int) -
         await bot.send_photo(chat, document.document.file_id)
 
 
-async def test_a_picture_its_caption_and_a_text_are_changed_in_place(
+async def test_edit_caption_and_edit_media_change_a_message_in_place(
     ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
     sent = await bot.send_photo(chat, png(), caption="one")
@@ -73,7 +73,7 @@ async def test_a_picture_its_caption_and_a_text_are_changed_in_place(
         (b"", r"(?i)image_process_failed"),
     ],
 )
-async def test_what_is_no_picture_to_telegram_is_refused(
+async def test_send_photo_refuses_an_invalid_image(
     bot: telegram.Bot, chat: int, picture: bytes, why: str
 ) -> None:
     with pytest.raises(BadRequest, match=why):
@@ -89,7 +89,7 @@ async def test_what_is_no_picture_to_telegram_is_refused(
         ({"type": "photo"}, "media must be a file or a String"),
     ],
 )
-async def test_media_that_is_none_is_refused(
+async def test_edit_message_media_refuses_invalid_media(
     bot: telegram.Bot, call: Call, chat: int, media: dict[str, object], why: str
 ) -> None:
     sent = await bot.send_photo(chat, png())

@@ -1,4 +1,4 @@
-"""Pinned messages: who may pin, what a chat shows, and the message that tells of it."""
+"""Pinned messages: permissions, order and the service message."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from telegram.error import BadRequest
 from codemojex.local.telegram import EventKind, Group, LocalTelegram, Person
 
 
-async def test_an_admin_pins_and_everybody_is_told(
+async def test_pinning_posts_a_service_message_and_updates_the_pinned_list(
     tg: LocalTelegram, fruit: Group, bot: telegram.Bot
 ) -> None:
     fruit.promote_bot()
@@ -28,9 +28,7 @@ async def test_an_admin_pins_and_everybody_is_told(
     assert [event.flag for event in fruit.inbox[-2:]] == [True, False]
 
 
-async def test_a_pin_is_taken_down_by_its_number_by_itself_and_with_its_message(
-    fruit: Group, bot: telegram.Bot
-) -> None:
+async def test_a_message_is_unpinned_by_id_by_default_or_on_deletion(fruit: Group, bot: telegram.Bot) -> None:
     fruit.promote_bot()
     sent = [await bot.send_message(fruit.id, text) for text in "abcd"]
     for message in sent:
@@ -46,7 +44,9 @@ async def test_a_pin_is_taken_down_by_its_number_by_itself_and_with_its_message(
     assert fruit.pinned[0].text == "c, edited"
 
 
-async def test_what_cannot_be_pinned_is_refused(fruit: Group, ada: Person, bot: telegram.Bot) -> None:
+async def test_invalid_pin_and_unpin_requests_are_refused(
+    fruit: Group, ada: Person, bot: telegram.Bot
+) -> None:
     board = await bot.send_message(fruit.id, "board")
     with pytest.raises(BadRequest, match="Not enough rights to manage pinned messages in the chat"):
         await board.pin()
@@ -62,7 +62,7 @@ async def test_what_cannot_be_pinned_is_refused(fruit: Group, ada: Person, bot: 
         await bot.pin_chat_message(fruit.id, fruit.messages[-1].message_id)
 
 
-async def test_in_private_the_bot_pins_without_being_an_admin(ada: Person, bot: telegram.Bot) -> None:
+async def test_the_bot_can_pin_in_a_private_chat_without_admin_rights(ada: Person, bot: telegram.Bot) -> None:
     start = await ada.send("/start")
     assert await bot.pin_chat_message(ada.id, start.message_id)
     assert ada.pinned == [start]

@@ -1,4 +1,4 @@
-"""How people see the bot: descriptions, the menu button, effects of messages."""
+"""The bot's profile: descriptions, the menu button, command scopes and message effects."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ async def test_descriptions_are_kept_per_language(tg: LocalTelegram, ada: Person
         await bot.set_my_short_description("x" * 121)
 
 
-async def test_one_chat_may_have_a_menu_button_of_its_own(
+async def test_a_private_chat_can_have_its_own_menu_button(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     await ada.send("/start")
@@ -55,13 +55,13 @@ async def test_the_bot_reads_what_was_set_in_botfather(tg: LocalTelegram, bot: t
         await bot.set_chat_menu_button(menu_button=MenuButtonWebApp("x", WebAppInfo("http://example.org")))
 
 
-async def test_the_commands_of_one_chat_need_its_id(ada: Person, bot: telegram.Bot, call: Call) -> None:
+async def test_the_chat_command_scope_requires_a_chat_id(ada: Person, bot: telegram.Bot, call: Call) -> None:
     assert await bot.set_my_commands([("new", "Start")], scope=BotCommandScopeChat(ada.id))
     status, body = await call("setMyCommands", commands="[]", scope='{"type": "chat"}')
     assert (status, "chat_id is empty" in body["description"]) == (400, True)
 
 
-async def test_an_effect_goes_with_a_message_in_private_only(
+async def test_message_effects_work_only_in_private_chats(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     await ada.send("/start")

@@ -1,4 +1,4 @@
-"""Reactions: one of a bot, of the emojis Telegram takes; those of people where a bot may see them."""
+"""Reactions: the bot may set one from Telegram's list, and receives people's reactions where permitted."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from codemojex.local.telegram.message_methods import ALLOWED, is_allowed
 from tests.local.telegram.conftest import Call
 
 
-def test_the_emojis_are_those_the_stock_client_lists() -> None:
+def test_allowed_reactions_match_the_list_in_python_telegram_bot() -> None:
     assert {emoji.value.replace("\ufe0f", "") for emoji in ReactionEmoji} == ALLOWED
 
 
 @pytest.mark.parametrize("emoji", ["❤", "❤\ufe0f", "👍", "🤷\u200d♂\ufe0f"])
-def test_a_variation_selector_makes_no_difference(emoji: str) -> None:
+def test_is_allowed_ignores_variation_selectors(emoji: str) -> None:
     assert is_allowed(emoji)
 
 
-async def test_the_bot_reacts_changes_its_mind_and_takes_it_back(ada: Person, bot: telegram.Bot) -> None:
+async def test_the_bot_can_set_replace_and_remove_its_reaction(ada: Person, bot: telegram.Bot) -> None:
     said = await ada.send("🍎")
 
     for emoji in ("🔥", "🎉", None):
@@ -54,13 +54,13 @@ async def test_a_bad_reaction_is_refused(ada: Person, call: Call, reaction: list
     assert ada.reactions(said) == {}
 
 
-async def test_only_a_message_that_exists_takes_a_reaction(ada: Person, bot: telegram.Bot) -> None:
+async def test_reacting_to_a_missing_message_is_refused(ada: Person, bot: telegram.Bot) -> None:
     await ada.send("x")
     with pytest.raises(BadRequest, match="Message to react not found"):
         await bot.set_message_reaction(ada.id, 99, "🔥")
 
 
-async def test_reactions_of_people_reach_a_bot_that_asks_and_may_see_them(
+async def test_group_reactions_reach_only_an_admin_bot_that_subscribed(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     await bot.get_updates(timeout=0, allowed_updates=["message_reaction"])

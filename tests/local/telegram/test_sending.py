@@ -1,4 +1,4 @@
-"""sendMessage, editing, deleting: what a chat accepts and what it refuses, in Telegram's words."""
+"""Sending, editing and deleting messages, including Telegram's errors for invalid requests."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.local.telegram.conftest import Call
 
 @pytest.fixture(autouse=True)
 async def chat(ada: Person) -> int:
-    """Ada's private chat: it exists because she wrote."""
+    """The id of Ada's private chat, which exists once she has written."""
     await ada.send("/start")
     return ada.id
 
@@ -75,7 +75,7 @@ async def test_markup_does_not_count_towards_the_length(bot: telegram.Bot, chat:
     assert sent.text == "<" * 4096
 
 
-async def test_a_stranger_is_not_found_and_a_blocker_forbids(
+async def test_sending_returns_400_for_a_stranger_and_403_after_a_block(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
     stranger = tg.person("Bo")
@@ -113,7 +113,7 @@ async def test_callback_data_of_64_bytes_is_kept(bot: telegram.Bot, chat: int) -
     assert sent.reply_markup == markup
 
 
-async def test_an_edit_is_seen_and_an_empty_one_is_not_modified(
+async def test_an_edit_emits_an_event_and_an_unchanged_edit_is_refused(
     ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
     markup = InlineKeyboardMarkup([[Button("x", callback_data="1")]])
@@ -134,7 +134,7 @@ async def test_an_edit_is_seen_and_an_empty_one_is_not_modified(
     assert ada.messages[-1].keyboard[0][0]["callback_data"] == "1"
 
 
-async def test_only_messages_of_the_bot_that_exist_can_be_edited(
+async def test_editing_a_missing_message_or_a_persons_message_is_refused(
     ada: Person, bot: telegram.Bot, chat: int
 ) -> None:
     with pytest.raises(BadRequest, match="Message to edit not found"):
@@ -143,7 +143,9 @@ async def test_only_messages_of_the_bot_that_exist_can_be_edited(
         await bot.edit_message_text("x", chat, ada.messages[0].message_id)
 
 
-async def test_a_deleted_message_is_gone(ada: Person, bot: telegram.Bot, chat: int) -> None:
+async def test_a_deleted_message_cannot_be_deleted_again_or_replied_to(
+    ada: Person, bot: telegram.Bot, chat: int
+) -> None:
     sent = await bot.send_message(chat, "soon gone")
 
     assert await sent.delete()
@@ -158,7 +160,9 @@ async def test_a_deleted_message_is_gone(ada: Person, bot: telegram.Bot, chat: i
     assert (await bot.send_message(chat, "re", reply_parameters=lenient)).reply_to_message is None
 
 
-async def test_a_chat_action_is_seen(ada: Person, bot: telegram.Bot, chat: int) -> None:
+async def test_send_chat_action_emits_an_event_and_refuses_unknown_actions(
+    ada: Person, bot: telegram.Bot, chat: int
+) -> None:
     await bot.send_chat_action(chat, ChatAction.TYPING)
     assert (ada.inbox[-1].kind, ada.inbox[-1].detail) == (EventKind.ACTION, "typing")
     with pytest.raises(BadRequest, match="rong parameter action"):
@@ -179,7 +183,7 @@ async def test_a_chat_action_is_seen(ada: Person, bot: telegram.Bot, chat: int) 
         ({"disable_notification": "maybe"}, 'parameter "disable_notification" must be a Boolean'),
     ],
 )
-async def test_what_is_not_modelled_is_refused_and_logged(
+async def test_unsupported_or_invalid_parameters_are_refused_and_logged(
     tg: LocalTelegram, call: Call, chat: int, more: dict[str, str], why: str
 ) -> None:
     status, body = await call("sendMessage", chat_id=chat, text="x", **more)

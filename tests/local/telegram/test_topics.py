@@ -1,4 +1,4 @@
-"""Forums: a message is in a topic, or in General, which has no id to write to."""
+"""Forum topics, including General, which has no thread id."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def forum(tg: LocalTelegram, ada: Person) -> Group:
     return tg.group("Forum", [ada], forum=True, known=True)
 
 
-async def test_a_topic_is_named_by_the_message_that_opened_it(
+async def test_a_topic_id_is_the_id_of_its_opening_message(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
     games = forum.topic("Games")
@@ -28,13 +28,13 @@ async def test_a_topic_is_named_by_the_message_that_opened_it(
     assert opened.forum_topic_created.name == "Games"
     assert (said.message_thread_id, said.is_topic_message) == (opened.message_id, True)
     assert said.chat.is_forum
-    # What answers nothing is shown as a reply to the opening message.
+    # A topic message that is not a reply appears as a reply to the opening message.
     assert said.reply_to_message is not None
     assert said.reply_to_message.message_id == opened.message_id
     assert games.id == opened.message_id
 
 
-async def test_a_reply_in_general_has_a_thread_id_nobody_can_send_to(
+async def test_the_thread_id_of_a_reply_in_general_is_not_a_valid_topic(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
     sent = await bot.send_message(forum.id, "board")
@@ -52,7 +52,7 @@ async def test_a_reply_in_general_has_a_thread_id_nobody_can_send_to(
             await bot.send_message(forum.id, "x", message_thread_id=thread)
 
 
-async def test_a_thread_of_replies_in_a_supergroup_is_no_topic_either(
+async def test_a_reply_thread_in_a_supergroup_is_not_a_topic(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     large = tg.group("Large", [ada], supergroup=True, known=True)
@@ -67,7 +67,7 @@ async def test_a_thread_of_replies_in_a_supergroup_is_no_topic_either(
         await bot.send_message(large.id, "x", message_thread_id=first.message_id)
 
 
-async def test_the_bot_answers_into_a_topic_by_its_id_or_by_a_reply(
+async def test_the_bot_sends_to_a_topic_by_thread_id_or_by_reply(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
     games, other = forum.topic("Games"), forum.topic("Other")
@@ -83,7 +83,7 @@ async def test_the_bot_answers_into_a_topic_by_its_id_or_by_a_reply(
     assert (await forum.wait_for("to General")).thread_id is None
 
 
-async def test_a_closed_topic_takes_nothing_and_a_deleted_one_is_not_found(
+async def test_sending_to_a_closed_or_deleted_topic_is_refused(
     ada: Person, forum: Group, bot: telegram.Bot
 ) -> None:
     games = forum.topic("Games")

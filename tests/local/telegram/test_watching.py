@@ -1,4 +1,4 @@
-"""How tests and pages follow a chat: what stands there now, what happened, and what comes next."""
+"""Observing a chat: its current messages, edit history, inbox and event streams."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from codemojex.local.telegram import CannotDo, EventKind, Group, LocalTelegram, 
 KEYBOARD = InlineKeyboardMarkup([[Button("✅", callback_data="g:1:submit:-")]])
 
 
-async def test_an_edited_message_is_the_same_one_with_a_history(
+async def test_an_edited_message_keeps_its_id_and_its_history(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     board = await bot.send_message(fruit.id, "board")
@@ -29,25 +29,27 @@ async def test_an_edited_message_is_the_same_one_with_a_history(
         "board: Ada 420",
         "board: Ada 480",
     ]
-    with pytest.raises(TimeoutError):  # judged by what it says now
+    with pytest.raises(TimeoutError):  # only the current version is matched
         await fruit.wait_for(lambda message: "420" in message.text, timeout_s=0.05)
 
 
-async def test_waiting_ends_as_soon_as_the_message_says_it(fruit: Group, bot: telegram.Bot) -> None:
+async def test_wait_for_returns_as_soon_as_a_message_matches(fruit: Group, bot: telegram.Bot) -> None:
     waiting = asyncio.create_task(fruit.wait_for("new"))
     await bot.send_message(fruit.id, "old")
     sent = await bot.send_message(fruit.id, "brand new")
     assert (await waiting).message_id == sent.message_id
 
 
-async def test_waiting_in_vain_says_what_stands_there(ada: Person, fruit: Group, bot: telegram.Bot) -> None:
+async def test_wait_for_lists_the_bots_messages_on_timeout(
+    ada: Person, fruit: Group, bot: telegram.Bot
+) -> None:
     await bot.send_message(fruit.id, "something else")
     await ada.say(fruit, "never said by the bot")
     with pytest.raises(TimeoutError, match=r"Fruit did not show it .* \['something else'\]"):
         await fruit.wait_for("never said", timeout_s=0.05)
 
 
-async def test_a_page_follows_everything_that_happens_anywhere(
+async def test_events_streams_every_action_in_every_chat(
     tg: LocalTelegram, ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     stream = tg.events()
@@ -70,14 +72,14 @@ async def test_a_page_follows_everything_that_happens_anywhere(
     ]
 
 
-async def test_what_people_do_is_not_in_the_inbox(ada: Person, fruit: Group, bot: telegram.Bot) -> None:
+async def test_the_inbox_excludes_peoples_actions(ada: Person, fruit: Group, bot: telegram.Bot) -> None:
     await ada.say(fruit, "/new")
     await bot.send_message(fruit.id, "board")
     assert [event.text for event in fruit.inbox] == ["board"]
     assert ada.inbox == []
 
 
-async def test_an_answer_is_seen_by_the_one_who_pressed(
+async def test_a_callback_answer_reaches_only_the_person_who_pressed(
     tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     stream = tg.events()
@@ -99,7 +101,7 @@ async def test_an_answer_is_seen_by_the_one_who_pressed(
     assert [(await anext(stream)).to for _ in range(3)] == [None, ada.id, ada.id]
 
 
-async def test_a_button_that_was_seen_can_be_pressed_after_an_edit_took_it_away(
+async def test_a_button_removed_by_an_edit_can_be_pressed_on_the_old_version(
     ada: Person, fruit: Group, bot: telegram.Bot
 ) -> None:
     sent = await bot.send_message(fruit.id, "board", reply_markup=KEYBOARD)
@@ -116,7 +118,9 @@ async def test_a_button_that_was_seen_can_be_pressed_after_an_edit_took_it_away(
         await ada.press(sent.message_id, "✅", where=fruit)
 
 
-async def test_a_stranger_presses_nothing(tg: LocalTelegram, fruit: Group, bot: telegram.Bot) -> None:
+async def test_a_non_member_cannot_press_a_group_button(
+    tg: LocalTelegram, fruit: Group, bot: telegram.Bot
+) -> None:
     await bot.send_message(fruit.id, "board", reply_markup=KEYBOARD)
     with pytest.raises(CannotDo, match="Cy is not in Fruit"):
         await tg.person("Cy").press(await fruit.wait_for("board"), "✅")

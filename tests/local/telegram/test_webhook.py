@@ -1,4 +1,4 @@
-"""The webhook: carried until taken, in order within a chat, with the secret, and only what was asked for."""
+"""Webhook delivery: retries, order within a chat, the secret token and allowed updates."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.local.telegram.endpoint import Endpoint
 
 @pytest.fixture
 async def tg(request: pytest.FixtureRequest) -> AsyncIterator[LocalTelegram]:
-    """One that waits for an answer as long as Telegram does, or for as many seconds as the test says."""
+    """A local Telegram with fast retries. The webhook timeout is 60 s unless the test parametrizes it."""
     patience = WebhookRetries(pause_s=0.02, longest_pause_s=0.05, timeout_s=getattr(request, "param", 60.0))
     async with LocalTelegram(options=Options(patience=patience)) as local:
         yield local
@@ -30,7 +30,7 @@ async def until(test: Any) -> None:
             await asyncio.sleep(0.005)
 
 
-async def test_updates_that_waited_and_new_ones_are_carried_with_the_secret(
+async def test_pending_and_new_updates_are_delivered_with_the_secret_token(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     await ada.send("before")
@@ -53,7 +53,7 @@ async def test_without_a_secret_there_is_no_header(
     assert endpoint.secrets == [None]
 
 
-async def test_what_was_not_taken_comes_again_and_holds_its_chat_only(
+async def test_a_failed_delivery_is_retried_and_blocks_only_its_own_chat(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     bo = tg.person("Bo")
@@ -75,7 +75,7 @@ async def test_what_was_not_taken_comes_again_and_holds_its_chat_only(
 
 
 @pytest.mark.parametrize("tg", [0.3], indirect=True)
-async def test_an_answer_that_takes_too_long_is_none(
+async def test_a_slow_webhook_response_times_out_and_is_retried(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     endpoint.gate = asyncio.Event()
@@ -90,7 +90,7 @@ async def test_an_answer_that_takes_too_long_is_none(
     await until(lambda: tg.pending() == [])
 
 
-async def test_an_endpoint_that_is_away_gets_everything_when_it_comes(
+async def test_updates_stay_pending_until_the_webhook_is_reachable(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     await ada.send("one")
@@ -99,7 +99,9 @@ async def test_an_endpoint_that_is_away_gets_everything_when_it_comes(
         ("http://nobody.invalid/", "Failed to resolve host: Name or service not known"),
     ):
         await bot.set_webhook(nowhere)
-        tries = len(tg.deliveries)  # counted after: until then a try for the former address may end
+        tries = len(
+            tg.deliveries
+        )  # count after set_webhook: until then, an attempt at the old URL may finish
         await until(lambda before=tries: len(tg.deliveries) > before)
         assert (await bot.get_webhook_info()).last_error_message == why
     assert (await bot.get_webhook_info()).pending_update_count == 1
@@ -126,7 +128,9 @@ async def test_at_most_max_connections_are_open(
     assert (await bot.get_webhook_info()).max_connections == 2
 
 
-async def test_only_allowed_kinds_are_carried(ada: Person, bot: telegram.Bot, endpoint: Endpoint) -> None:
+async def test_only_allowed_update_kinds_are_delivered(
+    ada: Person, bot: telegram.Bot, endpoint: Endpoint
+) -> None:
     await bot.set_webhook(endpoint.url, allowed_updates=["message"])
 
     said = await ada.send("one")
@@ -151,7 +155,7 @@ async def test_a_webhook_and_getupdates_exclude_each_other(
         await bot.get_updates(timeout=0)
 
 
-async def test_without_the_webhook_what_was_not_taken_waits_for_getupdates(
+async def test_delete_webhook_leaves_undelivered_updates_for_get_updates(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     endpoint.refusals["one"] = [500] * 100
@@ -168,7 +172,7 @@ async def test_without_the_webhook_what_was_not_taken_waits_for_getupdates(
     assert (info.url, info.last_error_message) == ("", None)
 
 
-async def test_pending_updates_are_dropped_as_a_webhook_is_set(
+async def test_set_webhook_can_drop_pending_updates(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     await ada.send("old")
@@ -193,7 +197,7 @@ async def test_the_webhook_outlives_a_restart_of_the_server(
     assert await endpoint.got(1) == ["while away"]
 
 
-async def test_an_update_without_a_chat_is_carried_too(
+async def test_an_update_without_a_chat_is_delivered(
     tg: LocalTelegram, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
     await bot.set_webhook(endpoint.url)

@@ -1,4 +1,4 @@
-"""A small bot over HTTP, and a person who will sit at the terminal."""
+"""Fixtures: an echo bot, and the person who uses the terminal."""
 
 from __future__ import annotations
 
@@ -24,16 +24,16 @@ KEYS = [
 
 
 def buttons(*labels: str) -> telegram.InlineKeyboardMarkup:
-    """A row of buttons whose data is their label."""
+    """Return a row of buttons whose callback data equals their label."""
     return telegram.InlineKeyboardMarkup(
         [[telegram.InlineKeyboardButton(label, callback_data=label) for label in labels]]
     )
 
 
 class EchoBot:
-    """Answers each message with its text in bold, edits what says "edit", offers buttons and files on demand.
+    """Echoes each message in bold. "edit" triggers an edit, "offer A B" adds buttons and "file" sends a file.
 
-    A pressed button is answered with its data, and its message says so below.
+    A button press is answered with its data, which is also appended to the message.
     """
 
     def __init__(self, tg: LocalTelegram) -> None:
@@ -86,10 +86,10 @@ async def echo() -> AsyncIterator[EchoBot]:
     async with LocalTelegram() as tg:
         bot = EchoBot(tg)
         running = asyncio.create_task(bot.run())
-        while not tg.world.commands and not running.done():  # its menu is what Tab offers
+        while not tg.world.commands and not running.done():  # Tab completion needs the bot's command menu
             await asyncio.sleep(0.01)
         yield bot
-        # Not cancelled: a client cancelled while it connects leaks its socket.
+        # Stop the bot without cancelling it, because a client cancelled while connecting leaks its socket.
         bot.stopping = True
         while not running.done():
             tg.world.updates.hang_up()

@@ -17,7 +17,7 @@ from tests.local.terminal.test_pipe import talk
 
 
 async def lines(echo: EchoBot, you: Person, folder: Path, *typed: str) -> list[str]:
-    """What a pipe prints for these lines, message by message."""
+    """Pipe in these lines and return the output, split into messages."""
     code, printed = await talk(echo, you, "\n".join(typed).encode(), folder)
     assert code == 0
     return printed.rstrip("\n").split("\n\n")
@@ -29,13 +29,13 @@ async def test_a_number_or_a_label_presses_the_button(
 ) -> None:
     printed = await lines(echo, you, tmp_path, "offer go no", typed)
 
-    # then: the edit tells what changed, and no more
+    # Only the changed line of the edit is printed.
     assert printed == ["you said offer go no\n[1 go]  [2 no]", "(pressed no)", "(edited) now no"]
     assert echo.heard == ["offer go no", "[no]"]
 
 
 @pytest.mark.parametrize("typed", ["/press 3", "/press stop"])
-async def test_a_button_that_is_not_there_is_named_with_those_that_are(
+async def test_pressing_a_missing_button_lists_the_available_ones(
     echo: EchoBot, you: Person, tmp_path: Path, typed: str
 ) -> None:
     printed = await lines(echo, you, tmp_path, "offer go no", typed)
@@ -51,14 +51,14 @@ async def test_without_buttons_a_number_is_a_message_and_a_press_is_refused(
     assert echo.heard == ["2"]
 
 
-async def test_a_number_means_the_buttons_only_while_they_are_the_last_word(
+async def test_a_bare_number_presses_only_a_button_of_the_latest_message(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
     await lines(echo, you, tmp_path, "offer go no", "hi", "2", "/press 2")
     assert echo.heard == ["offer go no", "hi", "2", "[no]"]
 
 
-async def test_emojis_of_the_keyboard_are_not_drawn_as_buttons_and_pressed_by_label_or_letter(
+async def test_emoji_keyboard_buttons_are_hidden_but_can_be_pressed_by_label_or_letter(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
     printed = await lines(echo, you, tmp_path, "offer 🍎 🍌 ✅", "1", "/press 🍌", "/press a", "/press ✅")
@@ -74,10 +74,10 @@ async def test_emojis_of_the_keyboard_are_not_drawn_as_buttons_and_pressed_by_la
         ("offer 🍎\n\nYour guess: ⬜⬜⬜⬜⬜⬜\nno pins", [{0, 1, 3}]),
         ("offer 🍎 ⬜⬜⬜⬜⬜⬜", []),
         ("offer 🍎\n\nYour guess: 🍎⬜⬜⬜⬜⬜", [None]),
-        ("offer go\n\nYour guess: ⬜⬜⬜⬜⬜⬜", [None]),  # nothing here puts a guess together
+        ("offer go\n\nYour guess: ⬜⬜⬜⬜⬜⬜", [None]),  # this keyboard does not compose a guess
     ],
 )
-async def test_six_empty_places_are_not_shown_to_whom_types(
+async def test_an_empty_draft_line_is_hidden(
     echo: EchoBot, you: Person, said: str, told: list[set[int] | None]
 ) -> None:
     hearing = InboxReader(you, Letters(KEYS))
@@ -87,10 +87,8 @@ async def test_six_empty_places_are_not_shown_to_whom_types(
     assert [heard.lines for heard in hearing.news()] == told
 
 
-async def test_of_a_card_that_was_edited_or_comes_anew_the_new_lines_are_the_answer(
-    echo: EchoBot, you: Person
-) -> None:
-    # given: a message with the emojis of the keyboard, and changes that nobody's press has caused
+async def test_an_edited_or_reposted_card_shows_only_its_new_lines(echo: EchoBot, you: Person) -> None:
+    # A card with the emoji keyboard, changed by the bot without any button press.
     hearing = InboxReader(you, Letters(KEYS))
     keys = buttons("🍎", "✅")
 
@@ -113,13 +111,13 @@ async def test_of_a_card_that_was_edited_or_comes_anew_the_new_lines_are_the_ans
         await card.delete()
         await bot.send_message(you.id, "left: 7\none\ntwo\nthree\n🎯 ⬜⬜", reply_markup=keys)
 
-    # then: the guess on its way stands in the prompt
+    # A change to the draft alone prints nothing, because the prompt shows the draft.
     assert typed == []
     assert edited == [(["left: 8", "two"], True)]
     assert told() == [(["left: 7", "three"], False)]
 
 
-async def test_of_many_edits_at_once_the_last_is_told(echo: EchoBot, you: Person) -> None:
+async def test_only_the_last_of_several_unread_edits_is_shown(echo: EchoBot, you: Person) -> None:
     hearing = InboxReader(you, Letters(KEYS))
     await you.send("offer go no")
     await echo.settled()

@@ -1,4 +1,4 @@
-"""What Tab offers after a command."""
+"""Tab completion of commands, their arguments and symbol names."""
 
 from __future__ import annotations
 
@@ -36,6 +36,6 @@ COMPLETER = ChatCompleter(Letters(KEYS), lambda: [("new", "start a game"), ("hel
         ("", ""),
     ],
 )
-def test_the_words_that_may_follow_are_offered_one_of_a_kind(typed: str, offered: str) -> None:
+def test_completion_offers_matching_words_from_each_unused_group(typed: str, offered: str) -> None:
     found = COMPLETER.get_completions(Document(typed), CompleteEvent())
     assert [completion.text for completion in found] == offered.split()

@@ -1,4 +1,4 @@
-"""Files that the bot sends: kept for their owner alone."""
+"""Saving the files that the bot sends, readable only by their owner."""
 
 from __future__ import annotations
 
@@ -26,7 +26,9 @@ async def converse(echo: EchoBot, you: Person, folder: Path | None) -> str:
     return stdout.getvalue()
 
 
-async def test_a_file_is_kept_and_its_place_is_said(echo: EchoBot, you: Person, tmp_path: Path) -> None:
+async def test_a_file_is_saved_privately_and_its_path_is_printed(
+    echo: EchoBot, you: Person, tmp_path: Path
+) -> None:
     folder = tmp_path / "downloads"
     printed = await converse(echo, you, folder)
 
@@ -37,17 +39,17 @@ async def test_a_file_is_kept_and_its_place_is_said(echo: EchoBot, you: Person, 
     assert stat.S_IMODE(folder.stat().st_mode) == 0o700
 
 
-async def test_a_file_that_cannot_be_kept_is_said_so(echo: EchoBot, you: Person, tmp_path: Path) -> None:
+async def test_a_failure_to_save_a_file_is_reported(echo: EchoBot, you: Person, tmp_path: Path) -> None:
     taken = tmp_path / "taken"
     taken.write_text("")
     assert "(Couldn't save the file: File exists.)" in await converse(echo, you, taken)
 
 
-async def test_without_a_folder_nothing_is_kept(echo: EchoBot, you: Person) -> None:
+async def test_files_are_not_saved_without_a_downloads_folder(echo: EchoBot, you: Person) -> None:
     assert await converse(echo, you, None) == "[you.json, 10 bytes]\n"
 
 
-def test_nothing_is_written_over_and_nothing_lands_elsewhere(tmp_path: Path) -> None:
+def test_saving_a_file_never_overwrites_or_escapes_the_folder(tmp_path: Path) -> None:
     names = [
         keep(tmp_path, name, b"x").name for name in ("a.json", "a.json", "../a.json", "/etc/a", "..", "")
     ]

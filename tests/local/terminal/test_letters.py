@@ -30,11 +30,11 @@ from tests.local.terminal.conftest import KEYS
         ("", ""),
     ],
 )
-def test_six_letters_are_a_guess_and_words_stay_words(typed: str, sent: str) -> None:
+def test_translate_converts_guess_length_letters_and_leaves_other_text(typed: str, sent: str) -> None:
     assert Letters(KEYS).translate(typed) == sent
 
 
-def test_the_keyboard_of_the_moment_counts() -> None:
+def test_translate_uses_the_current_keyboard() -> None:
     now = [KEYS]
     letters = Letters(lambda: now[0])
     assert letters.translate("abcdef") == "🍎🍌🍇🍓🍒🍍"
@@ -73,17 +73,15 @@ def test_the_keyboard_of_the_moment_counts() -> None:
         ("", None),
     ],
 )
-def test_a_word_of_letters_that_is_no_guess_is_told_what_is_wrong_with_it(
-    typed: str, said: str | None
-) -> None:
+def test_a_mistyped_guess_gets_an_explanation(typed: str, said: str | None) -> None:
     assert Letters(KEYS).slip(typed) == said
 
 
-def test_without_a_keyboard_every_word_is_a_word() -> None:
+def test_no_word_is_a_mistyped_guess_with_an_empty_keyboard() -> None:
     assert Letters(()).slip("abc") is None
 
 
-def test_the_name_of_a_command_is_no_slip() -> None:
+def test_a_command_name_is_not_a_mistyped_guess() -> None:
     assert slip("ahead", Letters(KEYS), []) is None
     assert slip("bead", Letters(KEYS), []) is not None
     assert slip("Bead", Letters(KEYS), [("bead", "a command")]) is None
@@ -112,7 +110,7 @@ def test_the_name_of_a_command_is_no_slip() -> None:
         ("/join abcdef", "/join abcdef"),
     ],
 )
-def test_names_are_symbols_and_so_is_what_follows_pin_and_guess(typed: str, sent: str) -> None:
+def test_translate_converts_symbol_names_and_the_arguments_of_pin_and_guess(typed: str, sent: str) -> None:
     assert Letters(KEYS, names=vocabulary().names).translate(typed) == sent
 
 
@@ -168,7 +166,7 @@ def test_a_guess_has_as_many_letters_as_the_code() -> None:
     assert "".join(part[1] for part in preview(letters, "ab")) == "   🍎🍌 · ·"
 
 
-def test_a_word_among_names_that_is_none_is_named() -> None:
+def test_an_unknown_name_in_a_list_of_symbol_names_is_reported() -> None:
     letters = Letters(KEYS, names=vocabulary().names)
     said = letters.slip("apple banana orange strawberry cherries pineapple")
     assert said == "I don't know an emoji called orange. See /rules for the names."
@@ -176,7 +174,7 @@ def test_a_word_among_names_that_is_none_is_named() -> None:
     assert letters.slip("I had an apple and a banana for lunch") is None
 
 
-def test_slips_are_explained_in_the_language_of_the_moment() -> None:
+def test_mistyped_guesses_are_explained_in_the_current_language() -> None:
     letters = Letters(KEYS, words=lambda: console("ru"))
     assert letters.slip("abz") == "В этой игре нет буквы z. Используй a-h. Кроме того, для попытки нужно 6."
     assert letters.slip("bad") == "В «bad» 3 буквы, а для попытки нужно 6."

@@ -1,4 +1,4 @@
-"""The chat on a terminal that can only print lines."""
+"""The chat on a dumb terminal, which can only print lines."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def _dumb_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TERM", "dumb")
 
 
-async def test_each_line_is_answered_below_it_without_a_single_escape(echo: EchoBot, you: Person) -> None:
+async def test_a_dumb_terminal_prints_each_reply_without_escape_sequences(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, chatting):
         terminal.press("/new\n")
         await terminal.shows("you said /new\r\n\r\n> ")
@@ -59,7 +59,7 @@ async def test_each_line_is_answered_below_it_without_a_single_escape(echo: Echo
         assert terminal.drawn.startswith("codemojex: crack the secret emoji code")
 
 
-async def test_the_letters_are_shown_at_first_and_with_help(echo: EchoBot, you: Person) -> None:
+async def test_the_letter_legend_is_shown_at_startup_and_after_help(echo: EchoBot, you: Person) -> None:
     row = "Letters: a🍎 b🍌 c🍇 d🍓 e🍒 f🍍 g🥝 h🍋"
     async with seated(echo, you) as (terminal, _):
         assert row in terminal.text
@@ -68,7 +68,9 @@ async def test_the_letters_are_shown_at_first_and_with_help(echo: EchoBot, you: 
         assert terminal.text.rindex("you said /help") < terminal.text.rindex(row)
 
 
-async def test_a_slip_is_explained_and_an_empty_line_sends_nothing(echo: EchoBot, you: Person) -> None:
+async def test_a_mistyped_guess_is_explained_and_an_empty_line_sends_nothing(
+    echo: EchoBot, you: Person
+) -> None:
     async with seated(echo, you) as (terminal, _):
         terminal.press("abz\n\nhi\n")
         await terminal.shows("(This game has no letter z. Use a-h. Also, a guess needs 6 emojis.)")

@@ -21,7 +21,7 @@ EMPTY = console().empty()
 
 
 async def talk(echo: EchoBot, you: Person, typed: bytes, folder: Path) -> tuple[int, str]:
-    """Chat over a real pipe; the exit code and what was printed."""
+    """Chat over a real pipe. Return the exit code and the output."""
     reading, writing = os.pipe()
 
     def feed() -> None:
@@ -90,14 +90,14 @@ async def test_a_text_stream_without_a_descriptor_works(echo: EchoBot, you: Pers
     assert (code, stdout.getvalue()) == (0, "you said /new\n\nyou said hi\n")
 
 
-async def test_what_was_told_before_the_first_line_is_printed(
+async def test_messages_received_before_the_first_line_are_printed(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
     await you.send("from earlier")
     assert await talk(echo, you, b"", tmp_path) == (0, "you said from earlier\n")
 
 
-async def test_a_reader_that_went_away_ends_the_chat_quietly(echo: EchoBot, you: Person) -> None:
+async def test_a_closed_output_pipe_ends_the_chat_with_exit_code_1(echo: EchoBot, you: Person) -> None:
     reading, writing = os.pipe()
     os.close(reading)
 
@@ -109,8 +109,8 @@ async def test_a_reader_that_went_away_ends_the_chat_quietly(echo: EchoBot, you:
     assert code == 1
 
 
-def test_a_chat_that_is_ended_from_outside_leaves_no_traceback(monkeypatch: pytest.MonkeyPatch) -> None:
-    # given: more lines than are read ahead, and a chat that takes one
+def test_the_stdin_thread_exits_cleanly_when_the_loop_stops_early(monkeypatch: pytest.MonkeyPatch) -> None:
+    # The input has more lines than are read ahead, and only one is consumed.
     died: list[object] = []
     monkeypatch.setattr(threading, "excepthook", died.append)
     reading, writing = os.pipe()
@@ -131,7 +131,7 @@ def test_a_chat_that_is_ended_from_outside_leaves_no_traceback(monkeypatch: pyte
     assert died == []
 
 
-async def test_an_input_that_breaks_has_ended(echo: EchoBot, you: Person) -> None:
+async def test_a_read_error_is_treated_as_end_of_input(echo: EchoBot, you: Person) -> None:
     class Broken(io.StringIO):
         def read(self, size: int | None = -1, /) -> str:
             raise OSError(5, "Input/output error")
@@ -142,7 +142,7 @@ async def test_an_input_that_breaks_has_ended(echo: EchoBot, you: Person) -> Non
     assert code == 0
 
 
-async def test_a_stream_that_knows_no_emoji_still_gets_an_answer(
+async def test_an_ascii_output_stream_gets_question_marks_for_emojis(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:
     with (tmp_path / "out").open("w+", encoding="ascii") as stdout:

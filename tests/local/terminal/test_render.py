@@ -28,7 +28,7 @@ def printed(kind: EventKind, said: Message | None = None, detail: str = "", **mo
     return plain(heard(kind, said, detail, **more), "edited")
 
 
-def test_styles_cover_the_text_they_were_meant_for() -> None:
+def test_styled_applies_each_entity_to_its_own_span() -> None:
     text = styled(message("🍎🍌 <b>bold🍇</b> <code>code</code> <i>it</i>"))
     assert [(text.plain[span.start : span.end], span.style) for span in text.spans] == [
         ("bold🍇", "bold"),
@@ -37,7 +37,7 @@ def test_styles_cover_the_text_they_were_meant_for() -> None:
     ]
 
 
-def test_a_bar_of_points_is_coloured_by_how_full_it_is() -> None:
+def test_a_score_bar_is_coloured_by_how_full_it_is() -> None:
     for bar, colour in (("▰▰▱▱▱▱", "red"), ("▰▰▰▱▱▱", "yellow"), ("▰▰▰▰▰▰", "green")):
         text = styled(message(f"420/600\n{bar} a▰b"))
         spans = {
@@ -54,14 +54,14 @@ def test_links_are_spelled_out() -> None:
     assert printed(EventKind.MESSAGE, said) == wanted
 
 
-def test_each_event_reads_as_plain_text_or_as_nothing() -> None:
+def test_messages_edits_and_callback_answers_render_as_plain_text() -> None:
     said = message("<b>hi</b>")
     assert printed(EventKind.MESSAGE, said) == "hi"
     assert printed(EventKind.EDITED, said) == "(edited) hi"
     assert printed(EventKind.ANSWER, detail="noted") == "(noted)"
 
 
-def test_of_an_edit_the_changed_lines_are_shown() -> None:
+def test_an_edit_shows_only_the_changed_lines() -> None:
     said = message("<b>one</b>\ntwo\nthree")
     assert printed(EventKind.EDITED, said, lines=frozenset({1, 2})) == "(edited) two\nthree"
     assert [row.plain for row in drawn(heard(EventKind.EDITED, said, lines=frozenset({0, 2})))] == [
@@ -71,16 +71,16 @@ def test_of_an_edit_the_changed_lines_are_shown() -> None:
     assert printed(EventKind.EDITED, said, lines=frozenset(), buttons=[["[1 go]"]]) == "(edited)\n[1 go]"
 
 
-def test_remarks_stand_below_in_brackets() -> None:
+def test_remarks_are_printed_below_the_message_in_parentheses() -> None:
     assert printed(EventKind.MESSAGE, message("yours"), remarks=["kept"]) == "yours\n(kept)"
 
 
-def test_a_file_is_named_with_its_size() -> None:
+def test_a_document_is_shown_with_its_name_and_size() -> None:
     said = message("yours", document={"file_name": "you\x1b.json", "file_size": 12_345})
     assert printed(EventKind.MESSAGE, said) == "yours\n[you .json, 12,345 bytes]"
 
 
-def test_no_message_can_command_the_terminal() -> None:
+def test_control_characters_in_a_message_are_replaced_by_spaces() -> None:
     said = message("\x1b[2Jgone\x9b31m\x07\u202e")
     assert printed(EventKind.MESSAGE, said) == " [2Jgone 31m  "
     assert styled(said).plain == " [2Jgone 31m  "
@@ -94,7 +94,7 @@ def test_buttons_are_shown_with_their_numbers() -> None:
 @given(
     st.text("ab🍎é🇩\u200d", max_size=8), st.text("ab🍎é", min_size=1, max_size=8), st.text("a🍎", max_size=4)
 )
-def test_offsets_are_utf16_whatever_the_text(before: str, bold: str, after: str) -> None:
+def test_styled_converts_utf16_offsets_for_any_text(before: str, bold: str, after: str) -> None:
     said = message("x")
     said.raw["text"] = before + bold + after
     said.raw["entities"] = [{"type": "bold", "offset": utf16(before), "length": utf16(bold)}]

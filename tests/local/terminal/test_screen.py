@@ -30,11 +30,11 @@ CHOICES = {
 }
 
 _WHERE = "\x1b[6n"
-"""Asks a terminal for the place of its cursor; every real one answers."""
+"""The escape sequence that requests the cursor position. Every real terminal answers it."""
 
 
 class Terminal:
-    """The other end of a pseudo-terminal: what was drawn, and keys to press."""
+    """The master side of a pseudo-terminal, which records the output and sends key presses."""
 
     def __init__(self, master: int) -> None:
         self._master = master
@@ -52,11 +52,11 @@ class Terminal:
 
     @property
     def text(self) -> str:
-        """Everything drawn so far, without colours and movements."""
+        """The output so far, without escape sequences."""
         return _ESCAPES.sub("", self.drawn)
 
     async def shows(self, words: str | Callable[[str], bool], timeout_s: float = 60.0) -> None:
-        """Wait until the words were drawn."""
+        """Wait until the output contains the text or satisfies the predicate."""
         try:
             async with asyncio.timeout(timeout_s):
                 while not (words(self.text) if callable(words) else words in self.text):
@@ -76,7 +76,7 @@ async def seated(
     context: ChatContext | None = None,
     ready: str = "Enter sends",
 ) -> AsyncIterator[tuple[Terminal, asyncio.Task[int]]]:
-    """A person at a terminal of so many columns, chatting."""
+    """Run the chat on a pseudo-terminal of the given width. Yield the terminal and the chat's task."""
     master, slave = pty.openpty()
     fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 40, columns, 0, 0))
     terminal, loop = Terminal(master), asyncio.get_running_loop()
@@ -109,13 +109,13 @@ async def seated(
 
 @pytest.fixture(autouse=True)
 def _plain_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A terminal with colours, whoever runs the tests."""
+    """Use a colour terminal, regardless of the environment that runs the tests."""
     monkeypatch.setenv("TERM", "xterm-256color")
     monkeypatch.delenv("NO_COLOR", raising=False)
     monkeypatch.delenv("COLORTERM", raising=False)
 
 
-async def test_it_opens_with_what_this_is_and_what_to_do_first(echo: EchoBot, you: Person) -> None:
+async def test_the_screen_opens_with_a_welcome_and_the_first_step(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         assert "Crack the secret emoji code" in terminal.text
         assert "Type /new to start" in terminal.text
@@ -132,7 +132,7 @@ async def test_six_letters_are_shown_and_sent_as_emojis(echo: EchoBot, you: Pers
         await terminal.shows("❯ 🍎🍌🍇🍓🍒🍍")
         await terminal.shows("● you said 🍎🍌🍇🍓🍒🍍")
         assert echo.heard == ["🍎🍌🍇🍓🍒🍍"]
-        assert "\x1b[1m🍎🍌🍇🍓🍒🍍" in terminal.drawn  # bold, as the bot's HTML said
+        assert "\x1b[1m🍎🍌🍇🍓🍒🍍" in terminal.drawn  # bold, as in the bot's HTML
 
 
 async def test_edits_appear_as_updates(echo: EchoBot, you: Person) -> None:
@@ -141,7 +141,7 @@ async def test_edits_appear_as_updates(echo: EchoBot, you: Person) -> None:
         await terminal.shows("✎ thought better of it")
 
 
-async def test_help_adds_the_letters(echo: EchoBot, you: Person) -> None:
+async def test_help_also_shows_the_letter_legend(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         terminal.press("/help\r")
         await terminal.shows("Playing in the terminal")
@@ -173,7 +173,7 @@ async def test_tab_completes_the_words_after_new(echo: EchoBot, you: Person) -> 
         assert echo.heard == ["/new pegs hard"]
 
 
-async def test_letters_that_are_no_guess_are_explained_here_and_not_sent(echo: EchoBot, you: Person) -> None:
+async def test_a_mistyped_guess_is_explained_locally_and_not_sent(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         terminal.press("abxdez\r")
         await terminal.shows("This game has no letters x and z. Use a-h.")
@@ -185,7 +185,7 @@ async def test_letters_that_are_no_guess_are_explained_here_and_not_sent(echo: E
         assert echo.heard == ["🍎🍌🍇🍓🍒🍍"]
 
 
-async def test_the_arrow_brings_the_last_line_back(echo: EchoBot, you: Person) -> None:
+async def test_the_up_arrow_recalls_the_last_line(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, _):
         terminal.press("hello\r")
         await terminal.shows("you said hello")
@@ -193,7 +193,7 @@ async def test_the_arrow_brings_the_last_line_back(echo: EchoBot, you: Person) -
         await terminal.shows(lambda text: text.count("you said hello") == 2)
 
 
-async def test_control_d_ends_it_cleanly(echo: EchoBot, you: Person) -> None:
+async def test_control_d_prints_outstanding_replies_and_exits(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, chatting):
         terminal.press("last words\r\x04")
         assert await asyncio.wait_for(chatting, 60) == 0
@@ -201,7 +201,7 @@ async def test_control_d_ends_it_cleanly(echo: EchoBot, you: Person) -> None:
         assert terminal.text.index("you said last words") < terminal.text.index("Bye!")
 
 
-async def test_control_c_clears_the_line_and_twice_leaves(echo: EchoBot, you: Person) -> None:
+async def test_control_c_clears_the_line_and_quits_when_pressed_twice(echo: EchoBot, you: Person) -> None:
     async with seated(echo, you) as (terminal, chatting):
         terminal.press("never sent\x03")
         await terminal.shows("Press Ctrl-C again to quit")
@@ -214,7 +214,7 @@ async def test_control_c_clears_the_line_and_twice_leaves(echo: EchoBot, you: Pe
         assert echo.heard == ["hi"]
 
 
-async def test_the_hint_of_control_c_goes_when_something_is_typed_or_time_passes(
+async def test_the_control_c_hint_disappears_on_typing_or_after_a_timeout(
     echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with seated(echo, you) as (terminal, chatting):
@@ -223,7 +223,7 @@ async def test_the_hint_of_control_c_goes_when_something_is_typed_or_time_passes
         terminal.forget()
         terminal.press("h")
 
-        # then: the next Ctrl-C is a first one again
+        # Typing resets the count, so the next Ctrl-C does not quit.
         await terminal.shows("Enter sends")
         terminal.press("\x7f\x03")
         await terminal.shows("Press Ctrl-C again to quit")
@@ -239,7 +239,7 @@ async def test_the_hint_of_control_c_goes_when_something_is_typed_or_time_passes
         await terminal.shows("Enter sends")
 
 
-async def test_a_number_presses_a_button_and_of_an_edit_only_the_news_are_shown(
+async def test_a_number_presses_a_button_and_the_edit_shows_only_new_lines(
     echo: EchoBot, you: Person
 ) -> None:
     async with seated(echo, you) as (terminal, _):
@@ -264,7 +264,7 @@ async def test_a_link_to_the_bot_is_opened_when_it_is_pasted(echo: EchoBot, you:
         assert echo.heard[1:] == ["/start r_B7G6ZU"] * 2
 
 
-async def test_it_speaks_the_language_of_the_player(echo: EchoBot, you: Person) -> None:
+async def test_the_screen_uses_the_players_language(echo: EchoBot, you: Person) -> None:
     context = ChatContext(words=lambda: console("ru"), names=vocabulary().names)
     async with seated(echo, you, context=context, ready="Enter – отправить") as (terminal, _):
         assert "Разгадай секретный код" in terminal.text
@@ -279,7 +279,7 @@ async def test_it_speaks_the_language_of_the_player(echo: EchoBot, you: Person) 
             assert english not in terminal.text
 
 
-async def test_who_comes_back_sees_how_the_game_stands(echo: EchoBot, you: Person) -> None:
+async def test_a_returning_player_sees_the_game_in_progress(echo: EchoBot, you: Person) -> None:
     context = ChatContext(
         greeting="Your guesses so far\n1. 🍎🍌🍇🍓🍒🍍  420/600",
         pins=lambda: ("🍎", None, "🍌", None, None, None),
@@ -316,7 +316,9 @@ async def test_no_line_is_wider_than_the_terminal(echo: EchoBot, you: Person, co
         assert columns - 20 < max(map(len, blocks)) + 8 <= columns
 
 
-async def test_no_color_means_no_colour(echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_no_color_variable_disables_colours(
+    echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
     coloured = re.compile(r"\x1b\[[0-9;]*(?:3[0-7]|9[0-7]|38;5)[0-9;]*m")
     async with seated(echo, you) as (terminal, _):
         assert coloured.search(terminal.drawn)

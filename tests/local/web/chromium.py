@@ -1,4 +1,4 @@
-"""The browser that looks at the page: where it is, and how it is started."""
+"""The location and command-line flags of the Chromium that the browser tests use."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ QUIET = (
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-sync",
-    # Two pages behind the address bar of each window, which nobody sees, cost more than the page under test.
+    # Each window would otherwise load hidden address bar pages, which cost more than the page under test.
     "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup",
-    # A machine without a mouse has a pointer here all the same.
+    # Report a hovering pointer even on a machine without a mouse.
     "--blink-settings=primaryHoverType=2,availableHoverTypes=2,primaryPointerType=4,availablePointerTypes=4",
 )
 
 
 def chromium() -> str | None:
-    """The browser of this machine: $CHROMIUM, else the first known name on PATH."""
+    """Return the browser's path: $CHROMIUM, or else the first known name on PATH."""
     return os.environ.get("CHROMIUM") or next(filter(None, map(shutil.which, _NAMES)), None)

@@ -1,4 +1,4 @@
-"""The page of a whole system under test, and real Chromium to look at it with."""
+"""Fixtures: the web client in front of a running game, and headless Chromium."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _START_S = 90.0
 
 @pytest.fixture
 def crowd(game: Game) -> People:
-    """Ada, Bo and Cy, and their group Code breakers; the whole game is behind them."""
+    """Ada, Bo, Cy and their group "Code breakers", connected to the running game."""
     crowd = People(game.telegram)
     crowd.settle()
     return crowd
@@ -31,7 +31,7 @@ def crowd(game: Game) -> People:
 
 @pytest.fixture
 async def silent_site() -> AsyncIterator[Site]:
-    """The page's server with the same people, at a Telegram where no bot listens."""
+    """The web client with the default people, on a local Telegram without a bot."""
     async with LocalTelegram() as telegram, served(People(telegram)) as site:
         site.crowd.settle()
         yield site
@@ -61,7 +61,7 @@ async def served(crowd: People, listener: Listener | None = None) -> AsyncIterat
 
 @pytest.fixture(scope="session")
 def chromium_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """Headless Chromium, one for all tests of this process; where it takes orders."""
+    """Start one headless Chromium for this process, and yield its DevTools address."""
     found = chromium()
     if found is None:
         pytest.skip("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
@@ -82,7 +82,7 @@ def chromium_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 def _address(file: Path, running: subprocess.Popen[bytes]) -> str:
-    """What Chromium writes down once it listens."""
+    """Wait for Chromium to write its DevTools port to ``file``, and return the address."""
     until = time.monotonic() + _START_S
     while not (file.exists() and file.read_text("utf-8").count("\n")):
         assert running.poll() is None, f"Chromium ended with {running.returncode}"
@@ -95,8 +95,8 @@ def _address(file: Path, running: subprocess.Popen[bytes]) -> str:
 async def browser(
     chromium_address: str, monkeypatch: pytest.MonkeyPatch, tmp_path_factory: pytest.TempPathFactory
 ) -> AsyncIterator[Browser]:
-    """A line to Chromium; what is opened in it is closed with it."""
-    # Playwright's own program is compiled once, not by each test.
+    """A connection to Chromium. Closing it closes the pages opened through it."""
+    # Cache Playwright's compiled driver, so that each test does not compile it again.
     monkeypatch.setenv("NODE_COMPILE_CACHE", str(tmp_path_factory.getbasetemp() / "node"))
     async with async_playwright() as playwright:
         yield await playwright.chromium.connect_over_cdp(chromium_address)
@@ -104,7 +104,7 @@ async def browser(
 
 @pytest.fixture
 async def desk(browser: Browser, site: Site) -> AsyncIterator[Desk]:
-    """Opens windows on the page; at the end none of them may have met an error, or asked anybody else for anything."""
+    """Opens windows on the web client. Fails the test if any logged an error or made an external request."""
     desk = Desk(browser, site.url, app_url=site.crowd.telegram.world.options.main_web_app)
     yield desk
     await desk.close()

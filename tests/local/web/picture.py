@@ -90,7 +90,7 @@ async def _play(browser: Browser, url: str) -> None:
     await bo.shot(IMAGES / "page.png")
 
 
-# How much higher the window is to be so that the board is the first thing seen: nothing above it, all below it.
+# Returns the extra window height at which the view starts at the board and includes everything below it.
 _MORE = """
 (log) => {
   const board = [...log.querySelectorAll("[data-id]")].find((each) => each.textContent.includes("cracked!"));
@@ -102,7 +102,7 @@ _MORE = """
 
 @asynccontextmanager
 async def _page(secret: str) -> AsyncIterator[str]:
-    """The address of a game of its own."""
+    """Start `codemojex play --web` in a temporary home folder, and yield its URL."""
     with tempfile.TemporaryDirectory(prefix="codemojex-") as home:
         running = await _start("play", "--web", "--secret", secret, CODEMOJEX_HOME=home)
         try:
@@ -117,7 +117,7 @@ async def _page(secret: str) -> AsyncIterator[str]:
 async def shoot(
     browser: Browser, address: str, to: Path, size: tuple[int, int] = (_WIDTH, 640), scheme: Scheme = "light"
 ) -> None:
-    """Take a picture of a console's page, once it is live."""
+    """Take a screenshot of a console page once it shows live data."""
     width, height = size
     page = await browser.new_page(
         viewport={"width": width, "height": height}, color_scheme=scheme, device_scale_factor=_SHARP
@@ -130,7 +130,7 @@ async def shoot(
 
 @asynccontextmanager
 async def consoles() -> AsyncIterator[dict[str, str]]:
-    """What the pictures of consoles show, by their names, after two minutes."""
+    """Run two minutes of simulated traffic, then yield the console URLs by screenshot name."""
     (port,) = free_ports(1)
     with tempfile.TemporaryDirectory(prefix="codemojex-") as home:
         server = await EmbeddedServer.start(Path(home) / "queue", port=port)
@@ -166,7 +166,7 @@ _LIVE_S = 125
 
 
 async def _write_letters(mail: emq.Queue) -> None:
-    """Enqueue letters by fits and starts, and send them; some can never be sent."""
+    """Enqueue emails in random bursts and process them. A few fail permanently."""
     dice = random.Random(1)
 
     async def send(job: emq.HeldJob) -> None:

@@ -1,4 +1,4 @@
-"""Somebody in front of the page: what they do in one window, and what they see there."""
+"""Page objects for driving the web client in a browser."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from playwright.async_api import Browser, BrowserContext, Frame, Locator, Page, 
 
 DESKTOP = (1180, 820)
 PHONE = (390, 844)
-# What a browser itself remarks when a test cuts the connection, or has the server refuse something.
+# Console messages that the browser logs when a test cuts the connection or provokes a refusal.
 _EXPECTED = ("WebSocket", "ERR_CONNECTION", "status of 409")
 PATIENCE_MS = 60_000
 expect.set_options(timeout=PATIENCE_MS)
@@ -19,10 +19,10 @@ Scheme = Literal["light", "dark"]
 
 
 class Desk:
-    """Opens windows, and remembers everything that went wrong in any of them.
+    """Opens browser windows, and records the errors that occur in any of them.
 
     Args:
-        sharp: pixels of a picture for each of the page's.
+        sharp: the device scale factor for screenshots.
         app_url: the Mini App, which may also be requested.
     """
 
@@ -33,12 +33,12 @@ class Desk:
         self._contexts: list[BrowserContext] = []
         self.wrong: list[str] = []
         self.asked: list[str] = []
-        """The addresses of every request of every window."""
+        """The URL of every request from any window."""
 
     async def window(
         self, person: str = "Ada", *, size: tuple[int, int] = DESKTOP, scheme: Scheme = "light"
     ) -> Tab:
-        """A window of a fresh browser, in which one is already ``person``, in their private chat."""
+        """Open a window in a new browser context, with ``person`` selected."""
         width, height = size
         context = await self._browser.new_context(
             viewport={"width": width, "height": height},
@@ -80,10 +80,10 @@ class Tab:
         self.log = page.get_by_role("log")
         self.sheet = page.get_by_role("dialog", name="Mini App of")
 
-    # -- where one is ----------------------------------------------------------------------------
+    # -- navigation ------------------------------------------------------------------------------
 
     async def becomes(self, person: str) -> None:
-        """Choose who one is."""
+        """Switch to another person."""
         await self.page.get_by_role("radio", name=person).click()
 
     async def opens(self, chat: str) -> None:
@@ -99,13 +99,13 @@ class Tab:
         return frame
 
     def entry(self, chat: str) -> Locator:
-        """A chat in the list."""
+        """Locate a chat in the list."""
         return self.page.locator(".chat", has=self.page.locator(".chat-name", has_text=chat))
 
-    # -- what one does ---------------------------------------------------------------------------
+    # -- actions ---------------------------------------------------------------------------------
 
     async def starts(self) -> None:
-        """Press Start in a private chat where nothing was said yet."""
+        """Press Start in an empty private chat."""
         await self.page.get_by_role("button", name="Start", exact=True).click()
 
     async def says(self, text: str) -> None:
@@ -124,27 +124,27 @@ class Tab:
         await message.get_by_role("button", name="More about this message").click()
         await self.page.get_by_role("menu").get_by_role("menuitem", name=item).click()
 
-    # -- what one sees ---------------------------------------------------------------------------
+    # -- inspection ------------------------------------------------------------------------------
 
     def keyboard(self) -> Locator:
-        """The newest inline keyboard."""
+        """Locate the newest inline keyboard."""
         return self.log.get_by_role("group", name="Buttons").last
 
     def message(self, words: str) -> Locator:
-        """The newest message with these words."""
+        """Locate the newest message that contains this text."""
         return self.log.locator("[data-id]").filter(has_text=words).last
 
     async def sees(self, words: str) -> Locator:
-        """Wait for a message with these words."""
+        """Wait for a message that contains this text, and return its locator."""
         found = self.message(words)
         await expect(found).to_be_visible()
         return found
 
     async def toasted(self, words: str) -> None:
-        """Wait for a toast with these words."""
+        """Wait for a toast that contains this text."""
         await expect(self.page.locator("#toast")).to_contain_text(words)
 
     async def shot(self, path: Path) -> Path:
-        """A picture of the window, animations at their end."""
+        """Save a screenshot of the window, with animations fast-forwarded to their end."""
         await self.page.screenshot(path=path, animations="disabled")
         return path

@@ -1,4 +1,4 @@
-"""The page's address: the same at each start, known to nobody else, and another one where it was not safe."""
+"""The page's address is private and stable across starts, and is replaced if it may have leaked."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ async def _url(kept):
         return site.url
 
 
-async def test_the_address_is_the_same_at_each_start_and_its_file_is_for_its_owner_alone(tmp_path):
+async def test_the_address_is_stable_across_starts_and_its_file_is_private(tmp_path):
     kept = tmp_path / "page.key"
     first = await _url(kept)
     with held(recall(kept).port):
@@ -30,13 +30,13 @@ async def test_the_address_is_the_same_at_each_start_and_its_file_is_for_its_own
     assert first.startswith("http://127.0.0.1:")
 
 
-async def test_another_folder_has_another_address_and_no_file_has_one_each_time(tmp_path):
+async def test_the_key_differs_for_each_file_and_for_each_start_without_one(tmp_path):
     urls = [await _url(each) for each in (tmp_path / "one", tmp_path / "two", None, None)]
     assert len({url.split("/")[3] for url in urls}) == 4
 
 
-async def test_where_the_port_is_taken_the_page_gets_another_port_and_another_key(tmp_path):
-    # given: whoever has the port now, old tabs ask there, and tell it the key
+async def test_a_port_in_use_gives_the_page_a_new_port_and_key(tmp_path):
+    # Old tabs reveal the key to whichever program now has the port.
     kept = tmp_path / "page.key"
     first = await _url(kept)
     with socket.create_server(("127.0.0.1", recall(kept).port)):
@@ -49,7 +49,7 @@ async def test_where_the_port_is_taken_the_page_gets_another_port_and_another_ke
 
 
 @pytest.mark.parametrize("mode", [0o640, 0o604, 0o660])
-def test_a_key_that_others_could_read_is_used_no_more(tmp_path, mode):
+def test_a_key_file_readable_by_others_is_ignored(tmp_path, mode):
     path = tmp_path / "page.key"
     keep(path, Address(4_711, "k" * 24))
     assert recall(path) == Address(4_711, "k" * 24)
@@ -71,7 +71,7 @@ def test_a_key_that_others_could_read_is_used_no_more(tmp_path, mode):
         '{"port": 4711, "key": "../defghijklmnopqrstuvwx"}',
     ],
 )
-def test_a_file_that_is_no_address_is_passed_over(tmp_path, text):
+def test_an_invalid_address_file_is_ignored(tmp_path, text):
     path = tmp_path / "page.key"
     path.write_text(text, "utf-8")
     path.chmod(0o600)

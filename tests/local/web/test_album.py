@@ -1,4 +1,4 @@
-"""The album: who there was and what was said is there again the next time."""
+"""The web client's people, groups and messages are restored in the next run."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.local.web import People, Storage
 
 
-async def test_people_groups_messages_and_reactions_come_back(tmp_path):
+async def test_people_groups_messages_and_reactions_are_restored(tmp_path):
     path = tmp_path / "page.json"
     before = People(LocalTelegram())
     before.settle()
@@ -36,17 +36,17 @@ async def test_people_groups_messages_and_reactions_come_back(tmp_path):
     assert [each.raw for each in again.messages] == [each.raw for each in group.messages]
     assert again.chat.members == group.chat.members
     assert again.reactions(said.message_id) == {ada.id: ["🔥"]}
-    # The bot may write to those who had written to it, and to nobody else.
+    # The bot may write only to people who had written to it.
     assert after.telegram.chat(ada.id).bot.present
     assert dee.id not in after.telegram.world.chats
-    # It has been in the groups all along: it is told nothing.
+    # The bot was already in the groups, so it gets no membership updates.
     assert after.telegram.pending() == [
         each for each in after.telegram.pending() if "my_chat_member" not in each
     ]
 
 
-async def test_what_the_bot_said_is_the_bots_in_the_next_run_too(tmp_path):
-    # given: a message of the bot with its reaction to another, and a reply to it
+async def test_restored_bot_messages_and_reactions_belong_to_the_new_bot(tmp_path):
+    # The first run saves a reply from the bot and its reaction to Ada's message.
     path = tmp_path / "page.json"
     async with LocalTelegram() as first:
         before = People(first)
@@ -74,7 +74,7 @@ async def test_what_the_bot_said_is_the_bots_in_the_next_run_too(tmp_path):
 @pytest.mark.parametrize(
     "left", [b"", bytes(9), b"{", b"[]", b'{"people": [[]], "groups": []}', b'{"people": "?"}']
 )
-async def test_a_file_nobody_can_read_is_no_obstacle(tmp_path, left):
+async def test_an_unreadable_history_file_is_ignored(tmp_path, left):
     path = tmp_path / "page.json"
     path.write_bytes(left)
     crowd = People(LocalTelegram())
@@ -85,7 +85,7 @@ async def test_a_file_nobody_can_read_is_no_obstacle(tmp_path, left):
     assert [each.name for each in crowd.people.values()] == ["Ada", "Bo", "Cy"]
 
 
-async def test_it_is_saved_as_things_happen_and_at_the_end(tmp_path, monkeypatch):
+async def test_history_is_saved_periodically_and_on_cancellation(tmp_path, monkeypatch):
     monkeypatch.setattr("codemojex.local.web.storage._SAVE_EVERY_S", 0.01)
     path = tmp_path / "page.json"
     crowd = People(LocalTelegram())

@@ -1,4 +1,4 @@
-"""Flow: Ada opens the page and plays a game alone: by typing, by buttons, by keyboard only."""
+"""A solo game in the web client, played by typing, with buttons and without a mouse."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"
 
 
-async def test_ada_types_guesses_and_cracks_it(desk):
+async def test_a_player_wins_by_typing_guesses(desk):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
@@ -23,13 +23,13 @@ async def test_ada_types_guesses_and_cracks_it(desk):
     await expect(ada.message("cracked!").get_by_role("group", name="Buttons")).to_have_count(0)
 
 
-async def test_ada_puts_a_guess_together_with_buttons_and_cracks_it(desk, game):
+async def test_a_player_wins_by_composing_a_guess_with_buttons(desk, game):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new classic")
     await expect(ada.keyboard()).to_be_visible()
 
-    # when: faster than any answer comes
+    # Press the buttons without waiting for the answers.
     await ada.presses(*SECRET, "✅")
 
     await ada.sees("cracked!")
@@ -44,7 +44,7 @@ def _guesses(tx):
     return facts.guesses_of(tx, played.id)
 
 
-async def test_what_a_tap_did_stands_in_a_toast_and_in_the_message_while_the_focus_stays(desk):
+async def test_a_button_press_shows_a_toast_updates_the_card_and_keeps_the_focus(desk):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new classic")
@@ -58,11 +58,11 @@ async def test_what_a_tap_did_stands_in_a_toast_and_in_the_message_while_the_foc
     await expect(banana).to_be_focused()
 
 
-async def test_the_keyboard_is_enough_to_play(desk):
+async def test_a_game_can_be_played_without_a_mouse(desk):
     ada = await desk.window("Ada")
     key = ada.page.keyboard
 
-    # when: from the top of the page, without a pointer
+    # Start from the top of the page, and never use the pointer.
     await ada.page.reload()
     await expect(ada.page.get_by_role("button", name="Start", exact=True)).to_be_visible()
     await key.press("Tab")
@@ -70,7 +70,7 @@ async def test_the_keyboard_is_enough_to_play(desk):
     await key.press("Enter")
     await key.press("Enter")  # Start
     await ada.sees("Hi, Ada!")
-    await key.press("Escape")  # to the text box, from wherever one is
+    await key.press("Escape")  # focuses the text box from anywhere
     await key.type("/ne")
     await expect(ada.page.get_by_role("option", name="/new")).to_have_attribute("aria-selected", "true")
     await key.press("Enter")
@@ -90,7 +90,7 @@ async def test_the_keyboard_is_enough_to_play(desk):
     await ada.sees("cracked!")
 
 
-async def test_the_palette_writes_the_symbols_of_the_running_game(desk):
+async def test_the_palette_inserts_the_symbols_of_the_running_game(desk):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new easy animals")

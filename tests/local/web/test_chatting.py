@@ -1,4 +1,4 @@
-"""Flow: what a chat client has to do: links, commands, files, formatting, days, alerts, many messages."""
+"""The web client's chat features: links, commands, files, formatting, day separators, alerts and scrolling."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ async def test_an_export_can_be_saved(desk):
     assert '"Ada"' in saved.read_text("utf-8")
 
 
-async def test_a_message_looks_as_the_bot_formatted_it(desk, game, crowd):
+async def test_html_formatting_is_rendered_as_elements(desk, game, crowd):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
@@ -101,7 +101,7 @@ async def test_a_message_looks_as_the_bot_formatted_it(desk, game, crowd):
     await expect(message.locator(".spoiler.shown")).to_have_text("the end")
 
 
-async def test_an_alert_waits_until_it_was_read(desk, game, crowd, site):
+async def test_an_alert_stays_open_until_it_is_dismissed(desk, game, crowd, site):
     ada = await desk.window("Ada")
     person = next(iter(crowd.people))
 
@@ -113,7 +113,7 @@ async def test_an_alert_waits_until_it_was_read(desk, game, crowd, site):
     await expect(dialog).to_have_count(0)
 
 
-async def test_a_new_day_begins_with_its_name(desk, crowd):
+async def test_a_day_separator_precedes_each_days_messages(desk, crowd):
     ada, bo = list(crowd.people.values())[:2]
     group = next(iter(crowd.groups.values()))
     await bo.say(group, "Until then", at=datetime.now(UTC) - timedelta(days=1))
@@ -126,7 +126,7 @@ async def test_a_new_day_begins_with_its_name(desk, crowd):
     assert days[-2:] == ["Yesterday", "Today"]
 
 
-async def test_one_reads_on_undisturbed_above_and_is_told_what_came(desk, crowd, game):
+async def test_a_new_message_keeps_the_scroll_position_and_shows_a_counter(desk, crowd, game):
     bo = list(crowd.people.values())[1]
     group = next(iter(crowd.groups.values()))
     await game.rest()
@@ -151,7 +151,7 @@ async def test_one_reads_on_undisturbed_above_and_is_told_what_came(desk, crowd,
     await expect(ada.log.locator("[data-id]")).to_have_count(400)
 
 
-async def test_what_cannot_be_sent_comes_back_into_the_box_with_the_reason(desk, crowd):
+async def test_a_refused_message_is_restored_to_the_text_box_with_a_toast(desk, crowd):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")

@@ -1,4 +1,4 @@
-"""Flow: an operator finds dead jobs on the console and sends them back, on a phone and on a desktop, light and dark."""
+"""An operator requeues and removes dead letters in the console, at phone and desktop sizes, light and dark."""
 
 from __future__ import annotations
 
@@ -18,7 +18,9 @@ CONTRASTS = (
 )
 
 
-async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: str, queue: str) -> None:
+async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
+    browser: Browser, valkey_url: str, queue: str
+) -> None:
     async with emq.connect(valkey_url) as conn, console.serving(console.Site(conn, [queue])) as address:
         make, wrong = Maker(conn, queue), []
         for _ in range(3):
@@ -28,7 +30,7 @@ async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: s
         page.on("pageerror", lambda error: wrong.append(str(error)))
 
         async def fits() -> None:
-            """Nothing is cut off, and everything can be read."""
+            """Assert that nothing overflows and that all text has enough contrast."""
             for (width, height), scheme in ((DESKTOP, "light"), (PHONE, "dark")):
                 await page.set_viewport_size({"width": width, "height": height})
                 await page.emulate_media(color_scheme=scheme)
@@ -37,7 +39,6 @@ async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: s
                 seen = await page.locator(READ).evaluate_all(CONTRASTS)
                 assert [each for each in seen if each[0] < 4.5] == []
 
-        # when: from the queue to its dead jobs
         await page.goto(address)
         await page.get_by_role("link", name=queue).click()
         await expect(page.get_by_text("has dead letters")).to_be_visible()
@@ -45,16 +46,16 @@ async def test_dead_jobs_are_found_and_sent_back(browser: Browser, valkey_url: s
         await page.get_by_role("link", name="Dead letters 3").click()
         await fits()
 
-        # then: one that dies meanwhile is counted at once
+        # The count updates live when another job fails.
         await make.dead()
         await expect(page.get_by_role("link", name="Dead letters 4")).to_be_visible()
 
-        # when: all that are shown go back
+        # Requeue the three jobs that are listed.
         await page.get_by_label("Select all 3").check()
         await page.get_by_role("button", name="Requeue", exact=True).click()
         await expect(page.get_by_role("status")).to_have_text("Requeued 3 jobs.")
 
-        # when: the last one is removed, after a question
+        # Removing the last one needs confirmation.
         await page.get_by_role("checkbox").last.check()
         await page.get_by_role("button", name="Remove …").click()
         await (

@@ -1,4 +1,4 @@
-"""The feed: numbers without gaps, and each answer under the name of its press."""
+"""The feed: consecutive sequence numbers, and callback answers matched to their presses."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def feed(crowd):
     return Feed(crowd.telegram)
 
 
-async def test_entries_are_numbered_and_can_be_had_from_any_number_on(crowd, feed):
+async def test_since_returns_the_entries_after_a_sequence_number(crowd, feed):
     ada, *_ = crowd.people.values()
 
     for number in range(5):
@@ -37,7 +37,7 @@ async def test_entries_are_numbered_and_can_be_had_from_any_number_on(crowd, fee
     assert feed.since(5) == []
 
 
-async def test_what_is_no_longer_kept_and_what_never_was_is_no_list(crowd, feed):
+async def test_since_returns_none_for_a_dropped_or_future_number(crowd, feed):
     for _ in range(2_005):
         feed.put("deleted", chat=1, id=1)
 
@@ -46,7 +46,7 @@ async def test_what_is_no_longer_kept_and_what_never_was_is_no_list(crowd, feed)
     assert feed.since(2_006) is None
 
 
-async def test_an_answer_has_the_name_of_its_press_in_whatever_order_they_come(crowd, feed):
+async def test_callback_answers_are_matched_to_their_presses_in_any_order(crowd, feed):
     ada, *_ = crowd.people.values()
     acts = Actions(crowd, feed)
     await ada.send("hi")
@@ -67,7 +67,7 @@ async def test_an_answer_has_the_name_of_its_press_in_whatever_order_they_come(c
     ]
 
 
-async def test_a_button_that_an_edit_took_away_meanwhile_can_still_be_pressed(crowd, feed):
+async def test_a_button_removed_by_a_concurrent_edit_can_still_be_pressed(crowd, feed):
     ada, *_ = crowd.people.values()
     acts = Actions(crowd, feed)
     await ada.send("hi")
@@ -81,7 +81,7 @@ async def test_a_button_that_an_edit_took_away_meanwhile_can_still_be_pressed(cr
     assert crowd.telegram.pending()[-1]["callback_query"]["data"] == "2"
 
 
-async def test_who_comes_into_a_group_is_told_with_the_whole_group(crowd, feed):
+async def test_a_new_member_adds_a_chat_entry_and_a_service_message(crowd, feed):
     group = next(iter(crowd.groups.values()))
 
     dee = crowd.meet()

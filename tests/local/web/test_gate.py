@@ -1,4 +1,4 @@
-"""What the page's server lets in, without a browser: its own page and nobody else."""
+"""Access control and request validation in the web client's server, tested without a browser."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ async def http():
 
 
 @pytest.mark.parametrize("headers", EVIL, ids=lambda headers: "-".join(headers.values()))
-async def test_what_another_page_sends_is_refused(silent_site, http, headers):
+async def test_cross_origin_requests_are_refused(silent_site, http, headers):
     async with http.get(f"{silent_site.url}state", headers=headers) as page:
         pass
     async with http.post(f"{silent_site.url}do/person", json={}, headers=headers) as act:
@@ -41,7 +41,7 @@ async def test_what_another_page_sends_is_refused(silent_site, http, headers):
 
 
 @pytest.mark.parametrize("path", ["/", "/state", "/x/state", "/static/js/app.js", "/%00/", "//"])
-async def test_without_the_token_there_is_nothing(silent_site, http, path):
+async def test_requests_without_the_token_return_404(silent_site, http, path):
     parts = urlsplit(silent_site.url)
 
     async with http.get(f"{parts.scheme}://{parts.netloc}{path}") as response:
@@ -51,7 +51,7 @@ async def test_without_the_token_there_is_nothing(silent_site, http, path):
     assert silent_site.url.split("/")[3] not in body
 
 
-async def test_the_page_may_load_from_nowhere_else_and_be_framed_by_nobody(silent_site, http):
+async def test_the_page_forbids_external_resources_and_framing(silent_site, http):
     async with http.get(silent_site.url) as response:
         policy = response.headers["Content-Security-Policy"]
         page = await response.text()
@@ -93,7 +93,7 @@ BAD = [
 
 
 @pytest.mark.parametrize(("act", "body", "status"), BAD)
-async def test_what_cannot_be_done_is_refused_with_a_reason(silent_site, http, act, body, status):
+async def test_an_invalid_action_is_refused_with_a_reason(silent_site, http, act, body, status):
     async with http.post(f"{silent_site.url}do/{act}", json=body) as response:
         said = await response.text()
 
@@ -102,7 +102,7 @@ async def test_what_cannot_be_done_is_refused_with_a_reason(silent_site, http, a
     assert "Traceback" not in said
 
 
-async def test_an_act_is_json_and_of_a_bounded_size(silent_site, http):
+async def test_a_wrong_content_type_oversized_body_or_bad_cursor_is_refused(silent_site, http):
     async with http.post(f"{silent_site.url}do/person", data="{}") as form:
         pass
     async with http.post(f"{silent_site.url}do/person", json={"name": "x" * 200_000}) as large:
@@ -113,7 +113,7 @@ async def test_an_act_is_json_and_of_a_bounded_size(silent_site, http):
     assert (form.status, large.status, events.status) == (415, 413, 400)
 
 
-async def test_the_page_is_told_nothing_of_the_game_but_what_a_client_sees(site, http, game, crowd):
+async def test_the_state_contains_no_secret_code_nonce_or_bot_token(site, http, game, crowd):
     ada = next(iter(crowd.people.values()))
     await ada.send("/new")
     await game.rest()

@@ -1,4 +1,4 @@
-"""Flow: Ada and Bo, each in a window of their own, play together in a group."""
+"""Group play in the web client, with a separate window for each person."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍌🍎🍓🍇🍍🍒"
 
 
-async def test_ada_and_bo_share_a_board_and_bo_cracks_it(desk):
+async def test_two_players_share_a_board_and_both_see_the_winner(desk):
     ada, bo = await desk.window("Ada"), await desk.window("Bo", size=PHONE)
     for each in (ada, bo):
         await each.opens("Code breakers")
@@ -23,7 +23,7 @@ async def test_ada_and_bo_share_a_board_and_bo_cracks_it(desk):
     await ada.sees("560")
     await bo.presses(*SECRET, "✅")
 
-    # then: both see who it was, and a board without buttons
+    # Both see the winner, and a board without buttons.
     for each in (ada, bo):
         await each.sees("Bo cracked")
         board = await each.sees("cracked!")
@@ -32,7 +32,7 @@ async def test_ada_and_bo_share_a_board_and_bo_cracks_it(desk):
     await expect(bo.log.locator(".row.mine")).to_have_count(1)
 
 
-async def test_a_draft_in_a_group_is_told_to_whoever_makes_it(desk):
+async def test_a_draft_toast_in_a_group_is_shown_only_to_its_author(desk):
     ada, bo = await desk.window("Ada"), await desk.window("Bo")
     for each in (ada, bo):
         await each.opens("Code breakers")
@@ -45,7 +45,7 @@ async def test_a_draft_in_a_group_is_told_to_whoever_makes_it(desk):
     await expect(ada.page.locator("#toast")).to_be_hidden()
 
 
-async def test_what_others_say_elsewhere_is_marked_until_it_is_read(desk):
+async def test_unread_badges_show_until_the_chat_is_opened(desk):
     ada, bo = await desk.window("Ada"), await desk.window("Bo")
     await bo.opens("Code breakers")
 
@@ -61,7 +61,7 @@ async def test_what_others_say_elsewhere_is_marked_until_it_is_read(desk):
     await expect(ada.entry("Code breakers").locator(".badge")).to_be_hidden()
 
 
-async def test_one_window_is_enough_for_two_people(desk):
+async def test_one_window_can_switch_between_people(desk):
     page = await desk.window("Ada")
     await page.opens("Code breakers")
     await page.says("I am Ada")
@@ -100,7 +100,7 @@ async def test_replies_edits_reactions_and_removals_reach_everybody(desk):
     await expect(bo.message("Never mind")).to_have_count(0)
 
 
-async def test_somebody_new_is_one_click_away_and_in_the_group_at_once(desk):
+async def test_the_add_button_creates_a_person_and_adds_them_to_the_group(desk):
     ada = await desk.window("Ada")
 
     await ada.page.locator("#newcomer").click()
@@ -110,7 +110,7 @@ async def test_somebody_new_is_one_click_away_and_in_the_group_at_once(desk):
     await ada.sees("Ada added Dee")
 
 
-async def test_a_new_group_has_the_bot_and_whom_one_chose(desk):
+async def test_a_new_group_contains_the_bot_and_the_selected_members(desk):
     ada, cy = await desk.window("Ada"), await desk.window("Cy")
 
     await ada.page.get_by_role("button", name="New group or person").click()
@@ -124,7 +124,7 @@ async def test_a_new_group_has_the_bot_and_whom_one_chose(desk):
     await expect(cy.entry("Two of us")).to_have_count(0)
 
 
-async def test_somebody_russian_is_greeted_in_russian(desk):
+async def test_a_person_created_with_russian_is_greeted_in_russian(desk):
     ada = await desk.window("Ada")
 
     await ada.page.get_by_role("button", name="New group or person").click()

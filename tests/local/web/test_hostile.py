@@ -1,4 +1,4 @@
-"""Flow: whatever people call themselves and write is shown as it is, and does nothing."""
+"""Hostile names and messages are displayed literally and never executed."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ async def test_names_titles_and_texts_are_shown_literally(desk, crowd):
     )
 
 
-async def test_no_link_leads_to_a_script_whatever_the_entities_say(desk, crowd, game):
-    # given: entities no server would send: crossing, outside, negative, and a link that is a script
+async def test_malformed_entities_and_javascript_links_render_as_plain_text(desk, crowd, game):
+    # Entities that no server would send: overlapping, out of range, negative, and a javascript: link.
     ada = next(iter(crowd.people.values()))
     said = await ada.send("press here, or there")
     chat = game.telegram.world.chats[ada.id]
@@ -55,7 +55,7 @@ async def test_no_link_leads_to_a_script_whatever_the_entities_say(desk, crowd, 
     await expect(message.get_by_role("link")).to_have_count(0)
 
 
-async def test_the_browser_itself_refuses_markup_made_from_text(desk):
+async def test_trusted_types_block_assignment_to_inner_html(desk):
     tab = await desk.window("Ada")
 
     refused = await tab.page.evaluate(

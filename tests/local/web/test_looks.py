@@ -1,4 +1,4 @@
-"""Flow: the page on a phone and on a desktop, light and dark: nothing overflows, everything can be read."""
+"""Layout and accessibility on phone and desktop, light and dark: no overflow, and enough contrast."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"
 NARROW = (360, 640)
 
-# Texts on their own background, with the contrast WCAG asks of them (large or bold ones: 3).
+# The minimum WCAG contrast ratio for each kind of text. Large or bold text needs only 3.
 READ = {
     ".chat-name": 4.5,
     ".chat-last": 4.5,
@@ -71,7 +71,7 @@ async def _play(tab):
 
 @pytest.mark.parametrize("size", [DESKTOP, PHONE, NARROW], ids=["desktop", "phone", "narrow"])
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-async def test_a_round_fits_and_can_be_read(desk, tmp_path, size, scheme):
+async def test_a_game_renders_without_overflow_and_with_enough_contrast(desk, tmp_path, size, scheme):
     ada = await desk.window("Ada", size=size, scheme=scheme)
     await ada.shot(tmp_path / "list.png")
     phone = size is not DESKTOP
@@ -99,14 +99,14 @@ async def test_a_round_fits_and_can_be_read(desk, tmp_path, size, scheme):
 
 
 async def _is_in_sight(locator):
-    """Nothing cuts any of it off."""
+    """Return whether the element lies entirely within the row of people."""
     box = await locator.bounding_box()
     row = await locator.page.locator(".people").bounding_box()
     return row["x"] <= box["x"] and box["x"] + box["width"] <= row["x"] + row["width"] + 1
 
 
 @pytest.mark.parametrize("size", [DESKTOP, PHONE], ids=["desktop", "phone"])
-async def test_a_row_of_many_people_says_that_it_goes_on_and_keeps_add_in_sight(desk, crowd, size):
+async def test_an_overflowing_people_row_shows_arrows_and_keeps_the_add_button_visible(desk, crowd, size):
     for _ in range(6):
         crowd.meet()
     page = (ada := await desk.window("Ada", size=size)).page
@@ -122,7 +122,7 @@ async def test_a_row_of_many_people_says_that_it_goes_on_and_keeps_add_in_sight(
 
     await expect(before).to_be_visible()
 
-    # when: somebody at the far end is chosen
+    # Select the person at the far end of the row.
     await ada.becomes("Ivo")
 
     await expect(after).to_be_hidden()
@@ -130,7 +130,7 @@ async def test_a_row_of_many_people_says_that_it_goes_on_and_keeps_add_in_sight(
     assert await row.evaluate("row => row.scrollLeft + row.clientWidth >= row.scrollWidth - 1")
 
 
-async def test_a_phone_shows_the_emojis_of_the_game_once(desk):
+async def test_opening_the_palette_on_a_phone_hides_the_inline_emoji_keyboard(desk):
     ada = await desk.window("Ada", size=PHONE)
     await _play(ada)
     await expect(ada.keyboard()).to_be_visible()
@@ -145,7 +145,7 @@ async def test_a_phone_shows_the_emojis_of_the_game_once(desk):
     await expect(ada.keyboard()).to_be_visible()
 
 
-async def test_a_finger_finds_every_button_on_a_phone(desk):
+async def test_touch_targets_are_at_least_36_pixels_on_a_phone(desk):
     ada = await desk.window("Ada", size=NARROW)
 
     await _play(ada)
@@ -157,7 +157,7 @@ async def test_a_finger_finds_every_button_on_a_phone(desk):
         assert box["height"] >= 36
 
 
-async def test_the_colours_follow_the_machine_until_one_chooses(desk):
+async def test_the_theme_follows_the_system_until_the_user_chooses_one(desk):
     ada = await desk.window("Ada", scheme="dark")
     page = ada.page
     background = "() => getComputedStyle(document.body).backgroundColor"
@@ -168,19 +168,19 @@ async def test_the_colours_follow_the_machine_until_one_chooses(desk):
     light = await page.evaluate(background)
     assert light != dark
 
-    # when: light, then dark, chosen
+    # Choose light, then dark.
     await page.get_by_role("button", name="Colours: auto").click()
     assert await page.evaluate(background) == light
     await page.get_by_role("button", name="Colours: light").click()
 
-    # then: it stays so
+    # The choice survives a reload.
     assert await page.evaluate(background) == dark
     await page.reload()
     await expect(page.get_by_role("button", name="Colours: dark")).to_be_visible()
     assert await page.evaluate(background) == dark
 
 
-async def test_nothing_moves_for_those_who_asked_for_that(desk):
+async def test_reduced_motion_disables_transitions(desk):
     ada = await desk.window("Ada")
     await ada.page.emulate_media(reduced_motion="reduce")
 
@@ -192,7 +192,7 @@ async def test_nothing_moves_for_those_who_asked_for_that(desk):
     assert await key.evaluate("each => parseFloat(getComputedStyle(each).transitionDuration)") <= 0.001
 
 
-async def test_everything_one_can_press_has_a_name(desk):
+async def test_every_control_has_an_accessible_name(desk):
     ada = await desk.window("Ada")
     await _play(ada)
 

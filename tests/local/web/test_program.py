@@ -1,4 +1,4 @@
-"""`codemojex play --web` as a program: one line with the address, a page behind it, Ctrl-C, exit code 0."""
+"""`codemojex play --web` as a process: it prints its URL, serves the page and exits with 0 on Ctrl-C."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def _wait_for(url, words):
     raise AssertionError(f"nobody said {words!r}: {texts}")
 
 
-def test_a_page_is_announced_in_one_line_and_everything_is_there_the_next_time(short_folder):
+def test_play_web_prints_its_url_and_restores_the_game_after_a_restart(short_folder):
     with _run(short_folder, "--secret", SECRET) as first:
         line = first.stdout.readline()
         (url,) = re.findall(r"http://127\.0\.0\.1:\d+/[\w-]+/", line)
@@ -94,7 +94,7 @@ def test_a_page_is_announced_in_one_line_and_everything_is_there_the_next_time(s
         _ended(second)
 
 
-def test_it_composes_with_the_other_options_and_keeps_nothing_when_asked_to(short_folder):
+def test_play_web_accepts_game_options_and_saves_nothing_if_ephemeral(short_folder):
     words = ("--ephemeral", "--keyboard", "easy", "--mode", "pegs", "--theme", "animals")
     with _run(short_folder, *words) as run:
         (url,) = re.findall(r"http\S+/", run.stdout.readline())
@@ -107,7 +107,7 @@ def test_it_composes_with_the_other_options_and_keeps_nothing_when_asked_to(shor
     assert list(short_folder.iterdir()) == []
 
 
-def test_an_option_that_cannot_work_is_one_sentence_here_too(short_folder):
+def test_play_web_reports_an_invalid_option_in_one_line(short_folder):
     run = codemojex_here("play", "--web", "--mode", "chess", home=short_folder, stdin="")
 
     assert run.returncode == 1

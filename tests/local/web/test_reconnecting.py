@@ -1,4 +1,4 @@
-"""Flow: the connection breaks, or the game is stopped; the page says so, and misses nothing."""
+"""After a lost connection or a restart, the page shows that it is offline and then catches up."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from tests.local.web.tab import PHONE, Desk
 from tests.ports import held
 
 
-async def test_what_was_said_while_the_connection_was_gone_is_there_once_and_in_order(desk, crowd, site):
+async def test_messages_sent_while_disconnected_appear_once_and_in_order(desk, crowd, site):
     bo = list(crowd.people.values())[1]
     group = next(iter(crowd.groups.values()))
     ada = await desk.window("Ada")
     await ada.opens("Code breakers")
 
-    # when: cut again and again while somebody speaks
+    # Cut the connection repeatedly while messages arrive.
     for number in range(12):
         await bo.say(group, f"word {number}")
         if number % 3 == 0:
@@ -31,13 +31,13 @@ async def test_what_was_said_while_the_connection_was_gone_is_there_once_and_in_
     await expect(ada.page.locator("#banner")).to_be_hidden()
 
 
-async def test_a_page_that_missed_too_much_begins_anew(desk, crowd, site):
+async def test_a_page_that_missed_too_many_entries_reloads_its_state(desk, crowd, site):
     bo = list(crowd.people.values())[1]
     group = next(iter(crowd.groups.values()))
     ada = await desk.window("Ada")
     await ada.opens("Code breakers")
 
-    # when: more than the server keeps happens before the page can come back
+    # Before the page can reconnect, add more entries than the feed keeps.
     site.cut()
     for number in range(8):
         await bo.say(group, f"word {number}")
@@ -50,7 +50,7 @@ async def test_a_page_that_missed_too_much_begins_anew(desk, crowd, site):
     await expect(ada.page.locator("#chat-title")).to_have_text("Code breakers")
 
 
-async def test_a_stopped_game_is_said_to_be_stopped(desk, site):
+async def test_stopping_the_server_shows_the_offline_banner(desk, site):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")
@@ -65,8 +65,8 @@ async def test_a_stopped_game_is_said_to_be_stopped(desk, site):
     await expect(ada.text).to_have_value("hello?")
 
 
-async def test_a_page_comes_back_by_itself_when_the_game_is_started_again(browser, tmp_path):
-    # given: a page on a phone, looking at the list of chats
+async def test_the_page_reconnects_after_the_game_is_restarted(browser, tmp_path):
+    # On a phone, the page starts at the chat list.
     kept = tmp_path / "page.key"
     async with LocalTelegram() as telegram:
         site = await _started(telegram, kept)
@@ -75,12 +75,12 @@ async def test_a_page_comes_back_by_itself_when_the_game_is_started_again(browse
 
         await site.stop()
 
-        # then: it says so there, too, and goes on saying it
+        # The banner shows on the chat list too, and keeps its text while reconnection attempts fail.
         await expect(ada.page.locator("#banner")).to_be_visible()
         await asyncio.sleep(0.5)
         await expect(ada.page.locator("#banner")).to_contain_text("Offline: the game was stopped")
 
-    # when: another run of the program, in which the feed begins anew and has gone further than before
+    # In the next run, the feed's numbers restart and pass the last one that the page saw.
     with held(recall(kept).port):
         async with LocalTelegram() as telegram:
             again = await _started(telegram, kept)

@@ -1,4 +1,4 @@
-"""Flow: what the page shows of pins, pictures, hidden text and inline mode."""
+"""Sharing, inline mode, pins, photos and collapsed quotes in the web client."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tests.local.telegram.pictures import png
 LONG = "<blockquote expandable>" + "\n".join(f"guess {n}" for n in range(1, 9)) + "</blockquote>"
 
 
-async def test_a_result_is_shared_by_the_bots_name_and_by_its_button(desk, game):
+async def test_a_result_can_be_shared_by_button_and_by_inline_query(desk, game):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.says("/new")
@@ -31,7 +31,7 @@ async def test_a_result_is_shared_by_the_bots_name_and_by_its_button(desk, game)
     await expect((await ada.sees("today's emoji code")).get_by_text("via codemojex")).to_be_visible()
 
 
-async def test_pins_pictures_and_folded_quotes_are_seen(desk, game):
+async def test_pins_hidden_photos_and_collapsed_quotes_are_rendered(desk, game):
     ada = await desk.window("Ada")
     await ada.starts()
     await ada.sees("Hi, Ada!")

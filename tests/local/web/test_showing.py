@@ -1,4 +1,4 @@
-"""What the page is given of a message: Telegram's own words, forwards, replies, files."""
+"""Rendering messages as JSON for the page: service messages, forwards, replies, pins and files."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def _last(crowd, window):
     return rendering.message(crowd.telegram, window.messages[-1])
 
 
-async def test_who_comes_and_goes_is_said_in_words(crowd):
+async def test_membership_changes_render_as_service_texts(crowd):
     ada, bo, cy = crowd.people.values()
     group = next(iter(crowd.groups.values()))
     said = []
@@ -50,7 +50,7 @@ async def test_who_comes_and_goes_is_said_in_words(crowd):
     ]
 
 
-async def test_a_forward_says_where_it_comes_from(crowd):
+async def test_a_forward_shows_its_original_sender(crowd):
     ada, bo, _ = crowd.people.values()
     said = await bo.send("mine")
     channel = crowd.telegram.channel("News", [ada])
@@ -65,7 +65,7 @@ async def test_a_forward_says_where_it_comes_from(crowd):
     assert [each["forwarded"] for each in (by_name, hidden, of_channel)] == ["Bo", "Bo", "News"]
 
 
-async def test_a_reply_quotes_the_beginning_of_what_it_answers(crowd):
+async def test_a_reply_quotes_the_first_160_characters_of_the_original(crowd):
     ada, *_ = crowd.people.values()
     said = await ada.send("x" * 1_000)
 
@@ -74,7 +74,7 @@ async def test_a_reply_quotes_the_beginning_of_what_it_answers(crowd):
     assert _last(crowd, ada)["reply"] == {"id": said.message_id, "name": "Ada", "text": "x" * 160}
 
 
-async def test_a_pinned_message_stands_above_the_chat_as_long_as_it_is_pinned(crowd):
+async def test_pinning_and_unpinning_update_the_chat_and_the_feed(crowd):
     ada, *_ = crowd.people.values()
     feed = Feed(crowd.telegram)
     await ada.send("/start")
@@ -90,14 +90,14 @@ async def test_a_pinned_message_stands_above_the_chat_as_long_as_it_is_pinned(cr
     assert told == [[board.message_id], []]
 
 
-async def test_a_file_that_is_gone_is_shown_as_gone(crowd):
+async def test_a_file_from_an_earlier_run_is_marked_unavailable(crowd):
     ada, *_ = crowd.people.values()
     await ada.send("hi")
     async with client(crowd.telegram) as bot:
         await bot.send_document(ada.id, b"{}", filename="mine.json", caption="yours")
     here = _last(crowd, ada)
 
-    # when: another life, of which only the messages are left
+    # A later run has the saved messages but not the files.
     again = People(LocalTelegram())
     gone = rendering.message(again.telegram, ada.messages[-1])
 
@@ -106,7 +106,7 @@ async def test_a_file_that_is_gone_is_shown_as_gone(crowd):
     assert not gone["document"]["here"]
 
 
-async def test_a_chat_is_given_by_its_newest_messages(crowd):
+async def test_a_rendered_chat_has_only_its_newest_messages(crowd):
     ada, *_ = crowd.people.values()
     for number in range(rendering.SHOWN_MESSAGES + 3):
         await ada.send(f"word {number}")
@@ -117,7 +117,7 @@ async def test_a_chat_is_given_by_its_newest_messages(crowd):
     assert shown[0]["text"] == "word 3"
 
 
-async def test_names_are_cut_and_never_empty(crowd):
+async def test_names_are_trimmed_truncated_and_never_empty(crowd):
     names = [crowd.meet(name).name for name in ("  ", "x" * 100, " Ann ")]
     titles = [crowd.gather(title, next(iter(crowd.people.values())), []).name for title in (" ", "Ours")]
 
