@@ -22,13 +22,13 @@ from codemojex.game.refusals import (
     TooFast,
 )
 
-# A remembered time that is further ahead of a request came from a wrong clock, and would block every refill.
+# A stored time that is further ahead of a request than this came from a wrong clock, and would block every refill.
 _MAX_DISORDER = timedelta(minutes=1)
 
 
 @dataclass(frozen=True, slots=True)
 class Rate:
-    """How fast somebody may do something: ``burst`` at once, then ``per_second``; 0 lets everything pass."""
+    """A rate limit: up to ``burst`` requests at once, then ``per_second``. A ``per_second`` of 0 disables it."""
 
     per_second: float
     burst: int
@@ -36,12 +36,12 @@ class Rate:
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """What is remembered of a player's pace.
+    """The stored state of a player's token bucket.
 
     Attributes:
-        tokens: guesses they may make at once at ``at``; None before their first.
-        at: the latest message time seen, aware UTC; None before their first.
-        told: this flood was answered already.
+        tokens: the tokens that were left at ``at``; None before the first guess.
+        at: the latest message time seen, aware UTC; None before the first guess.
+        told: whether the player has been warned about the current flood.
     """
 
     tokens: float | None = None
@@ -51,7 +51,7 @@ class Pace:
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One guess weighed: what to remember, whether it may pass, and if not whether to say so."""
+    """The result of a rate limit check: the updated bucket, whether the request is allowed, and whether to warn."""
 
     pace: Pace
     allowed: bool
@@ -59,10 +59,9 @@ class Step:
 
 
 def step(pace: Pace, at: datetime, per_second: float, burst: int) -> Step:
-    """Weigh a guess sent ``at``: ``burst`` at once, then ``per_second``; 0 lets everything pass.
+    """Try to take a token for a request sent at ``at``. A ``per_second`` of 0 allows every request.
 
-    A flood lasts until the player has been quiet long enough for a full bucket; only its first refusal is
-    told.
+    A flood lasts until the bucket has refilled completely. Only its first refusal gets a warning.
     """
     if per_second <= 0:
         return Step(pace, allowed=True, tell=False)
@@ -78,12 +77,12 @@ def step(pace: Pace, at: datetime, per_second: float, burst: int) -> Step:
 
 @dataclass(frozen=True, slots=True)
 class GameFacts:
-    """What is known of a game at a moment.
+    """The state of a game that admission depends on.
 
     Attributes:
-        open: it takes guesses.
-        day: of the puzzle of a day, YYYY-MM-DD; None of any other game.
-        guess_limit: guesses each.
+        open: whether the game accepts guesses.
+        day: the date of a daily puzzle, YYYY-MM-DD; None for any other game.
+        guess_limit: the number of guesses per player.
     """
 
     open: bool
@@ -93,16 +92,16 @@ class GameFacts:
 
     @property
     def over(self) -> GuessRefused | None:
-        """Why it takes no guess any more; None while it does."""
+        """The refusal for a guess in this game if it is closed; None while it is open."""
         if self.open:
             return None
         return GameOver() if self.day is None else DayOver(self.day)
 
     def check_open(self) -> None:
-        """Refuse where no guess is taken any more.
+        """Check that the game still accepts guesses.
 
         Raises:
-            DayOver, GameOver: it is closed, or its time is up.
+            DayOver, GameOver: the game is closed, or its time is up.
         """
         if self.over is not None:
             raise self.over
@@ -110,7 +109,7 @@ class GameFacts:
 
 @dataclass(frozen=True, slots=True)
 class Tried:
-    """An earlier guess: which of its player's it was, from 1, and what it earned; None until it is scored."""
+    """An earlier guess. ``number`` counts the player's guesses from 1; the other fields are None until it is scored."""
 
     number: int
     points: int | None = None
@@ -120,14 +119,14 @@ class Tried:
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """What is known when a player's guess arrives.
+    """The state of the game and the player when a guess arrives.
 
     Attributes:
-        guesses: how many they have made in this game.
-        tried: the first of them that had the same symbols.
-        solved: one of them has cracked the puzzle of the day, scored or not.
-        pace: how fast they were so far, in all games.
-        rate: how fast they may be.
+        guesses: the number of guesses that the player has made in this game.
+        tried: the player's first guess with the same symbols, if any.
+        solved: whether the player has cracked the daily puzzle, even if that guess is not scored yet.
+        pace: the player's token bucket, which all their games share.
+        rate: the rate limit for guesses.
     """
 
     game: GameFacts
@@ -140,11 +139,11 @@ class Facts:
 
 @dataclass(frozen=True, slots=True)
 class Guess:
-    """Symbols that a player has sent.
+    """The time at which a guess was sent.
 
     Attributes:
-        at: the message's own time, aware.
-        day: the local date of that time, YYYY-MM-DD.
+        at: the message's timestamp, timezone-aware.
+        day: the local date of that timestamp, YYYY-MM-DD.
     """
 
     at: datetime
@@ -153,11 +152,11 @@ class Guess:
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """What becomes of a guess.
+    """The outcome of `judge`.
 
     Attributes:
-        refusal: why it does not count; None when it is admitted.
-        pace: what to remember of the player's pace, whether it is or not.
+        refusal: why the guess is refused; None if it is admitted.
+        pace: the player's updated token bucket, to be stored in either case.
     """
 
     refusal: GuessRefused | None
@@ -165,10 +164,11 @@ class Decision:
 
 
 def judge(facts: Facts, guess: Guess) -> Decision:
-    """Admit a guess or refuse it, for the first reason of these.
+    """Decide whether to admit a guess.
 
-    The game, or the puzzle's day, is over; the player has cracked the puzzle; they have no guess left; they are too
-    fast; they have tried these symbols. Only a guess that reaches the last two counts for the pace.
+    The checks run in this order: the game or the daily's day is over; the player has cracked the daily; the player has
+    no guesses left; the rate limit is exceeded; the guess is a repeat. Only a guess that passes the first three checks
+    counts against the rate limit.
     """
     game = facts.game
     refusal = game.over

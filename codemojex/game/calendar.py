@@ -11,43 +11,46 @@ _A_DAY = timedelta(days=1)
 
 
 def local_day(at: datetime, tz: str) -> str:
-    """The date of an aware time in the zone ``tz`` of the tz database, YYYY-MM-DD."""
+    """Return the date of an aware time in the zone ``tz``, as YYYY-MM-DD."""
     return local_date(at, tz).isoformat()
 
 
 def local_date(at: datetime, tz: str) -> date:
-    """The same as a date."""
+    """Return the date of an aware time in the zone ``tz``."""
     return at.astimezone(zones.load(tz)).date()
 
 
 def day_end(day: str, tz: str) -> datetime:
-    """When ``day`` is over in the zone ``tz``: the first moment of what follows, aware UTC.
+    """Return the first instant after ``day`` in the zone ``tz``, aware UTC.
 
-    Where the clocks skip midnight, that is the moment in which they do.
+    If daylight saving time skips midnight, this is the instant at which the clocks change.
     """
     midnight = datetime.combine(date.fromisoformat(day) + _A_DAY, time(), zones.load(tz))
     return midnight.astimezone(UTC)
 
 
 def day_before(day: str) -> str:
-    """The date before ``day``."""
+    """Return the date before ``day``."""
     return (date.fromisoformat(day) - _A_DAY).isoformat()
 
 
 def minute_of(at: datetime, tz: str) -> int:
-    """How many minutes past midnight the clocks of a zone show at an aware time."""
+    """Return the time of day of ``at`` in the zone ``tz``, in minutes past midnight."""
     local = at.astimezone(zones.load(tz))
     return local.hour * 60 + local.minute
 
 
 def at_minute(day: str, minute: int, tz: str) -> datetime:
-    """When the clocks of a zone show a minute of a day, aware UTC; where they skip it, as long after midnight."""
+    """Return the instant of a local time of day, aware UTC.
+
+    A time that daylight saving time skips is interpreted with the offset from before the change.
+    """
     clock = datetime.combine(date.fromisoformat(day), time(*divmod(minute, 60)), zones.load(tz))
     return clock.astimezone(UTC)
 
 
 def next_at(minute: int, now: datetime, tz: str) -> datetime:
-    """The next time that the clocks of a zone show a minute of a day, ``now`` included."""
+    """Return the next instant, at or after ``now``, at which the local time of day is ``minute``."""
     today = local_day(now, tz)
     at = at_minute(today, minute, tz)
     return at if at >= now else at_minute(local_day(day_end(today, tz), tz), minute, tz)
@@ -77,5 +80,5 @@ def read_clock(text: str) -> int | None:
 
 
 def clock(minute: int) -> str:
-    """A minute of a day as clocks show it, 20:30; one beyond midnight is of the next day."""
+    """Format minutes past midnight as HH:MM, wrapping around at midnight."""
     return "{:02}:{:02}".format(*divmod(minute % (24 * 60), 60))

@@ -18,62 +18,62 @@ from typing import Protocol, TypeVar
 from codemojex.game.scoring import points
 
 Code = tuple[int, ...]
-"""Different symbols in order, each by its number on the keyboard, from 0."""
+"""A sequence of distinct symbols, each given by its index on the keyboard."""
 
 _T = TypeVar("_T")
 
 
 class Dice(Protocol):
-    """What draws a sample, like `random.Random`."""
+    """The part of `random.Random` that sampling needs."""
 
     def getrandbits(self, k: int, /) -> int:
-        """A number of ``k`` random bits."""
+        """Return an integer with ``k`` random bits."""
         ...
 
     def sample(self, population: Sequence[_T], k: int) -> list[_T]:
-        """``k`` different members of ``population``."""
+        """Return ``k`` distinct members of ``population``."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class Pegs:
-    """What is told in pegs: how many symbols are in their place, and how many elsewhere."""
+    """The feedback in pegs mode: the counts of exact and misplaced symbols."""
 
     exact: int
     misplaced: int
 
     @property
     def sums(self) -> tuple[int, ...]:
-        """What `sums` gives for a code that answers so."""
+        """The values that `sums` computes for a code that gives this feedback."""
         return self.exact, self.exact + self.misplaced
 
 
 @dataclass(frozen=True, slots=True)
 class Total:
-    """What is told in classic: the points."""
+    """The feedback in classic mode: the total points."""
 
     points: int
 
     @property
     def sums(self) -> tuple[int, ...]:
-        """What `sums` gives for a code that answers so; below 0 where none can."""
+        """The values that `sums` computes for a code that gives this feedback; negative if no code can."""
         steps, rest = divmod(self.points, _STEP)
         return (-1 if rest else steps,)
 
 
 Answer = Pegs | Total
 
-_STEP = 20  # points come in steps of it
+_STEP = 20  # every total is a multiple of this
 
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """Codes in some order and sets of them, in which the nth bit is the nth code.
+    """Bitsets over a list of codes, in which bit n stands for the nth code.
 
     Attributes:
-        at: by symbol and place, the codes that have it there.
-        within: by symbol, the codes that have it.
-        every: all of them.
+        at: ``at[symbol][place]`` is the set of codes that have the symbol at that place.
+        within: ``within[symbol]`` is the set of codes that contain the symbol.
+        every: the set of all the codes.
     """
 
     at: Sequence[Sequence[int]]
@@ -82,18 +82,21 @@ class Table:
 
 
 def table_of(codes: Sequence[Code], symbols: int) -> Table:
-    """Some codes of a keyboard with so many symbols, in their order."""
+    """Build the table for ``codes``, given the number of symbols on the keyboard."""
     columns = [bytes(column)[::-1] for column in zip(*codes, strict=True)]
     at = [[int(column.translate(_ONLY[symbol]), 2) for column in columns] for symbol in range(symbols)]
     return Table(at, [_any(places) for places in at], (1 << len(codes)) - 1)
 
 
-# By symbol: its number becomes the digit 1, every other 0.
+# One `bytes.translate` table per symbol, which maps that symbol to the digit 1 and all others to 0.
 _ONLY = [bytes(b"01"[other == symbol] for other in range(256)) for symbol in range(64)]
 
 
 def sums(table: Table, guess: Code, answer: type[Answer]) -> list[list[int]]:
-    """What each code would answer to ``guess``: numbers whose binary digits, lowest first, are sets of codes."""
+    """Compute the feedback to ``guess`` for all codes at once.
+
+    Each resulting number is a list of bitsets, lowest digit first: the codes for which that binary digit is 1.
+    """
     if answer is Pegs:
         exact = [table.at[symbol][place] for place, symbol in enumerate(guess)]
         return [_sum([exact]), _sum([[table.within[symbol] for symbol in guess]])]
@@ -105,7 +108,7 @@ def sums(table: Table, guess: Code, answer: type[Answer]) -> list[list[int]]:
 
 
 def matching(table: Table, among: int, guess: Code, answer: Answer) -> int:
-    """Those of the codes ``among`` that would answer so."""
+    """Return the codes in ``among`` that would give ``answer`` to ``guess``."""
     for number, digits in zip(answer.sums, sums(table, guess, type(answer)), strict=True):
         if not 0 <= number < 1 << len(digits):
             return 0
@@ -116,7 +119,7 @@ def matching(table: Table, among: int, guess: Code, answer: Answer) -> int:
 
 
 def number_of(table: Table, among: int, symbols: Sequence[int]) -> int | None:
-    """How many of these symbols each of the codes ``among`` has; None where some have more than others."""
+    """Return how many of ``symbols`` each code in ``among`` contains, or None if the codes disagree."""
     number = 0
     for digit, codes in enumerate(_sum([[table.within[symbol] for symbol in symbols]])):
         has = among & codes
@@ -128,11 +131,12 @@ def number_of(table: Table, among: int, symbols: Sequence[int]) -> int | None:
 
 @dataclass(frozen=True, slots=True)
 class Candidates:
-    """The codes that are still possible; `everything` begins with all.
+    """The set of codes that are still possible. Start with `everything` and narrow it with `after`.
 
     Attributes:
-        symbols, places: on the keyboard, and in a code.
-        parts: by first symbol, those of its codes that are left.
+        symbols: the number of symbols on the keyboard.
+        places: the length of a code.
+        parts: pairs of a first symbol and the bitset of the remaining codes that start with it.
     """
 
     symbols: int
@@ -140,28 +144,28 @@ class Candidates:
     parts: tuple[tuple[int, int], ...]
 
     def __len__(self) -> int:
-        """How many there are."""
+        """Return the number of possible codes."""
         return sum(left.bit_count() for _, left in self.parts)
 
     def after(self, guess: Code, answer: Answer) -> Candidates:
-        """Those that would have answered so to ``guess``."""
+        """Return the candidates that would give ``answer`` to ``guess``."""
         tables = _tables(self.symbols, self.places)
         parts = ((first, matching(tables[first], left, guess, answer)) for first, left in self.parts)
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def both(self, other: Candidates) -> Candidates:
-        """Those that are possible here and there, on the same keyboard."""
+        """Return the codes that are also in ``other``, which must use the same keyboard."""
         there = dict(other.parts)
         parts = ((first, left & there.get(first, 0)) for first, left in self.parts)
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def number_of(self, symbols: Sequence[int]) -> int | None:
-        """How many of these symbols are in the code; None where that is not certain."""
+        """Return how many of ``symbols`` are in the secret, or None if that is not yet certain."""
         found = {number_of(table, left, symbols) for table, left in self._tables()}
         return found.pop() if len(found) == 1 else None
 
     def is_at(self, symbol: int, place: int) -> bool | None:
-        """Whether a symbol is at a place, from 0; None where that is not certain."""
+        """Return whether ``symbol`` is at the zero-based ``place``, or None if that is not yet certain."""
         found = set()
         for table, left in self._tables():
             has = left & table.at[symbol][place]
@@ -171,9 +175,9 @@ class Candidates:
         return found.pop() if len(found) == 1 else None
 
     def sample(self, most: int, dice: Dice) -> list[Code]:
-        """``most`` of them, each as likely as the others; all, in order, where there are no more."""
+        """Return a uniform random sample of up to ``most`` codes. If that covers all codes, they are in order."""
         count = len(self)
-        # Each round halves what is left, down to some more than are asked for.
+        # Each round drops a random half of the codes. Stop while somewhat more remain than were requested.
         halvings = (count // (2 * most + 6 * isqrt(most) + 8)).bit_length()
         drawn: list[Code] = []
         while len(drawn) < min(most, count):
@@ -181,7 +185,7 @@ class Candidates:
         return drawn if len(drawn) <= most else dice.sample(drawn, most)
 
     def _thinned(self, halvings: int, dice: Dice) -> Iterator[Iterator[Code]]:
-        # Random bits are dear: each round begins at another of the same.
+        # Random bits are expensive, so all rounds share one bit string and each starts at a random offset in it.
         offset = max((left.bit_length() for _, left in self.parts), default=0).bit_length()
         noise = dice.getrandbits(2 << offset) if halvings else 0
         for first, left in self.parts:
@@ -196,28 +200,32 @@ class Candidates:
 
 @lru_cache
 def everything(symbols: int, places: int) -> Candidates:
-    """All codes of ``places`` different symbols, 2 at least, of a keyboard."""
+    """Return all codes of ``places`` distinct symbols on a keyboard of ``symbols``. ``places`` must be at least 2."""
     tables = _tables(symbols, places)
     return Candidates(symbols, places, tuple((first, table.every) for first, table in enumerate(tables)))
 
 
 @lru_cache
 def _earning(places: int) -> list[list[list[int]]]:
-    """By binary digit, lowest first, and guessed place: the places of the code that earn steps with that digit."""
+    """Return, for each binary digit and guessed place, the secret's places whose points have that digit set.
+
+    Points are counted in units of `_STEP`, and the lowest digit comes first.
+    """
     steps = [[points(abs(place - there)) // _STEP for there in range(places)] for place in range(places)]
     return [[[there for there, n in enumerate(row) if n >> digit & 1] for row in steps] for digit in range(3)]
 
 
 def _any(sets: Iterable[int]) -> int:
-    """The codes that are in any of these sets."""
+    """Return the union of the bitsets."""
     return reduce(or_, sets, 0)
 
 
 def _sum(columns: Iterable[Iterable[int]]) -> list[int]:
-    """Add numbers up, for each code at once.
+    """Add several numbers for all codes at once, and return the sum's binary digits as bitsets.
 
     Args:
-        columns: by binary digit, lowest first, for each number the set of codes for which it has that digit.
+        columns: one column per binary digit, lowest first. A column has a bitset for each number to be added: the
+            codes for which that number has the digit set.
     """
     waiting = [list(column) for column in columns]
     digits = []
@@ -238,7 +246,7 @@ def _sum(columns: Iterable[Iterable[int]]) -> list[int]:
 
 @lru_cache
 def _tables(symbols: int, places: int) -> list[Table]:
-    """By first symbol, the codes that begin with it."""
+    """Return, for each symbol, the table of the codes that start with it."""
     shorter = _shorter(symbols - 1, places - 1)
     tables = []
     for first in range(symbols):
@@ -251,16 +259,16 @@ def _tables(symbols: int, places: int) -> list[Table]:
 
 
 def _shorter(symbols: int, places: int) -> Table:
-    """All codes of a size in their order."""
+    """Return the table of all codes of one size, in lexicographic order."""
     packed, every = _packed(symbols, places)
     at = [[int.from_bytes(codes, "little") for codes in row] for row in packed]
     return Table(at, [_any(row) for row in at], int.from_bytes(every, "little"))
 
 
 def _packed(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
-    """By symbol and place the codes that have it there, and all codes; sorted by first symbol, by second, and so on.
+    """Return `Table.at` and `Table.every` as bytes, for all codes of one size in lexicographic order.
 
-    Codes that differ in their last symbol alone have whole bytes to themselves, with some bits left over.
+    Each run of codes that differ only in their last symbol is padded to whole bytes, so runs can be concatenated.
     """
     numbers = range(symbols)
     if places == 1:
@@ -274,7 +282,7 @@ def _packed(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
         return b"".join(every if symbol == first else none for first in numbers)
 
     def behind(symbol: int, place: int) -> bytes:
-        # Without the first symbol, those after it are numbered one lower.
+        # Removing the first symbol lowers the index of every later symbol by one.
         sets = (none if symbol == first else shorter[symbol - (symbol > first)][place] for first in numbers)
         return b"".join(sets)
 
@@ -286,12 +294,12 @@ def _packed(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
 
 @cache
 def _size(symbols: int, places: int) -> int:
-    """How many bits all codes of a size take."""
+    """Return the number of bits, including padding, in a bitset of all codes of one size."""
     return (symbols + 7) // 8 * 8 if places == 1 else symbols * _size(symbols - 1, places - 1)
 
 
 def _code(symbols: int, places: int, first: int, number: int) -> Code:
-    """The nth of the codes that begin with ``first``."""
+    """Return the code at bit ``number`` in the table of the codes that start with ``first``."""
     others = [symbol for symbol in range(symbols) if symbol != first]
     code = [first]
     for behind in reversed(range(places - 1)):
@@ -301,7 +309,7 @@ def _code(symbols: int, places: int, first: int, number: int) -> Code:
 
 
 def _ones(bits: int) -> Iterator[int]:
-    """Where a number has its ones, lowest first."""
+    """Yield the indexes of the set bits, lowest first."""
     written = f"{bits:b}"[::-1]
     place = written.find("1")
     while place >= 0:

@@ -29,15 +29,15 @@ from codemojex.game.candidates import (
 )
 
 MOST = 99
-"""The highest skill and luck; both begin at 0."""
+"""The maximum of the skill and luck scores. The minimum is 0."""
 
-_WEIGHED_AGAINST = 500  # possible codes
+_WEIGHED_AGAINST = 500  # the maximum number of possible codes that a guess is evaluated against
 _POSSIBLE_TRIED, _OTHERS_TRIED = 100, 50
 
 
 @dataclass(frozen=True, slots=True)
 class Turn:
-    """A guess, and what was told after it."""
+    """A guess and the feedback that it received."""
 
     guess: Code
     answer: Answer
@@ -45,16 +45,16 @@ class Turn:
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """What a guess was worth.
+    """The coach's evaluation of one guess.
 
     Attributes:
-        before, after: how many codes were possible before it and after its answer.
-        skill: what it was worth of what the best was; None of a first guess, since each tells as much as any other.
-        luck: how many of the answers that might have come, by their chances, would have left more codes; 50 is usual.
-        best: a guess that was worth more; None where none was found.
-        ruled_out: symbols of the guess that were in no possible code.
-        misplaced: symbols of it, with their places from 0, that could not be there, though perhaps elsewhere.
-        against: the first earlier guess, from 0, whose answer says that this could not be the code.
+        before, after: the number of possible codes before the guess and after its feedback.
+        skill: the guess's value relative to the best guess found. None for a first guess, as all are equally good.
+        luck: the chance of feedback that would have left more codes; 50 is average.
+        best: a better guess, or None if none was found.
+        ruled_out: the guessed symbols that were already known not to be in the code.
+        misplaced: the guessed symbols, with their zero-based places, that were known not to be at those places.
+        against: the index of the first earlier guess whose feedback rules out this guess as the code.
     """
 
     before: int
@@ -68,11 +68,11 @@ class Verdict:
 
 
 def review(symbols: int, turns: Sequence[Turn], dice: Dice) -> list[Verdict]:
-    """Judge every guess of a game by what its player could know at that time.
+    """Evaluate each guess of a game by what the player could know at the time.
 
     Args:
-        symbols: on the keyboard.
-        turns: one at least, in order.
+        symbols: the number of symbols on the keyboard.
+        turns: the guesses in order; at least one.
     """
     verdicts = []
     left = everything(symbols, len(turns[0].guess))
@@ -113,7 +113,7 @@ def _judge(left: Candidates, after: int, turn: Turn, earlier: Sequence[Turn], di
 
 
 def _worth(table: Table, guess: Code, told: type[Answer]) -> float:
-    """The bits that its answer tells, and the chance that it is the code."""
+    """Return the expected information of a guess in bits, plus its chance of being the code."""
     count = table.every.bit_count()
     sizes = [codes.bit_count() for codes in _by_answer(table, guess, told)]
     right = reduce(and_, (table.at[symbol][place] for place, symbol in enumerate(guess))).bit_count()
@@ -121,7 +121,7 @@ def _worth(table: Table, guess: Code, told: type[Answer]) -> float:
 
 
 def _luck(table: Table, turn: Turn) -> int:
-    """How much of the chances the answers have that would have left more; those that leave as many count half."""
+    """Return the chance of feedback that leaves more codes, scaled to `MOST`. Ties count half."""
     own = matching(table, table.every, turn.guess, turn.answer).bit_count()
     sizes = [codes.bit_count() for codes in _by_answer(table, turn.guess, type(turn.answer))]
     more = sum(size for size in sizes if size > own) + sum(size for size in sizes if size == own) / 2
@@ -129,7 +129,7 @@ def _luck(table: Table, turn: Turn) -> int:
 
 
 def _by_answer(table: Table, guess: Code, told: type[Answer]) -> list[int]:
-    """The codes of a table in as many sets as there are answers to a guess."""
+    """Partition the codes of a table by the feedback that they give to ``guess``."""
     sets = [table.every]
     for digits in sums(table, guess, told):
         for has in digits:
@@ -138,13 +138,13 @@ def _by_answer(table: Table, guess: Code, told: type[Answer]) -> list[int]:
 
 
 def _fits(code: Code, turn: Turn, symbols: int) -> bool:
-    """Whether a code would have given the answer of a turn."""
+    """Return whether ``code`` is consistent with the feedback in ``turn``."""
     return matching(table_of([code], symbols), 1, turn.guess, turn.answer) == 1
 
 
 @dataclass(frozen=True, slots=True)
 class Counted:
-    """So many of these symbols are in the code."""
+    """The fact that exactly ``number`` of these symbols are in the code."""
 
     symbols: tuple[int, ...]
     number: int
@@ -152,7 +152,7 @@ class Counted:
 
 @dataclass(frozen=True, slots=True)
 class Placed:
-    """A symbol is at a place, from 0; or it is not."""
+    """The fact that a symbol is, or is not, at a zero-based place."""
 
     symbol: int
     place: int
@@ -163,15 +163,13 @@ Fact = Counted | Placed
 
 
 def consequence(left: Candidates, before: Candidates, turns: Sequence[Turn], dice: Dice) -> Fact | None:
-    """One thing that is true of every code that is left.
+    """Return one fact that holds for every remaining code, or None if there is no simple one.
 
-    Rather one that no answer says by itself, and rather one that was not certain before the last answer.
+    Prefer a fact that no single result states outright, and then one that only became certain with the last result.
 
     Args:
-        left, before: what is possible after all of ``turns``, and without the last one.
-
-    Returns:
-        None where nothing as simple follows.
+        left: the possible codes after all ``turns``.
+        before: the possible codes before the last turn.
     """
     best, rank = None, 4
     for fact in _facts(left, dice):
@@ -184,7 +182,7 @@ def consequence(left: Candidates, before: Candidates, turns: Sequence[Turn], dic
 
 
 def _facts(left: Candidates, dice: Dice) -> Iterator[Fact]:
-    """What is certain, the most helpful first."""
+    """Yield the facts that are certain, the most helpful first."""
     symbols, places = range(left.symbols), range(left.places)
     numbers = {symbol: left.number_of([symbol]) for symbol in symbols}
     inside = [symbol for symbol in symbols if numbers[symbol] == 1]
@@ -201,11 +199,11 @@ def _facts(left: Candidates, dice: Dice) -> Iterator[Fact]:
 
 
 def _groups(left: Candidates, symbols: Sequence[int], dice: Dice) -> Iterator[Fact]:
-    """Of which two or three symbols it is certain how many are in the code, though of none alone."""
+    """Yield the pairs and triples of uncertain symbols for which the number in the code is certain."""
     some = table_of(left.sample(_WEIGHED_AGAINST, dice), left.symbols)
     for size in (2, 3):
         for group in combinations(symbols, size):
-            # What is not even true of some codes needs no look at all of them.
+            # Check the sample first, because a fact that fails there needs no check against all codes.
             number = number_of(some, some.every, group)
             if number is not None and left.number_of(group) == number:
                 yield Counted(group, number)
@@ -218,7 +216,7 @@ def _holds(left: Candidates, fact: Fact) -> bool:
 
 
 def _says(turn: Turn, fact: Fact) -> bool:
-    """Whether an answer says as much by itself: nothing, or everything, of a guess was right."""
+    """Return whether one result states the fact outright, by marking none or all of the guessed symbols."""
     if not isinstance(turn.answer, Pegs):
         return False
     if isinstance(fact, Placed):

@@ -57,7 +57,7 @@ MEASURED: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = 
         ),
     }
 )
-"""By places, symbols and mode: of `OF` codes, how many are cracked with the first guess, the second, and so on.
+"""For each (places, symbols, mode): how many of `OF` codes are cracked on the first guess, the second, and so on.
 
-First by a careful player, who keeps the last three answers in mind, then by one who has noted all.
+The first row is for a careful player, who remembers the last three results. The second is for one who remembers all.
 """

@@ -16,7 +16,7 @@ DEFAULT_THEME = "fruit"
 
 
 class Level(StrEnum):
-    """How hard a game is, the easiest first."""
+    """A difficulty level. The members are ordered from easiest to hardest."""
 
     FIRST = "first"
     EASY = "easy"
@@ -26,17 +26,17 @@ class Level(StrEnum):
 
     @property
     def places(self) -> int:
-        """Symbols of a code, and of a guess."""
+        """The number of symbols in a code."""
         return _LEVELS[self].places
 
     @property
     def size(self) -> int:
-        """Symbols on the keyboard."""
+        """The number of symbols on the keyboard."""
         return _LEVELS[self].size
 
     @property
     def guesses(self) -> int:
-        """Guesses each, wherever the level decides: groups have a limit of their own."""
+        """The number of guesses per player. Groups use their own limit instead."""
         return _LEVELS[self].guesses
 
 
@@ -57,12 +57,12 @@ _LEVELS: Mapping[Level, _Measures] = MappingProxyType(
 )
 
 LENGTHS = frozenset(level.places for level in Level)
-"""How many symbols a code may have."""
+"""The code lengths of all levels."""
 
 
 @dataclass(frozen=True, slots=True)
 class Symbol:
-    """One emoji, a single code point, and its name for screen readers and for people who type."""
+    """An emoji of one code point, with its name for screen readers and typed guesses."""
 
     char: str
     name: str
@@ -70,7 +70,7 @@ class Symbol:
 
 @dataclass(frozen=True, slots=True)
 class Theme:
-    """Eighteen symbols that belong together, the most distinct first."""
+    """A set of eighteen related symbols, the most distinctive first."""
 
     name: str
     title: str
@@ -79,7 +79,7 @@ class Theme:
 
 @dataclass(frozen=True)
 class Keyboard:
-    """The symbols of one game, in the order in which they are shown."""
+    """The symbols of one game, in display order."""
 
     theme: str
     level: Level
@@ -87,12 +87,12 @@ class Keyboard:
 
     @cached_property
     def chars(self) -> tuple[str, ...]:
-        """The emojis alone, in order."""
+        """The emojis without their names, in display order."""
         return tuple(symbol.char for symbol in self.symbols)
 
     @property
     def places(self) -> int:
-        """Symbols of a code, and of a guess."""
+        """The number of symbols in a code."""
         return self.level.places
 
 
@@ -105,7 +105,7 @@ THEMES: Mapping[str, Theme] = MappingProxyType(
 
 
 def keyboard(theme: str = DEFAULT_THEME, level: Level = Level.NORMAL) -> Keyboard:
-    """The keyboard of a theme at a level.
+    """Return the keyboard for a theme and level.
 
     Raises:
         BadOption: there is no such theme.
@@ -116,20 +116,20 @@ def keyboard(theme: str = DEFAULT_THEME, level: Level = Level.NORMAL) -> Keyboar
 
 
 def fits(secret: Sequence[str], level: Level, theme: str = DEFAULT_THEME) -> bool:
-    """Whether a game of this level and theme may have such a secret."""
+    """Return whether ``secret`` is a possible code for this level and theme."""
     return len(secret) == level.places and set(secret) <= set(keyboard(theme, level).chars)
 
 
 def level_of(secret: Sequence[str], theme: str = DEFAULT_THEME) -> Level | None:
-    """The easiest level that may have such a secret; None where none may."""
+    """Return the easiest level at which ``secret`` is a possible code, or None if there is none."""
     return next((level for level in Level if fits(secret, level, theme)), None)
 
 
 @lru_cache(maxsize=1_024)
 def keyboard_of(theme: str, level: Level, chars: str) -> Keyboard:
-    """The keyboard a running game was opened with, from its stored emojis.
+    """Rebuild a game's keyboard from its stored emojis.
 
-    A theme may change between two versions of the program; a game keeps the symbols it started with.
+    A theme may change between releases, but a game keeps the symbols that it started with.
     """
     names = {symbol.char: symbol.name for known in THEMES.values() for symbol in known.symbols}
     return Keyboard(theme, level, tuple(Symbol(char, names.get(char, char)) for char in chars))

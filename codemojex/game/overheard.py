@@ -1,4 +1,4 @@
-"""Tell a guess from conversation in a group message that does not address the bot."""
+"""Distinguish a guess from conversation in a group message that does not address the bot."""
 
 from __future__ import annotations
 

@@ -25,7 +25,7 @@ MAX_CODE_POINTS: Final = 256
 
 _SHOWN_CODE_POINTS: Final = 8
 _JOINER: Final = "\u200d"
-# What Unicode says is not seen, white space, and what people put between the items of a list.
+# Invisible characters, whitespace and list separators.
 _DROPPED = regex.compile(
     r"(?V1)[[\p{Default_Ignorable_Code_Point}--[\u200d\ufe0e\ufe0f\U000e0020-\U000e007f]]\s\x1c-\x1f,;/|·•،、，；]+"
 )
@@ -35,17 +35,17 @@ _EMOJI = regex.compile(r"\p{Emoji_Presentation}|\p{Extended_Pictographic}|\p{Reg
 
 
 def clusters(text: str) -> list[str]:
-    """The symbols of ``text`` as a reader counts them, without what cannot be seen. Linear in its length."""
+    """Split ``text`` into grapheme clusters, dropping invisible characters and separators. Runs in linear time."""
     found = map(without_selectors, _CLUSTER.findall(_DROPPED.sub("", text)))
     return [cluster for cluster in found if cluster]
 
 
 def parse_guess(text: str, keyboard: Keyboard) -> tuple[str, ...]:
-    """The symbols that ``text`` names, as many as a code has, each one of ``keyboard``'s.
+    """Parse ``text`` into a valid guess for ``keyboard``.
 
     Raises:
-        TooLong: over 256 code points; nothing else was looked at.
-        Empty, NotSix, Unknown, Repeated: as they say.
+        TooLong: the text exceeds `MAX_CODE_POINTS`, and was not parsed.
+        Empty, NotSix, Unknown, Repeated: see `check_guess`.
     """
     if len(text) > MAX_CODE_POINTS:
         raise TooLong(len(text), MAX_CODE_POINTS, keyboard.places)
@@ -53,10 +53,10 @@ def parse_guess(text: str, keyboard: Keyboard) -> tuple[str, ...]:
 
 
 def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
-    """``symbols`` as they are, when they are distinct ones of ``keyboard`` and as many as a code has.
+    """Return ``symbols`` as a tuple if they are distinct, on ``keyboard``, and of the code's length.
 
     Raises:
-        Empty, NotSix, Unknown, Repeated: the first that holds, in this order.
+        Empty, NotSix, Unknown, Repeated: checked in this order.
     """
     if not symbols:
         raise Empty(keyboard.places)
@@ -75,26 +75,26 @@ def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
 
 
 def looks_like_guess(text: str) -> bool:
-    """True when ``text`` is nothing but emojis, however many: somebody meant a guess, good or bad."""
+    """Return whether ``text`` consists only of emojis, which makes it a guess, whether valid or not."""
     return bool(emojis(text))
 
 
 def emojis(text: str) -> list[str]:
-    """The symbols of ``text`` when it is nothing but emojis, else none."""
+    """Return the symbols of ``text`` if all of them are emojis, otherwise an empty list."""
     found = clusters(text[:MAX_CODE_POINTS])
     return found if all(map(is_emoji, found)) else []
 
 
 def is_emoji(cluster: str) -> bool:
-    """Whether one symbol, as `clusters` gives them, is an emoji."""
+    """Return whether a grapheme cluster is an emoji."""
     return _EMOJI.match(cluster) is not None
 
 
 def without_selectors(cluster: str) -> str:
-    """One symbol as it stands on a keyboard: what says how an emoji is drawn makes no other of it."""
+    """Strip variation selectors and a trailing joiner, which do not change which emoji a cluster is."""
     return cluster.translate(_SELECTORS).removesuffix(_JOINER)
 
 
 def _shown(symbol: str) -> str:
-    """What an unknown symbol looks like in an answer; a tower of marks is cut."""
+    """Shorten an unknown symbol for display, since it may carry any number of combining marks."""
     return symbol if len(symbol) <= _SHOWN_CODE_POINTS else symbol[:_SHOWN_CODE_POINTS] + "…"

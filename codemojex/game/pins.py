@@ -16,21 +16,21 @@ from codemojex.game.refusals import (
     TooLong,
 )
 
-# What stands at each position of a code; None where there is no pin.
+# The pinned symbol at each position of a code, or None.
 Slots = tuple[str | None, ...]
 
 
 def no_pins(places: int) -> Slots:
-    """Nothing at any of so many positions."""
+    """Return ``places`` empty slots."""
     return (None,) * places
 
 
 def read_guess(text: str, pins: Sequence[str | None], keyboard: Keyboard) -> tuple[str, ...]:
-    """The guess that ``text`` makes with ``pins``; see `merge`.
+    """Parse ``text`` and merge its symbols with ``pins``.
 
     Raises:
-        TooLong: over 256 code points; nothing else was looked at.
-        Empty, NotSix, NotFilling, Unknown, Repeated: as they say.
+        TooLong: the text exceeds `MAX_CODE_POINTS`, and was not parsed.
+        Empty, NotSix, NotFilling, Unknown, Repeated: see `merge`.
     """
     if len(text) > MAX_CODE_POINTS:
         raise TooLong(len(text), MAX_CODE_POINTS, keyboard.places)
@@ -38,17 +38,17 @@ def read_guess(text: str, pins: Sequence[str | None], keyboard: Keyboard) -> tup
 
 
 def merge(symbols: Sequence[str], pins: Sequence[str | None], keyboard: Keyboard) -> tuple[str, ...]:
-    """A guess with every pin in its position.
+    """Combine ``symbols`` and ``pins`` into a valid guess.
 
-    ``symbols`` are as many as a code has, of which those at pinned positions give way to the pins, or exactly as many
-    as there are other positions, which they fill in their order.
+    ``symbols`` is either a full guess, in which the pins override their positions, or one symbol for each unpinned
+    position, in order.
 
     Args:
-        pins: a slot for each position, or nothing at all.
+        pins: one slot per position, or an empty sequence.
 
     Raises:
-        NotFilling: they are neither; without pins it is NotSix.
-        Empty, NotSix, Unknown, Repeated: what they make is no guess; positions are those in it.
+        NotFilling: there are pins, and the number of symbols fits neither form.
+        Empty, NotSix, Unknown, Repeated: the merged guess is invalid. Positions refer to the merged guess.
     """
     if not any(pins):
         return check_guess(symbols, keyboard)
@@ -66,13 +66,13 @@ def merge(symbols: Sequence[str], pins: Sequence[str | None], keyboard: Keyboard
 
 
 def placed(pins: Sequence[str | None], position: int, text: str, keyboard: Keyboard) -> Slots:
-    """``pins`` with the one symbol that ``text`` holds at ``position``, in place of what was there.
+    """Return a copy of ``pins`` with the symbol in ``text`` pinned at ``position``, replacing any pin there.
 
     Raises:
-        BadPosition: no code of this game has it.
-        NotOneSymbol: ``text`` is not one symbol.
-        NotOnKeyboard: it is none of the keyboard's.
-        PinTaken: it is pinned to another position.
+        BadPosition: the position is out of range.
+        NotOneSymbol: ``text`` does not contain exactly one symbol.
+        NotOnKeyboard: the symbol is not on the keyboard.
+        PinTaken: the symbol is already pinned to another position.
     """
     check_position(position, keyboard.places)
     found = clusters(text[:MAX_CODE_POINTS])
@@ -87,10 +87,10 @@ def placed(pins: Sequence[str | None], position: int, text: str, keyboard: Keybo
 
 
 def check_position(position: int, places: int) -> None:
-    """Refuse a position that no code of so many symbols has.
+    """Check that ``position`` is between 1 and ``places``.
 
     Raises:
-        BadPosition: positions begin with 1.
+        BadPosition: it is out of range.
     """
     if not 1 <= position <= places:
         raise BadPosition(position, places)

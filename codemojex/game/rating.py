@@ -25,7 +25,7 @@ from codemojex.game.modes import Mode
 
 START: Final = 1_500
 PROVISIONAL: Final = 10
-"""So many games it takes until a rating says something."""
+"""The number of rated games after which a rating is no longer provisional."""
 
 _SCALE = 400
 _LEAST_STAKE, _STAKES, _BEFORE = 16, 640, 4
@@ -33,7 +33,7 @@ _LEAST_STAKE, _STAKES, _BEFORE = 16, 640, 4
 
 @dataclass(frozen=True, slots=True)
 class Puzzle:
-    """What makes a code hard: its length, the symbols there are, the guesses each, and what is told after one."""
+    """The parameters that set a game's difficulty: code length, keyboard size, guess limit and mode."""
 
     places: int
     symbols: int
@@ -43,12 +43,12 @@ class Puzzle:
 
 @dataclass(frozen=True, slots=True)
 class Attempt:
-    """How somebody's game ended.
+    """One player's result in a game.
 
     Attributes:
-        used: guesses, and one more for each hint.
-        cracked: by the last of them.
-        stopped: by others, or by a clock that was not theirs alone: they might have gone on.
+        used: the number of guesses, plus one for each hint.
+        cracked: whether the last guess was correct.
+        stopped: other players or a shared clock ended the game, so the player could not continue.
         coached: the coach helped during the game, which forfeits a gain but never a loss.
     """
 
@@ -71,7 +71,7 @@ def change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | N
     if found is None:
         return None
     expected = _expected(rating - found.rating)
-    # A game from before the levels may have more guesses than were measured.
+    # A game that predates the levels may allow more guesses than were measured.
     result = found.results[min(attempt.used, len(found.results)) - 1] if attempt.cracked else 0.0
     if attempt.stopped and not attempt.cracked:
         # Rate it as if the next guess had cracked the code, so that stalling cannot avoid a certain loss.
@@ -86,12 +86,12 @@ def change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | N
 
 
 class _Strength(NamedTuple):
-    """A kind of puzzle as an opponent.
+    """The strength of a kind of puzzle, treated as an opponent.
 
     Attributes:
-        rating: with which a careful player keeps `START`.
-        highest: the rating that perfect play keeps.
-        results: for a crack with each number of guesses, the share of careful players who need more; equals count half.
+        rating: the puzzle's rating, against which a careful player stays at `START`.
+        highest: the rating that perfect play converges to.
+        results: for a win in each number of guesses, the share of careful players who need more. Ties count half.
     """
 
     rating: int
@@ -111,16 +111,16 @@ def _strength(puzzle: Puzzle) -> _Strength | None:
 
 
 def _mean(results: Sequence[float], shares: Sequence[float]) -> float:
-    """What a player gets on average who cracks such shares of the codes with each number of guesses."""
+    """Return the mean result of a player, given the share of codes that they crack in each number of guesses."""
     return sum(result * share for result, share in zip(results, shares, strict=True))
 
 
 def _expected(ahead: float) -> float:
-    """The result to be expected of who is so many points ahead."""
+    """Return Elo's expected result for a player with the given rating lead."""
     return 1 / (1 + 10 ** (-ahead / _SCALE))
 
 
 def _ahead(result: float) -> int:
-    """By how much somebody is ahead who gets ``result`` on average; nobody is without any chance."""
+    """Return the rating lead whose expected result is ``result``, clamped so that the lead stays finite."""
     result = min(max(result, 0.01), 0.99)
     return round(_SCALE * math.log10(result / (1 - result)))

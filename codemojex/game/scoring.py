@@ -20,13 +20,13 @@ _PER_PLACE: Final = 20
 
 @dataclass(frozen=True, slots=True)
 class Score:
-    """One guess against one secret.
+    """The score of one guess.
 
     Attributes:
-        total: 0 to 100 for each place.
-        percent: of what a crack earns, rounded.
-        exact: symbols in their place.
-        misplaced: symbols that are in the secret, but in another place.
+        total: the sum of 0 to 100 points for each position.
+        percent: the total as a rounded percentage of the maximum.
+        exact: the number of symbols in the right position.
+        misplaced: the number of symbols that are in the secret, but in another position.
     """
 
     total: int
@@ -36,18 +36,18 @@ class Score:
 
 
 def distances(secret: Sequence[str], guess: Sequence[str]) -> tuple[int | None, ...]:
-    """How many places each guessed symbol is off; None where it is not in the secret."""
+    """Return how many positions each guessed symbol is off, or None for a symbol that is not in the secret."""
     place = {symbol: i for i, symbol in enumerate(secret)}
     return tuple(abs(place[symbol] - i) if symbol in place else None for i, symbol in enumerate(guess))
 
 
 def points(distance: int | None) -> int:
-    """What one symbol earns, 0 to 100."""
+    """Return the points, 0 to 100, for a symbol that is ``distance`` positions off."""
     return 0 if distance is None else IN_PLACE - _PER_PLACE * distance
 
 
 def score(secret: Sequence[str], guess: Sequence[str]) -> Score:
-    """The score of distinct symbols against as many distinct symbols."""
+    """Score a guess. The guess and the secret must have the same length and no repeated symbols."""
     off = distances(secret, guess)
     total = sum(points(distance) for distance in off)
     exact = sum(distance == 0 for distance in off)
@@ -57,15 +57,15 @@ def score(secret: Sequence[str], guess: Sequence[str]) -> Score:
 
 
 def crack(places: int) -> int:
-    """What a guess earns with every symbol in its place."""
+    """Return the points for a correct guess."""
     return IN_PLACE * places
 
 
 def percent(total: int, places: int) -> int:
-    """``total`` in percent of what a crack earns. Totals are multiples of 20, so no half is ever rounded."""
+    """Return ``total`` as a percentage of the maximum. Totals are multiples of 20, so rounding never meets a tie."""
     return round(100 * total / crack(places))
 
 
 def net(best: int | None, hints: int) -> int:
-    """What a player's best total is worth once their hints are paid; never below 0."""
+    """Return a player's best total minus the cost of their hints, but at least 0."""
     return max(0, (best or 0) - HINT_COST * hints)

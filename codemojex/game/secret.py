@@ -19,20 +19,20 @@ _NONCE = re.compile(r"[0-9a-f]{32}")
 
 
 class Dice(Protocol):
-    """What draws a secret; `random.SystemRandom` in production."""
+    """The source of randomness for secrets; `random.SystemRandom` in production."""
 
     def sample(self, population: Sequence[str], k: int) -> list[str]:
-        """``k`` distinct members of ``population`` in random order."""
+        """Return ``k`` distinct members of ``population`` in random order."""
         ...
 
 
 def draw(keyboard: Keyboard, dice: Dice) -> tuple[str, ...]:
-    """Distinct symbols of ``keyboard`` in order, as many as its codes have."""
+    """Return a random code of distinct symbols from ``keyboard``."""
     return tuple(dice.sample(keyboard.chars, keyboard.places))
 
 
 def commitment(symbols: Sequence[str], nonce: str) -> str:
-    """What is shown at the start: 64 hex digits that fix ``symbols`` without telling them.
+    """Return the 64-digit hex hash that commits to ``symbols`` without revealing them.
 
     Raises:
         ValueError: the nonce is not 32 lowercase hex digits.
@@ -43,7 +43,7 @@ def commitment(symbols: Sequence[str], nonce: str) -> str:
 
 
 def verify(symbols: Sequence[str], nonce: str, committed: str) -> bool:
-    """True when ``committed`` was made of exactly these symbols and this nonce."""
+    """Return whether ``committed`` is the commitment to these symbols and this nonce."""
     return bool(_NONCE.fullmatch(nonce)) and hmac.compare_digest(
         commitment(symbols, nonce).encode(), committed.encode()
     )

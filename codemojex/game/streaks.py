@@ -11,18 +11,18 @@ from dataclasses import dataclass
 from datetime import date, timedelta
 
 THAW = timedelta(days=7)
-"""From one day that a freeze covers to the next that one can."""
+"""The minimum interval between two missed days that are both covered by a freeze."""
 
 _A_DAY = timedelta(days=1)
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """A streak as of a day that was finished.
+    """A streak as of the finished ``day``.
 
     Attributes:
-        length: finished days up to this one; those that a freeze has covered add nothing.
-        freeze: the last day that a freeze has covered; None: every day was finished.
+        length: the number of finished days in the streak. Days covered by a freeze do not count.
+        freeze: the last day covered by a freeze; None if no day was missed.
     """
 
     day: date
@@ -30,15 +30,18 @@ class Run:
     freeze: date | None = None
 
     def as_of(self, today: date) -> int:
-        """How long it is for who has not finished a later day; 0 when finishing ``today`` would begin a new one."""
+        """Return the length as of ``today``, or 0 if finishing ``today`` would start a new streak.
+
+        This assumes that the player has finished no day after `day`.
+        """
         return self.length if self.day >= today else follow(self, today).length - 1
 
 
 def follow(run: Run | None, day: date) -> Run:
-    """The streak once a later ``day`` is finished.
+    """Return the streak after the player finishes a later ``day``.
 
-    A second missed day within seven costs what came before the first: so no day that is finished, or whose score
-    comes late, ever makes a streak shorter.
+    A second missed day within seven drops only the days before the first missed one. This ensures that finishing a
+    day never shortens a streak, even if its score arrives late.
     """
     missed = day - _A_DAY
     if run is None or run.day < missed - _A_DAY:
@@ -50,7 +53,7 @@ def follow(run: Run | None, day: date) -> Run:
 
 
 def runs(days: Iterable[date]) -> Iterator[Run]:
-    """The streak as of each of these days, which are in order."""
+    """Yield the streak as of each finished day. ``days`` must be sorted."""
     run = None
     for day in days:
         run = follow(run, day)

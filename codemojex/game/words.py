@@ -18,9 +18,9 @@ from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, without_selectors
 from codemojex.game.spelling import closest
 
 _LONGEST_NAME: Final = 3
-"""Words of an emoji's name."""
+"""The maximum number of words in an emoji's name."""
 _LEAST_BEGINNING: Final = 3
-"""Letters that may stand for a name."""
+"""The minimum length of a prefix that stands for a name."""
 _TOKEN = regex.compile(r"[\p{L}\p{M}]+(?:['’]\p{L}+)*|[0-9]+|\X")
 _PHRASE_SIMILARITY: Final = 0.8
 """How much two words must resemble a two-word name to be read as a typo of it."""
@@ -28,7 +28,7 @@ _PHRASE_SIMILARITY: Final = 0.8
 _NUMBERING = regex.compile(r"(?<![0-9])[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-9]{1,2}[.):](?=\s[\s0-9,]+$)")
 _PLURALS: Final = (("s", ""), ("es", ""), ("ies", "y"))
 _KEYCAPS = str.maketrans("", "", "\ufe0f\u20e3")
-# Words of as many different letters as a guess has, all of them on a keyboard of 18: somebody may just say them.
+# Ordinary words that also spell a valid guess in the letters of an 18-key keyboard. They may be conversation.
 _SPELLED = """
     able bead bike cafe cake calf chef deaf each face fade head help hide home idea jail lake lead leaf life like line
     beach being black blind bring child climb clean doing field flick frame phone
@@ -41,12 +41,12 @@ _TALK = frozenset(_SPELLED.split())
 
 @dataclass(frozen=True, slots=True)
 class Vocabulary:
-    """What people say, in every language that is spoken; all in the form of `plainly`.
+    """The words that are recognized in guesses, from all languages, normalized by `plainly`.
 
     Attributes:
-        names: what an emoji is called, and the emoji.
-        fillers: words beside a guess that change nothing, as in "my guess is".
-        others: what is called so, too, and is meant where the keyboard has it and not the first.
+        names: maps each name to its emoji.
+        fillers: words to ignore around a guess, as in "my guess is".
+        others: maps synonyms to emojis. A synonym overrides ``names`` if only its emoji is on the keyboard.
     """
 
     names: Mapping[str, str]
@@ -55,7 +55,7 @@ class Vocabulary:
 
 
 class Sense(Enum):
-    """What a text is."""
+    """The kind of a message: a guess, a possible guess that needs confirmation, or conversation."""
 
     GUESS = auto()
     PERHAPS = auto()
@@ -64,12 +64,12 @@ class Sense(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What a text says.
+    """The result of reading a message.
 
     Attributes:
-        symbols: what it names, in its order; also what is not on the keyboard.
-        strange: words that name nothing.
-        suggestion: the whole guess that results if ``strange`` are taken for typos; to be confirmed by the player.
+        symbols: the symbols that it names, in order, including any that are not on the keyboard.
+        strange: the words that name no symbol.
+        suggestion: the full guess that results from correcting those words as typos. The player must confirm it.
     """
 
     sense: Sense
@@ -79,19 +79,19 @@ class Reading:
 
 
 def plainly(name: str) -> str:
-    """A name as it is looked up: hot_dog and Hot-Dog are hot dog."""
+    """Normalize a name for lookup, so that "hot_dog" and "Hot-Dog" both become "hot dog"."""
     return name.lower().replace("_", " ").replace("-", " ").replace("ё", "е").replace("’", "'")
 
 
 def read(text: str, keyboard: Sequence[str], needs: Collection[int], vocabulary: Vocabulary) -> Reading:
-    """What ``text`` says to a game; of a long one, its beginning.
+    """Classify ``text`` and extract its symbols. Only the first `MAX_CODE_POINTS` characters are read.
 
     Args:
-        keyboard: the emojis in the order in which they are shown.
-        needs: how many symbols make a guess: all, or as many as are not pinned.
+        keyboard: the emojis in display order.
+        needs: the valid lengths of a guess: the code's length, and the number of unpinned positions.
     """
     tokens = _tokens(text[:MAX_CODE_POINTS])
-    if any(len(token) > 1 for token in tokens):  # else "a" and "i" are letters
+    if any(len(token) > 1 for token in tokens):  # otherwise "a" and "i" are key letters, not fillers
         tokens = [token for token in tokens if plainly(token) not in vocabulary.fillers]
     reader = _Reader(
         keyboard, needs, vocabulary, joined=len(tokens) == 1 or not regex.search(r"\s", text.strip())
@@ -113,7 +113,7 @@ def read(text: str, keyboard: Sequence[str], needs: Collection[int], vocabulary:
 def symbols(
     text: str, keyboard: Sequence[str], needs: Collection[int], vocabulary: Vocabulary
 ) -> tuple[str, ...] | None:
-    """What ``text`` names, however much it is, where people talk to a game alone; None where it says more."""
+    """Return all symbols that ``text`` names, or None if it has other words. For input that is never conversation."""
     reader = _Reader(keyboard, needs, vocabulary, joined=True, alone=True)
     reader.read(_tokens(text[:MAX_CODE_POINTS]))
     return None if reader.strange else tuple(reader.symbols)
@@ -130,7 +130,7 @@ def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
 
 
 def by_order(token: str, keyboard: Sequence[str]) -> str | None:
-    """The symbol that a letter, from a, or a number, from 1, stands for; None where there is none."""
+    """Return the symbol for a key letter (from a) or key number (from 1), or None if there is no such key."""
     if len(token) == 1 and token.isascii() and token.isalpha():
         place = ord(token.lower()) - ord("a")
     elif token.isascii() and token.isdigit() and len(token) <= 2:
@@ -141,14 +141,14 @@ def by_order(token: str, keyboard: Sequence[str]) -> str | None:
 
 
 def _tokens(text: str) -> list[str]:
-    """Words, numbers and emojis; nothing of what stands between them."""
+    """Split ``text`` into words, numbers and emojis, dropping everything else."""
     plain = _NUMBERING.sub(" ", text.translate(_KEYCAPS).replace("_", " "))
     found = (token if token[0].isalnum() else without_selectors(token) for token in _TOKEN.findall(plain))
     return [token for token in found if token and (token[0].isalnum() or is_emoji(token))]
 
 
 class _Reader:
-    """Reads the tokens of one text, from its beginning."""
+    """Collects the symbols and unknown words in the tokens of one text."""
 
     def __init__(
         self,
@@ -161,9 +161,9 @@ class _Reader:
         typos: bool = False,
     ) -> None:
         self._keyboard, self._needs, self._vocabulary = keyboard, needs, vocabulary
-        self._joined = joined  # "abcd" is four letters, and no word
-        self._alone = alone  # and so is "ab"
-        self._typos = typos  # a word stands for the name that it resembles
+        self._joined = joined  # read "abcd" as four key letters rather than as a word
+        self._alone = alone  # do so even for a single word of the wrong length, such as "ab"
+        self._typos = typos  # read a misspelled word as the closest name
         self._names = {name: char for name, char in vocabulary.names.items() if char in keyboard}
         self.symbols: list[str] = []
         self.strange: list[str] = []
@@ -200,7 +200,7 @@ class _Reader:
             self.symbols.append(char)
 
     def said(self, tokens: Sequence[str]) -> Reading:
-        """What all of it comes to."""
+        """Classify the text from what `read` has collected."""
         emojis = [token for token in tokens if is_emoji(token)]
         whole = (() if self.strange else self.whole(self.symbols)) or self.whole(emojis)
         likely = bool(emojis) or self._named > 1 or self._is_near(len(self.symbols))
@@ -209,24 +209,27 @@ class _Reader:
             listed = self._named > len(self.strange) and self._named + len(self.strange) in self._needs
             sense = Sense.GUESS if listed else sense
         elif likely and not (len(tokens) == 1 and plainly(tokens[0]) in _TALK):
-            # A smile beside a guess is none of it.
+            # An extra emoji beside a full guess, such as a smiley, makes it only a possible guess.
             sense = Sense.GUESS if len(self.symbols) in self._needs or not whole else sense
         if sense is Sense.TALK and whole:
             return Reading(Sense.PERHAPS, whole, tuple(self.strange))
         return Reading(sense, tuple(self.symbols), tuple(self.strange))
 
     def whole(self, symbols: Sequence[str]) -> tuple[str, ...]:
-        """Those on the keyboard, if they are a guess that could count."""
+        """Return the symbols that are on the keyboard if they form a valid guess, otherwise an empty tuple."""
         known = tuple(char for char in symbols if char in self._keyboard)
         return known if len(known) in self._needs and len(set(known)) == len(known) else ()
 
     def _called(self, name: str) -> str | None:
-        """The emoji of a name, rather one on the keyboard."""
+        """Return the emoji with this name, preferring one that is on the keyboard."""
         char, other = self._vocabulary.names.get(name), self._vocabulary.others.get(name)
         return other if other in self._keyboard and char not in self._keyboard else char
 
     def _name_at(self, tokens: Sequence[str], at: int) -> tuple[str | None, int]:
-        """The emoji of the longest name that begins at a token, and how many tokens that has; else of a beginning."""
+        """Return the emoji named at index ``at``, or None, and the number of tokens consumed.
+
+        The longest full name wins. Failing that, an unambiguous prefix is accepted.
+        """
         if not tokens[at][0].isalpha():
             return None, 1
         for length in range(min(_LONGEST_NAME, len(tokens) - at), 0, -1):
@@ -253,16 +256,19 @@ class _Reader:
         return closest(plainly(" ".join(pair)), phrases, _PHRASE_SIMILARITY)
 
     def _spelled(self, token: str) -> list[str] | None:
-        """The symbols of letters or digits written together."""
+        """Return the symbols for a run of key letters or digits, or None if a character is not a key."""
         found = [by_order(char, self._keyboard) for char in token]
         return None if None in found else [char for char in found if char is not None]
 
     def _is_spelled(self, symbols: Sequence[str]) -> bool:
-        """Whether one word is letters or digits: "hello" would be a slip with a letter twice, and is none."""
+        """Return whether a single word is meant as key letters or digits.
+
+        A word of the wrong length qualifies only if it repeats no letter, which excludes words such as "hello".
+        """
         return len(symbols) in self._needs or (
             self._is_near(len(symbols)) and len(set(symbols)) == len(symbols)
         )
 
     def _is_near(self, count: int) -> bool:
-        """Whether so many symbols were likely meant as a guess: one too few or too many is a slip."""
+        """Return whether ``count`` is within one of a valid length, which suggests that a guess was intended."""
         return count > 0 and any(abs(count - need) <= 1 for need in self._needs)

@@ -1,4 +1,4 @@
-"""Every sentence a player sees, in one place for each language."""
+"""All player-facing text, rendered from one Fluent catalog per language."""
 
 from codemojex.texts.texts import Texts, texts_in
 

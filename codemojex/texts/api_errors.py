@@ -17,7 +17,7 @@ def error_message(language: Language, reason: str) -> str:
 
 
 def refusal_message(language: Language, refusal: GuessRefused | GameRefused) -> str:
-    """Return the chat's message for a refusal, unless the app has its own because that one names a command."""
+    """Return a refusal's chat message, unless the app overrides it because that message names a command."""
     if isinstance(refusal, TooMuch):
         return plain(language.say(_key(refusal.reason), max(1, math.ceil(refusal.wait_s))))
     if not language.knows(_key(refusal.reason)) and (said := refused(language, refusal)):

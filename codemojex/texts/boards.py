@@ -14,20 +14,20 @@ from codemojex.texts.markup import Html, messages
 _DOT = " · "
 
 
-# Of the puzzle of a day, which thousands may play, nobody wants to read every row.
+# Thousands may play the daily puzzle, so the standings show only the top rows.
 _MOST_ROWS = 100
 
 
 class BoardTexts(Topic):
-    """How one game stands."""
+    """The standings of one game."""
 
     def board(self, view: BoardView, now: datetime) -> list[Html]:
-        """How a game stands at ``now`` (aware UTC), in as many messages as its rows need."""
+        """Render a game's standings at ``now`` (aware UTC), in as many messages as needed."""
         return board(self._language, view, now)
 
 
 def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
-    """How ``view``'s game stands at ``now``, cut between rows; the first hundred, and how many more there are."""
+    """Render the top rows of the standings and a count of the rest, split into messages between rows."""
     said: list[str] = [language.say("board-running" if view.game.open else "board-closed")]
     said += [row(language, each, view.game) for each in view.rows[:_MOST_ROWS]]
     if len(view.rows) > _MOST_ROWS:
@@ -44,10 +44,10 @@ def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
 def row(
     language: Language, row: BoardRow, game: GameView, name: Html | None = None, *, short: bool = False
 ) -> Html:
-    """One player: place, name, what the mode shows of their best, hints, guesses.
+    """Render one player's rank, name, best result, hints and number of guesses.
 
     Args:
-        short: the best guess of a pegs game as a picture instead of words.
+        short: show marks as emojis instead of words.
     """
     shown = language.name(row.name, row.player_id) if name is None else name
     score = _score(language, row, game, short=short)
@@ -57,12 +57,12 @@ def row(
 
 
 def clock(language: Language, left: timedelta) -> Html:
-    """How much time is left."""
+    """Describe the time that remains."""
     if left <= timedelta(0):
         return language.say("board-time-up")
     if left < timedelta(minutes=1):
         return language.say("board-under-a-minute")
-    # Begun minutes count: a game of fifteen has fifteen left until the first is over.
+    # Rounded up: a 15-minute game shows 15 until its first minute has passed.
     return language.say("board-minutes", -(-left // timedelta(minutes=1)))
 
 
@@ -103,7 +103,7 @@ def _foot_open(language: Language, view: BoardView, now: datetime) -> Html:
 
 
 def closed(language: Language, game: GameView) -> Html:
-    """What is left to say of a game that is over: its code."""
+    """Return the footer of a finished game: its code, and how to start a new game."""
     said = [language.say("board-new")]
     if game.secret is not None:
         said.insert(0, language.say("board-code", symbols="".join(game.secret)))

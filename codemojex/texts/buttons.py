@@ -8,17 +8,17 @@ from urllib.parse import quote, urlencode
 
 from codemojex.texts.markup import plain
 
-MOST_BYTES = 64  # Telegram's limit of callback data
+MOST_BYTES = 64  # Telegram's limit on callback data
 
 
 def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
-    """Telegram's ``reply_markup`` for rows of buttons; empty rows are left out.
+    """Return a Telegram ``reply_markup`` for rows of buttons, omitting empty rows.
 
     Args:
-        rows: of each button its label, which may be `Html`, and its command, like ``/new easy``, or the link it opens.
+        rows: each button is a label, which may be `Html`, and either a command such as ``/new easy`` or a link.
 
     Raises:
-        ValueError: a command is longer than Telegram carries.
+        ValueError: a command exceeds Telegram's limit on callback data.
     """
     buttons = [[_button(label, command) for label, command in row] for row in rows if row]
     return {"inline_keyboard": buttons}
@@ -35,13 +35,13 @@ def share_url(text: str, link: str) -> str:
 
 
 def grid(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
-    """Rows of as many buttons as their labels let stand side by side on a phone."""
+    """Arrange buttons in rows, with as many columns as their labels allow on a phone."""
     longest = max((len(plain(label)) for label, _ in buttons), default=0)
     columns = next((columns for columns, widest in _WIDEST.items() if longest <= widest), 1)
     return [buttons[start : start + columns] for start in range(0, len(buttons), columns)]
 
 
-# Buttons in a row -> the letters that each of them has room for.
+# Maps a number of columns to the longest label that fits.
 _WIDEST = {6: 5, 5: 7, 4: 9, 3: 13, 2: 19}
 
 

@@ -15,7 +15,7 @@ from codemojex.texts.markup import plain
 
 Rows = list[Any]
 
-_KEYS_PAGE, _MENU_PAGE = 1, 2  # of a player's own card
+_KEYS_PAGE, _MENU_PAGE = 1, 2  # the pages of a card in a private chat
 
 
 def keys(language: Language, view: CardView) -> dict[str, Any] | None:

@@ -35,7 +35,7 @@ class ChallengeTexts(Topic):
         return menu([(self._say("challenge-again"), command)])
 
     def duel(self, data: Mapping[str, Any]) -> Html:
-        """Compare the two results. Notices of release 2272a5b have neither hints nor a score."""
+        """Compare the two results. Notices written by 0.1.0 have neither hints nor a score."""
         mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival(data)
         compared = rows(
             self._say(_HEADLINES[outcome(mine, theirs)], name=name),
@@ -79,7 +79,7 @@ class ChallengeTexts(Topic):
         return rows(self._say("rivals"), *scores or [self._say("rivals-none")])
 
     def rivals_buttons(self, rivalries: Sequence[Rivalry]) -> dict[str, Any]:
-        """Return a Rematch button for each rival, and the way back."""
+        """Return a Rematch button for each rival, and a Back button."""
         buttons = [
             [
                 (

@@ -16,35 +16,35 @@ _GOOD = 90  # a guess with at least this skill is not criticized
 
 
 class CoachTexts(Topic):
-    """Before and beside an answer of the coach."""
+    """The prompts, confirmations and buttons around the coach's answers."""
 
     def coach_ask(self, level: Level) -> Html:
-        """What the coach tells within a game of ``level``, and what that costs."""
+        """Ask whether the reader wants a tip in their open game, which is identified by its ``level``."""
         return self._say("coach-ask", level=options.name(self._language, level))
 
     def coach_buttons(self) -> tuple[Html, Html]:
-        """To be told, and not to be."""
+        """Return the labels of the buttons that accept and decline coaching."""
         return self._say("coach-yes"), self._say("coach-no")
 
     def coach_next(self) -> dict[str, Any]:
-        """What to do after a look back, as ``reply_markup``."""
+        """Return the Play again button below a review."""
         return menu([(self._say("step-again"), "/new")])
 
     def coach_declined(self) -> Html:
-        """The reader plays on alone."""
+        """Confirm that the reader has declined coaching."""
         return self._say("coach-declined")
 
     def coach_counting(self) -> Html:
-        """An answer follows."""
+        """Say that the coach is working on an answer."""
         return self._say("coach-counting")
 
     def coach_in_private(self, *, reachable: bool) -> Html:
-        """An answer follows in the reader's own chat; or would, had they written there before."""
+        """Say that the answer goes to the reader's private chat, or ask them to start that chat first."""
         return self._say("coach-private" if reachable else "coach-start-first")
 
 
 def helps(language: Language, data: Mapping[str, Any]) -> Html:
-    """Within a game: how many codes are left, and one thing that follows."""
+    """Render a tip for an open game: the number of possible codes, and one deduction."""
     return rows(language.say("coach-left", data["left"]), _fact(language, data["fact"]))
 
 
@@ -75,7 +75,7 @@ def reviews(language: Language, data: Mapping[str, Any]) -> Html:
         )
         if fits(said) or len(judged) == 1:
             return said
-        judged = judged[1:]  # the last ones teach most
+        judged = judged[1:]  # drop the earliest guess, since the later ones are more instructive
 
 
 def skill_and_luck(guesses: Sequence[Mapping[str, Any]]) -> tuple[int | None, int]:
@@ -146,7 +146,7 @@ def _reason(language: Language, guess: Mapping[str, Any]) -> Html:
 
 
 def _and(language: Language, symbols: Sequence[str]) -> Html:
-    """``🍎, 🍌 and 🍇``."""
+    """Join symbols as in ``🍎, 🍌 and 🍇``."""
     *others, last = symbols
     return language.say("coach-and", others=", ".join(others), last=last) if others else Html(last)
 

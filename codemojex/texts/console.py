@@ -16,7 +16,7 @@ from codemojex.texts.symbols import name as name_of
 
 
 class ConsoleTexts:
-    """The terminal's own words in one language."""
+    """The terminal client's messages in one language."""
 
     def __init__(self, spoken: Language) -> None:
         self._language = spoken
@@ -25,60 +25,60 @@ class ConsoleTexts:
     def _say(self, key: str, n: int | None = None, /, **values: object) -> str:
         return plain(self._language.say(key, n, **values))
 
-    # -- around the prompt -------------------------------------------------------------------------
+    # -- the prompt --------------------------------------------------------------------------------
 
     def you(self) -> str:
-        """Whoever sits at the terminal, as a name."""
+        """Return the display name of the person at the terminal."""
         return self._say("terminal-you")
 
     def welcome(self) -> str:
-        """What this is."""
+        """Return the welcome line."""
         return self._say("terminal-welcome")
 
     def begin(self, example: str, *, playing: bool) -> str:
-        """The first thing to do; ``playing``: a game is on."""
+        """Explain how to start, or how to continue if the player is already ``playing``."""
         return self._say("terminal-on" if playing else "terminal-begin", example=example)
 
     def line(self, example: str) -> str:
-        """Both of these and the way out, where there is nothing but lines."""
+        """Return the introduction for line mode: the welcome, how to start and how to quit."""
         return self._say("terminal-line", example=example)
 
     def placeholder(self, free: int, places: int) -> str:
-        """What may be typed; ``free`` of the ``places`` of a guess are not pinned."""
+        """Return the prompt's placeholder. ``free`` is the number of unpinned positions."""
         return self._say("terminal-placeholder", free, places=places)
 
     def keys(self) -> str:
-        """What the keys do."""
+        """Return the summary of keyboard shortcuts."""
         return self._say("terminal-keys")
 
     def leave(self) -> str:
-        """What Ctrl-C does now."""
+        """Explain that pressing Ctrl-C again quits."""
         return self._say("terminal-leave")
 
     def bye(self) -> str:
-        """The end."""
+        """Return the goodbye line."""
         return self._say("terminal-bye")
 
     def edited(self) -> str:
-        """Marks what has changed in an earlier message."""
+        """Return the marker for an edited message."""
         return self._say("terminal-edited")
 
     # -- help --------------------------------------------------------------------------------------
 
     def letters(self, row: str) -> str:
-        """The letters with their emojis."""
+        """Return the legend that maps key letters to emojis."""
         return self._say("terminal-letters", row=row)
 
     def help_title(self) -> str:
-        """Above what follows."""
+        """Return the heading of the terminal's help."""
         return self._say("terminal-help-title")
 
     def help_letters(self, example: str, name: str) -> str:
-        """How to guess without emojis."""
+        """Explain how to guess without typing emojis."""
         return self._say("terminal-help-letters", example=example, name=name)
 
     def help_keys(self) -> str:
-        """Keys, buttons and links."""
+        """Explain the keyboard shortcuts, buttons and links."""
         return f"{self._say('terminal-help-keys')}\n{self._say('terminal-help-buttons')}"
 
     def commands(self) -> Mapping[str, str]:
@@ -88,64 +88,64 @@ class ConsoleTexts:
         return dict(commands_in(self._language, names)) | {"press": self._say("terminal-command-press")}
 
     def symbol(self, char: str) -> str:
-        """What an emoji is called."""
+        """Return an emoji's name."""
         return plain(name_of(self._language, char))
 
     # -- buttons, links, files ---------------------------------------------------------------------
 
     def press(self) -> str:
-        """How to press a button."""
+        """Explain how to press a button."""
         return self._say("terminal-press")
 
     def no_button(self, button: str, buttons: Sequence[str]) -> str:
-        """There is no such button; ``buttons`` are those that there are."""
+        """Say that there is no such button, and list the available ``buttons``."""
         if not buttons:
             return self._say("terminal-no-buttons")
         return self._say("terminal-no-button", button=button, buttons=", ".join(buttons))
 
     def link(self) -> str:
-        """What a link to the bot is good for here."""
+        """Explain that a link to the bot can be opened only by pasting it into this terminal."""
         return self._say("terminal-link")
 
     def saved(self, path: str) -> str:
-        """Where a file went."""
+        """Say where a file was saved."""
         return self._say("terminal-saved", path=path)
 
     def unsaved(self, why: str) -> str:
-        """A file went nowhere."""
+        """Say why a file could not be saved."""
         return self._say("terminal-unsaved", why=why)
 
-    # -- what is wrong with a line -----------------------------------------------------------------
+    # -- invalid input -----------------------------------------------------------------------------
 
     def empty(self) -> str:
-        """Nothing was typed."""
+        """Say that the input was empty."""
         return self._say("terminal-empty")
 
     def cut(self, most: int) -> str:
-        """More was typed than a message holds."""
+        """Say that the input was truncated to the maximum length of a message."""
         return self._say("terminal-cut", most=f"{most:,}")
 
     def refused(self, why: str) -> str:
-        """No client would send that."""
+        """Say why the input cannot be sent as a Telegram message."""
         return self._say("terminal-refused", why=why)
 
     def long(self, shown: str, length: int) -> str:
-        """The beginning of a line that is too long to be repeated."""
+        """Echo the start of a long line, with its full length."""
         return self._say("terminal-long", shown=shown, length=f"{length:,}")
 
     def wrong_length(self, word: str, free: int, places: int) -> str:
-        """Letters of the keyboard, but not as many as a guess has."""
+        """Say that a guess in key letters has the wrong length."""
         return self._say("terminal-length", len(word), word=word, needs=self._needs(free, places))
 
     def strange(self, letters: Sequence[str], span: str, free: int | None, places: int) -> str:
-        """Letters that the keyboard does not have; ``free``: how many a guess needs, where that is wrong too."""
+        """List the letters that are not on the keyboard. Pass ``free`` if the length is wrong as well."""
         several = {"letters": self._listed(letters), "span": span}
         if free is None:
             return self._say("terminal-strange", len(letters), **several)
         return self._say("terminal-strange-needs", len(letters), **several, needs=self._needs(free, places))
 
     def no_name(self, names: Sequence[str]) -> str:
-        """Words among names of emojis that are none."""
+        """List the words that are not names of emojis."""
         return self._say("terminal-no-name", len(names), names=self._listed(names))
 
     def _needs(self, free: int, places: int) -> str:
@@ -157,10 +157,10 @@ class ConsoleTexts:
         *some, last = words
         return self._say("terminal-and", some=", ".join(some), last=last) if some else last
 
-    # -- who comes back ----------------------------------------------------------------------------
+    # -- resuming a game ---------------------------------------------------------------------------
 
     def past(self, lines: Sequence[FeedLine]) -> str:
-        """The guesses one has made, with what one was told of each; empty without any."""
+        """List the player's earlier guesses with their results. Returns an empty string if there are none."""
         if not lines:
             return ""
         said = [f"{number}. {self._guess(line)}" for number, line in enumerate(lines, 1)]
@@ -181,5 +181,5 @@ class ConsoleTexts:
 
 @lru_cache
 def console(code: str | None = DEFAULT) -> ConsoleTexts:
-    """The terminal's words for an IETF tag, as in `texts_in`."""
+    """Return the terminal's messages for an IETF language tag; see `texts_in`."""
     return ConsoleTexts(language(language_for(code)))

@@ -12,16 +12,16 @@ from codemojex.texts.language import Language, Topic, blocks, rows
 from codemojex.texts.markup import Html
 
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
-_OTHER = "⬜"  # a day before they played, or one to come; smaller signs would shift the columns
+_OTHER = "⬜"  # a future day, or one before the player's first; a narrower sign would misalign the columns
 _FIRST = date(2026, 1, 1)
 _SATURDAY = 5
 
 
 class DailyTexts(Topic):
-    """One code a day for everybody."""
+    """Messages about the daily puzzle."""
 
     def daily_already(self) -> Html:
-        """The reader has finished today's puzzle, and the last score is on its way."""
+        """Say that the reader has finished today's puzzle, while their last guess is still being scored."""
         return self._say("daily-already")
 
     def daily_left(self) -> Html:
@@ -33,11 +33,11 @@ class DailyTexts(Topic):
         return menu([(self._say("button-resume-daily"), "/daily")])
 
     def in_daily(self) -> Html:
-        """A game has begun in the reader's room, and their guesses go to the puzzle of the day."""
+        """Say that a game has started in the reader's room, but that their guesses still go to the daily."""
         return self._say("in-daily")
 
     def daily_in_group(self, link: str) -> Html:
-        """The daily is played in private; ``link`` leads there."""
+        """Say that the daily is played in private, with a ``link`` to it."""
         return self._say("daily-in-group", link=link)
 
     def daily_next(self, data: Mapping[str, Any]) -> dict[str, Any]:
@@ -55,12 +55,12 @@ class DailyTexts(Topic):
         )
 
     def share_not_yet(self) -> Html:
-        """Today's puzzle is not finished."""
+        """Say that there is nothing to share until today's puzzle is finished."""
         return self._say("share-not-yet")
 
 
 def title(language: Language, day: date, places: int) -> Html:
-    """What the puzzle of a day is called; those of Saturday and Sunday are bigger."""
+    """Return the title of a day's puzzle. Weekend puzzles are larger and have their own title."""
     weekend = day.weekday() >= _SATURDAY
     return language.say("daily-title-big" if weekend else "daily-title", day=language.day(day), places=places)
 
@@ -68,7 +68,7 @@ def title(language: Language, day: date, places: int) -> Html:
 def done(language: Language, data: Mapping[str, Any]) -> Html:
     """Render a ``daily_done`` notice: the result, the rank, the streak and the time of the next puzzle."""
     run = [streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
-    if "guesses" not in data:  # written by release 80f80da
+    if "guesses" not in data:  # written by early 0.1.0
         return rows(_headline(language, data["number"], 0), *run)
     cracked = data["cracked"]
     head = [_headline(language, len(data["guesses"]) if cracked else None, data.get("hints", 0))]
@@ -104,7 +104,7 @@ def noting_hints(language: Language, result: str, hints: int) -> Html:
 
 
 def _next(language: Language, data: Mapping[str, Any]) -> Html:
-    """When the next puzzle comes."""
+    """Say when the next puzzle starts."""
     at, now = data["next_at"], data["now"]
     if at is None:
         return language.say("daily-next-now")
@@ -112,7 +112,7 @@ def _next(language: Language, data: Mapping[str, Any]) -> Html:
 
 
 def streak(language: Language, days: int, best: int) -> Html:
-    """Days in a row, and the most ever where that is more."""
+    """Describe the current streak, and the best one if that was longer."""
     now = language.say("daily-streak", days)
     return Html(f"{now} {language.say('daily-best-streak', best)}") if best > days else now
 
@@ -123,11 +123,11 @@ def pending(language: Language, moved: int | None) -> list[Html]:
 
 
 def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:
-    """Days as small squares, a row for each week; the newest is this one, with the days that are to come.
+    """Render the calendar as squares, one row per week. The last row is the current week, including future days.
 
     Args:
-        calendar: a `Mark` for each day, ``today`` last.
-        first_weekday: on which weeks begin; Monday is 0.
+        calendar: a `Mark` for each day, ending with ``today``.
+        first_weekday: the first day of the week; Monday is 0.
     """
     rest = 6 - (today.weekday() - first_weekday) % 7
     squares = [_SQUARES[Mark(mark)] for mark in calendar[-(7 * WEEKS - rest) :]] + [_OTHER] * rest
@@ -136,5 +136,5 @@ def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:
 
 
 def number(day: str) -> int:
-    """The puzzle's number: one a day, so that friends know which they talk about."""
+    """Return the puzzle's serial number, which lets friends see that they played the same one."""
     return date.fromisoformat(day).toordinal() - _FIRST.toordinal() + 1

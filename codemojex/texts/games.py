@@ -19,31 +19,31 @@ from codemojex.texts.symbols import Pins
 
 
 class GameTexts(Topic):
-    """Everything said about one game that is neither a result nor a board."""
+    """In-game messages other than results and boards."""
 
     def levels(self, options: GameOptions) -> Html:
-        """Which levels there are, above a button for each; ``options``: what such a game is like otherwise."""
+        """List the levels above the level chooser, and explain the mode in ``options``."""
         how = self._say(f"new-{options.mode}")
         return blocks(self._say("levels"), options_.levels(self._language), how)
 
     def is_next(self, level: Level) -> Html:
-        """A game at this level follows the one that is on."""
+        """Confirm that the next game will be at this level."""
         return self._say("new-next", level=options_.name(self._language, level))
 
     def instead(self) -> Html:
-        """The reader chose to begin anew, in place of the buttons that offered it."""
+        """Confirm that a new game replaces the open one. This overwrites the message that offered it."""
         return self._say("new-instead")
 
     def level_name(self, level: Level) -> str:
-        """What a level is called, for a button."""
+        """Return a level's name, for a button."""
         return options_.name(self._language, level)
 
     def keyboard(self, keyboard: Keyboard) -> Html:
-        """The symbols of a keyboard with their names, three a row."""
+        """List a keyboard's symbols with their names, three per row."""
         return symbols.listed(self._language, keyboard)
 
     def composer_line(self, draft: Sequence[str], pins: Pins, keyboard: Keyboard) -> Html:
-        """The guess so far, and what is pinned; only emojis of ``keyboard`` are shown."""
+        """Render the draft and the pins, omitting symbols that are not on ``keyboard``."""
         known = [symbol for symbol in draft if symbol in keyboard.chars]
         return symbols.composer_line(self._language, known, pins or no_pins(keyboard.places))
 
@@ -53,22 +53,22 @@ class GameTexts(Topic):
         return plain(self._say("composer-copied", slots=slots)) if copied else slots
 
     def guess_accepted(self, guess: Sequence[str]) -> str:
-        """A guess put together with buttons was admitted, as the answer to the tap that sent it."""
+        """Return the toast that confirms a guess submitted with buttons."""
         return plain(self._say("accepted", symbols="".join(guess)))
 
     def pinned(self, pins: Pins) -> Html:
-        """What is pinned now, and what is left to send."""
+        """Show the pins, and how many symbols a guess still needs."""
         return rows(
             self._say("pins", slots=symbols.slots("", pins)),
             self._say("pins-rest", pins.count(None), places=len(pins)),
         )
 
     def unpinned(self, pins: Pins) -> Html:
-        """What is still pinned."""
+        """Show the pins that remain after `/unpin`."""
         return self.pinned(pins) if any(pins) else self._say("pins-none")
 
     def hint(self, symbol: str, left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False) -> Html:
-        """A symbol of the code, what it costs in a game of this mode, and how many hints are left."""
+        """Reveal one symbol of the code, with the hint's cost in this mode and the number of hints left."""
         named = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
         if mode.spec.ranks_by_points:
             cost = self._say("hint-cost", cost=HINT_COST)
@@ -77,17 +77,17 @@ class GameTexts(Topic):
         return rows(named, f"{cost} {self._say('hint-left', left)}")
 
     def hint_in_private(self) -> Html:
-        """The hint went to the player's own chat."""
+        """Say that the hint was sent to the player's private chat."""
         return self._say("hint-private")
 
     def hint_needs_start(self, bot: str | None) -> Html:
-        """The bot cannot write to the player yet; ``bot`` is its username."""
+        """Ask the player to start the bot, which cannot message them yet. ``bot`` is its username."""
         if bot is None:
             return self._say("hint-start-first-nameless")
         return self._say("hint-start-first", bot=f"@{bot}")
 
     def vote(self, votes: int, needed: int) -> Html:
-        """How many of the votes it takes to give up there are."""
+        """Show the votes to give up, and how many are needed."""
         return self._say("vote", votes, needed=needed)
 
     def vote_button(self, data: Mapping[str, Any]) -> dict[str, Any] | None:
@@ -98,22 +98,22 @@ class GameTexts(Topic):
         return menu([(label, f"/giveup {data['game']}")])
 
     def give_up_ask(self) -> Html:
-        """Whether to end the game that the reader plays alone."""
+        """Ask a solo player to confirm giving up."""
         return self._say("giveup-ask")
 
     def give_up_buttons(self) -> tuple[str, str]:
-        """What the buttons below that say: to end it, and to go on."""
+        """Return the labels of the buttons that give up and keep playing."""
         return self._say("giveup-yes"), self._say("giveup-no")
 
     def given_up(self) -> Html:
-        """The reader did it; what the code was follows."""
+        """Confirm giving up. The ending, which reveals the code, is a separate message."""
         return self._say("giveup-done")
 
     def plays_on(self) -> Html:
-        """The reader thought better of it."""
+        """Confirm that the reader has decided to keep playing."""
         return self._say("giveup-kept")
 
     def perhaps(self, guess: Sequence[str]) -> tuple[Html, dict[str, Any]]:
-        """Whether words with a whole guess among them were one, and the button that makes it one."""
+        """Ask whether a guess found among other words was intended, with a button that submits it."""
         symbols = "".join(guess)
         return self._say("perhaps"), menu([(symbols, f"/guess {symbols}")])

@@ -18,7 +18,7 @@ from codemojex.texts.markup import Html, folded, looks_blank, plain, typed
 
 
 class HelpTab(StrEnum):
-    """A page of the help; the word behind `/help` that opens it."""
+    """A page of the help. The value is the argument of `/help` that opens it."""
 
     START = "start"
     PLAYING = "playing"
@@ -30,14 +30,14 @@ class HelpTab(StrEnum):
 
 
 class GreetingTexts(Topic):
-    """Hello, help, and hints beside the game."""
+    """Greetings, help and other messages outside a game."""
 
     def about(self) -> str:
-        """What the bot can do, as Telegram shows it to whoever opens the chat for the first time; plain text."""
+        """Return the bot's description, which Telegram shows in an empty chat, in plain text."""
         return plain(self._say("about"))
 
     def about_in_short(self) -> str:
-        """The same on its profile, and where somebody shares it."""
+        """Return the short description for the bot's profile and link previews, in plain text."""
         return plain(self._say("about-short"))
 
     def menu_button(self) -> str:
@@ -45,7 +45,7 @@ class GreetingTexts(Topic):
         return plain(self._say("menu-button"))
 
     def start(self, name: str | None) -> Html:
-        """The greeting."""
+        """Return the greeting in a private chat."""
         hello = (
             self._say("start-nameless")
             if name is None or looks_blank(name)
@@ -62,7 +62,7 @@ class GreetingTexts(Topic):
         return markup
 
     def steps(self, *names: str) -> dict[str, Any]:
-        """Buttons with these commands in a row, as the next thing to do."""
+        """Return one row of buttons that suggest these commands as the next step."""
         return menu([self._step(name) for name in names])
 
     def _step(self, name: str) -> tuple[str, str]:
@@ -72,11 +72,11 @@ class GreetingTexts(Topic):
         return self._say("step-resume"), "/board"
 
     def greet_group(self, bot: str | None, sees_all: bool) -> Html:
-        """The greeting to a group.
+        """Return the greeting in a group.
 
         Args:
             bot: the bot's username.
-            sees_all: whether it is shown every message there: privacy mode is off, or it is an admin.
+            sees_all: the bot receives every message, because privacy mode is off or the bot is an admin.
         """
         how = self._say("greet-sees-all" if sees_all else "greet-privacy")
         return rows(self._say("greet"), how)
@@ -105,7 +105,7 @@ class GreetingTexts(Topic):
         return menu(tabs[:2], tabs[2:4], tabs[4:], steps)
 
     def rules(self, keyboard: Keyboard | None = None, theme: str = DEFAULT_THEME) -> Html:
-        """The rules, and emojis by name: those of ``keyboard``, or else of ``theme``."""
+        """Return the rules, with the names of the emojis on ``keyboard``, or of ``theme`` if it is None."""
         named = (
             symbols.theme(self._language, THEMES[theme])
             if keyboard is None
@@ -120,35 +120,35 @@ class GreetingTexts(Topic):
         return menu(themes[:3], themes[3:], [self._resume()] if playing else [])
 
     def skipped(self) -> Html:
-        """A newcomer is led by the hand no more."""
+        """Confirm that the tips for new players are turned off."""
         return self._say("guide-skipped")
 
     def ping(self, ms: int) -> Html:
-        """The bot is awake; the answer took ``ms`` milliseconds."""
+        """Return the reply to `/ping`, with its latency in milliseconds."""
         return self._say("ping", ms=ms)
 
     def unknown_command(self, command: str) -> Html:
-        """A command the bot does not know: a slash and more, as its reader has sent it."""
+        """Say that ``command``, as typed and including its slash, is unknown."""
         return self._say("unknown-command", command=Html(f"/{typed(command[1:])}"))
 
     def news(self, words: str) -> Html:
-        """What an operator says to everybody, as they have written it."""
+        """Render an operator's broadcast, with its text escaped but otherwise unchanged."""
         return self._say("news", words=words)
 
     def maintenance(self) -> Html:
-        """Everybody's updates wait until an operator has done what they have to do."""
+        """Say that messages will be processed once maintenance is over."""
         return self._say("maintenance")
 
     def only_in_private(self, bot: str | None) -> Html:
-        """A command that means nothing in a group; ``bot`` is the bot's username."""
+        """Say that a command is not available in groups. ``bot`` is the bot's username."""
         return self._say("only-in-private", bot=f"@{bot}") if bot else self._say("only-in-private-nameless")
 
     def not_a_guess(self, game: GameView | None, named: Sequence[str] = ()) -> Html:
-        """A text that is neither a command nor emojis.
+        """Reply to a text that is neither a command nor a guess.
 
         Args:
-            game: the open one, if there is one.
-            named: emojis that it names and that this game does not have.
+            game: the open game, if any.
+            named: the emojis that the text names but that are not on the game's keyboard.
         """
         if game is None:
             return self._say("aside-idle")
@@ -156,15 +156,15 @@ class GreetingTexts(Topic):
         return blocks(said, symbols.listed(self._language, game.keyboard))
 
     def only_text(self) -> Html:
-        """A picture, a sticker, a voice: whatever it says or shows is not read."""
+        """Say that the bot does not read pictures, stickers or voice messages."""
         return self._say("aside-no-text")
 
     def edited_hint(self) -> Html:
-        """An edited message never counts."""
+        """Say that edited messages do not count."""
         return self._say("aside-edited")
 
     def anonymous_hint(self) -> Html:
-        """An anonymous admin, or somebody writing as a channel, cannot score."""
+        """Say that anonymous admins and channels cannot play."""
         return self._say("aside-anonymous")
 
 

@@ -39,35 +39,35 @@ class Language:
         return key in self.catalog
 
     def name(self, name: str | None, player_id: int) -> Html:
-        """A player's name as it may stand in any sentence; "Player 1234" for one that looks blank.
+        """Return a player's name, safe to embed in any message. A blank name becomes "Player 1234".
 
         Args:
-            name: what the player is called, as Telegram tells it.
-            player_id: Telegram's id; its last four digits tell nameless players apart.
+            name: the name as received from Telegram.
+            player_id: the Telegram id, whose last four digits distinguish nameless players.
         """
         if name is None or looks_blank(name):
             return self.say("player-nameless", digits=str(abs(player_id))[-4:])
         return typed(name)
 
     def title(self, title: str) -> Html:
-        """The title of a chat as it may stand in any sentence; "This chat" for one that looks blank."""
+        """Return a chat's title, safe to embed in any message. A blank title becomes "This chat"."""
         return self.say("chat-untitled") if looks_blank(title) else typed(title)
 
     def day(self, day: date) -> str:
-        """A day of the year, as in "November 29"."""
+        """Format a date without its year, as in "November 29"."""
         return format_skeleton("MMMMd", day, locale=self._locale)
 
     def number(self, number: int) -> str:
-        """A number with its digits in groups, as in "13,366,080"."""
+        """Format a number with digit grouping, as in "13,366,080"."""
         return format_decimal(number, locale=self._locale)
 
     def moment(self, unix: int) -> Html:
-        """A time of day: Telegram shows it by the reader's own clock, and what cannot do that by UTC."""
+        """Format a Unix time as a time of day. Telegram shows it in the reader's time zone; older clients show UTC."""
         clock = datetime.fromtimestamp(unix, UTC).strftime("%H:%M")
         return Html(f'<tg-time unix="{unix}" format="t">{clock} UTC</tg-time>')
 
     def left(self, unix: int, now: int) -> Html:
-        """How long it is until a time; Telegram counts down by itself."""
+        """Format the time until ``unix`` as a countdown that Telegram updates by itself."""
         hours, minutes = divmod(-(-max(60, unix - now) // 60), 60)
         key = "in-minutes" if not hours else "in-hours-minutes" if minutes else "in-hours"
         said = self.say(key, hours=hours, minutes=minutes)
@@ -75,7 +75,7 @@ class Language:
 
     @cached_property
     def first_weekday(self) -> int:
-        """On which day weeks begin where most people speak it; Monday is 0."""
+        """The first day of the week in the language's main country; Monday is 0."""
         likely = babel.Locale.parse(get_global("likely_subtags").get(self.code, self.code))
         return likely.first_week_day
 
@@ -104,7 +104,7 @@ def native_name(code: str) -> str:
 
 
 class Topic:
-    """Sentences about one thing, in one language; `Texts` puts all topics together."""
+    """Base class of the mixins that make up `Texts`. Each renders the messages about one subject."""
 
     def __init__(self, language: Language) -> None:
         self._language = language
@@ -112,10 +112,10 @@ class Topic:
 
 
 def rows(*said: str) -> Html:
-    """One under the other."""
+    """Join the parts with newlines."""
     return Html("\n".join(said))
 
 
 def blocks(*said: str) -> Html:
-    """One under the other, with a gap; what is empty is left out."""
+    """Join the non-empty parts with blank lines."""
     return Html("\n\n".join(block for block in said if block))

@@ -18,7 +18,7 @@ import regex
 MAX_CODE_POINTS = 3_500
 MAX_ENTITIES = 100
 
-_NAMES_KEPT = 1_024  # a card names its players again at each edit
+_NAMES_KEPT = 1_024  # a card renders its players' names again on every edit
 _NAME_CLUSTERS = 32
 _NAME_CODE_POINTS = 64
 _SHORT_CLUSTERS = 12
@@ -30,36 +30,36 @@ _ISOLATES = frozenset("\u2066\u2067\u2068")
 _CONTROLS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"})
 _TURNS = _CONTROLS | {"R", "AL", "AN"}
 
-# Letters by category, blank by looks: Hangul fillers and the empty Braille cell.
+# Characters that look blank although they are not whitespace: Hangul fillers and the empty Braille cell.
 _LOOKS_BLANK = frozenset("\u115f\u1160\u2800\u3164\uffa0")
 
-# What Telegram makes a link of by itself begins with one of these or goes on with it: /commands, @names, #tags, $TAGS,
-# hosts, addresses, telephone numbers. In </a> it sees no command.
+# Every link that Telegram detects by itself contains one of these signs: /commands, @names, #tags, $TAGS, hosts,
+# addresses and phone numbers. The slash in </a> does not start a command.
 _SIGNS = frozenset("/@#$.:+")
 _LINKS = regex.compile(r"(?:(?<!<)/|[@#$.:+])(?=\S)")
 _WORD_JOINER = "\u2060"
-# Tags, and what Telegram may make an entity of.
+# Matches tags, and text that Telegram may turn into an entity.
 _ENTITY = regex.compile(r"<[a-z]|[/@#$]\w|(?<=\w)\.\w\w|://")
 
 
 class Html(str):
-    """Text that is Telegram HTML already and must not be escaped again."""
+    """Text that is already Telegram HTML and must not be escaped again."""
 
     __slots__ = ()
 
 
 def as_html(value: object) -> Html:
-    """``value`` as markup: `Html` as it is, anything else as its escaped text."""
+    """Return ``value`` as markup: `Html` is unchanged, and anything else is converted to text and escaped."""
     return value if isinstance(value, Html) else Html(html.escape(str(value), quote=False))
 
 
 def folded(text: str) -> Html:
-    """A quote of which the first lines are shown until somebody opens it."""
+    """Wrap ``text`` in a collapsed quote, which shows only its first lines until it is expanded."""
     return Html(f"<blockquote expandable>{text}</blockquote>")
 
 
 def plain(markup: str) -> str:
-    """The text of ``markup`` without its tags, for a chat whose markup Telegram would not parse."""
+    """Strip the tags from ``markup`` and unescape it, for places where Telegram does not parse HTML."""
     return html.unescape(_ANY_TAG.sub("", markup))
 
 
@@ -68,16 +68,16 @@ _ANY_TAG = regex.compile(r"</?[a-z][^<>]*>")
 
 @lru_cache(maxsize=_NAMES_KEPT)
 def typed(text: str) -> Html:
-    """Whatever a stranger wrote, be it a name, a title or words quoted back, as it may stand in any sentence.
+    """Make untrusted text, such as a name, a title or quoted input, safe to embed in any message.
 
-    It is literal, cut, on one line, its direction contained, and no part of it becomes a link or a command.
+    The text is escaped, truncated, put on one line and bidi-isolated, and no part of it can become a link or a command.
     """
     return as_html(_isolated(_inert(cut(" ".join(text.split())))))
 
 
 @lru_cache(maxsize=_NAMES_KEPT)
 def short(name: str) -> Html:
-    """The same where many names stand: at most 12 characters and 32 of markup."""
+    """Sanitize a name like `typed`, but for a list: at most 12 characters, or 32 once escaped."""
     kept, length = [], 0
     line = " ".join(name[: 4 * _NAME_CODE_POINTS].split())
     straight = "".join(c for c in line if unicodedata.bidirectional(c) not in _CONTROLS)
@@ -93,12 +93,12 @@ def short(name: str) -> Html:
 
 @lru_cache(maxsize=_NAMES_KEPT)
 def looks_blank(name: str) -> bool:
-    """True when nothing of ``name`` would leave ink on a screen."""
+    """Return whether ``name`` has no visible characters."""
     return all(c in _LOOKS_BLANK or unicodedata.category(c)[0] in "ZCM" for c in name)
 
 
 def cut(name: str) -> str:
-    """``name`` within 32 characters as a reader counts them (and 64 code points), with … where it was cut."""
+    """Truncate ``name`` to 32 grapheme clusters and 64 code points, adding an ellipsis if it was longer."""
     clusters = _with_first_cut(_clusters(name), _NAME_CODE_POINTS)
     kept, length = [], 0
     for cluster in clusters[:_NAME_CLUSTERS]:
@@ -111,61 +111,61 @@ def cut(name: str) -> str:
 
 
 def entities(markup: str) -> int:
-    """How many entities Telegram may find in ``markup``, counted on the safe side."""
+    """Return an upper bound on the number of entities that Telegram finds in ``markup``."""
     return len(_ENTITY.findall(markup))
 
 
 def fits(markup: str) -> bool:
-    """True when ``markup`` may be one message."""
+    """Return whether ``markup`` is within the limits of one message."""
     return len(markup) <= MAX_CODE_POINTS and entities(markup) <= MAX_ENTITIES
 
 
 def messages(rows: Iterable[str]) -> list[Html]:
-    """``rows`` as lines of as few messages as the limits allow, cut only between rows."""
+    """Pack ``rows`` into as few messages as the limits allow, splitting only between rows."""
     made: list[list[str]] = []
     length = found = 0
     for row in rows:
-        # Nothing that Telegram finds goes on over the end of a line, so each row is looked at once.
+        # An entity never spans lines, so each row needs to be counted only once.
         length, found = length + 1 + len(row), found + entities(row)
         if made and length <= MAX_CODE_POINTS and found <= MAX_ENTITIES:
             made[-1].append(row)
         else:
-            made.append([row.lstrip("\n")])  # a gap above it has nothing to part here
+            made.append([row.lstrip("\n")])  # a message must not start with a blank line
             length, found = len(made[-1][0]), entities(row)
     return [Html("\n".join(message)) for message in made]
 
 
 def _inert(text: str) -> str:
-    """``text`` with an invisible sign wherever Telegram would else see the beginning of a link."""
+    """Insert an invisible word joiner wherever Telegram would otherwise detect a link."""
     return _LINKS.sub(f"\\g<0>{_WORD_JOINER}", text)
 
 
 def _clusters(name: str) -> list[str]:
-    """What a reader counts as characters, of no more of ``name`` than could ever be shown."""
+    """Split ``name`` into grapheme clusters, ignoring the part that is too far in to be shown."""
     start = name[: 4 * _NAME_CODE_POINTS]
     return list(start) if start.isascii() else regex.findall(r"\X", start)
 
 
 def _with_first_cut(clusters: list[str], code_points: int) -> list[str]:
-    """``clusters`` with a tower of marks at the start cut, which would else leave nothing of a name."""
+    """Truncate the first cluster, so that a long run of combining marks does not leave the name empty."""
     first, *others = clusters or [""]
     return [first[:code_points], *others]
 
 
 def _turns(name: str) -> bool:
-    """Whether something in ``name`` changes the direction of what follows."""
+    """Return whether ``name`` can change the direction of the text that follows it."""
     return not name.isascii() and any(unicodedata.bidirectional(c) in _TURNS for c in name)
 
 
 def _contained(name: str) -> str:
-    """``name`` without bidi controls, isolated when something in it runs from right to left."""
+    """Wrap a name in a bidi isolate if it has right-to-left text. The name must contain no bidi controls."""
     if not _turns(name):
         return name
     return f"{_FIRST_STRONG_ISOLATE}{name}{_POP_ISOLATE}"
 
 
 def _isolated(name: str) -> str:
-    """``name`` unable to turn the text around it: isolated, with its own isolates balanced."""
+    """Wrap ``name`` in a bidi isolate if necessary, balancing its own isolates so that it cannot break out."""
     if not _turns(name):
         return name
     kept, depth = [], 0

@@ -14,7 +14,7 @@ from codemojex.texts.language import Language, language, languages, rows
 from codemojex.texts.markup import Html, plain
 
 Option = tuple[str, str]
-"""(kind, value): a level, a mode or a theme."""
+"""A kind (``level``, ``mode`` or ``theme``) and a value."""
 
 OPTIONS: Mapping[str, tuple[str, ...]] = MappingProxyType(
     {"level": tuple(Level), "mode": tuple(Mode), "theme": tuple(THEMES)}
@@ -22,7 +22,7 @@ OPTIONS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 
 
 def option(word: str) -> Option | None:
-    """What a word stands for, in whatever language and however little of it was typed; None where that is not clear."""
+    """Return the option for a name or prefix in any language, or None if it is unknown or ambiguous."""
     return _by_prefix().get(_folded(word))
 
 
@@ -32,17 +32,17 @@ def closest_name(word: str) -> str | None:
 
 
 def name(spoken: Language, value: str) -> str:
-    """What an option is called in a language, as it may be typed."""
+    """Return an option's name in a language, as a player would type it."""
     return _names(spoken, value)[0]
 
 
 def named(spoken: Language, kind: str) -> list[str]:
-    """What all options of a kind are called."""
+    """Return the names of all options of one kind."""
     return [name(spoken, value) for value in OPTIONS[kind]]
 
 
 def levels(spoken: Language) -> Html:
-    """The levels, one under the other, each with how long its codes are and how large its keyboard is."""
+    """List the levels, one per line, each with its code length and keyboard size."""
     return rows(
         *(
             spoken.say("level", name=name(spoken, level), places=level.places, size=level.size)
@@ -63,7 +63,7 @@ def modes(spoken: Language) -> Html:
 
 @lru_cache
 def _known() -> Mapping[str, Option]:
-    """Every name of every option; the options' own words are known in each language."""
+    """Map every name in every language, and each option's own value, to its option."""
     found = {value: (kind, value) for kind, values in OPTIONS.items() for value in values}
     for code in languages():
         for kind, values in OPTIONS.items():

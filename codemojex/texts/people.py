@@ -105,7 +105,7 @@ class PeopleTexts(Topic):
         return menu([(self._say("played-back"), "/stats games")])
 
     def no_replay(self) -> Html:
-        """The reader has not played this game, or it is not over."""
+        """Say that the game cannot be shown, because it is still open or the reader did not play it."""
         return self._say("replay-none")
 
     def top(
@@ -114,7 +114,7 @@ class PeopleTexts(Topic):
         """Return a period's leaderboards: by rating where the period has one, then by points in a collapsed quote.
 
         Args:
-            group: the title of the chat whose players these are; None: everybody.
+            group: the title of the group whose players are ranked; None for the global leaderboard.
         """
         scope = self._say("top-leaderboard") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
@@ -132,10 +132,11 @@ class PeopleTexts(Topic):
         return text
 
     def top_buttons(self, period: Period, *, grouped: bool, here: bool) -> dict[str, Any]:
-        """The other periods, and in a group the other board.
+        """Return buttons for the periods and, in a group, for switching between its leaderboard and the global one.
 
         Args:
-            grouped: this is said in a group; here: and of it.
+            grouped: the message is sent to a group.
+            here: it shows that group's leaderboard.
         """
         scope = "" if here or not grouped else " global"
         scopes = [(self._say("top-here"), here, ""), (self._say("top-global"), not here, " global")]
@@ -184,7 +185,7 @@ class PeopleTexts(Topic):
 
 
 def _chosen(view: StatsView, level: Level | None) -> LevelStats | None:
-    """The level that was asked for, else that which was played most."""
+    """Return the stats of ``level`` if it has been played, otherwise those of the level played most."""
     asked = next((each for each in view.levels if each.level is level), None)
     return asked or max(view.levels, key=lambda each: each.games, default=None)
 

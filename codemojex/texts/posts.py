@@ -15,10 +15,10 @@ _MOST_NAMES = 40
 
 
 class PostTexts(Topic):
-    """What a group is shown at the hour that it has chosen."""
+    """The daily post that a group receives at its chosen hour."""
 
     def post(self, view: PostView) -> CardMessage:
-        """One message within the limits, and the button that leads to the puzzle while it is on."""
+        """Render the post as one message, with a button for the puzzle while that is open."""
         say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
         through = [each for each in view.entrants if each.guesses is not None]
         told = [_row(self._language, each, game.guess_limit) for each in through[:_MOST_NAMES]]

@@ -7,7 +7,7 @@ from codemojex.play.rooms.games import GameView
 from codemojex.texts.language import Topic, blocks
 from codemojex.texts.markup import Html
 
-_SEPARATOR = "\\036"  # U+001E as every printf spells it
+_SEPARATOR = "\\036"  # U+001E as an octal escape, which every printf supports
 
 
 class ProofTexts(Topic):

@@ -17,7 +17,7 @@ from codemojex.texts.language import Language
 from codemojex.texts.markup import Html, as_html, typed
 from codemojex.texts.options import name, named
 
-# A sentence is made of a language and the refusal's own data; None is silence.
+# Renders a refusal in a language, or returns None if there should be no reply.
 Sentence = Callable[[Language, Any], Html | None]
 
 
@@ -203,7 +203,7 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
 )
 
 
-# What there is to do next, as buttons with these commands; see `step-` in the catalogs.
+# The commands to offer as buttons below each refusal. Their labels are the `step-*` catalog messages.
 STEPS: Mapping[str, tuple[str, ...]] = MappingProxyType(
     {
         "no_game": ("new", "daily"),
@@ -224,12 +224,12 @@ STEPS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 
 
 def refused(language: Language, refusal: GuessRefused | GameRefused) -> Html | None:
-    """What to answer, or None where nothing is to be said (a flood is told once)."""
+    """Return the message for a refusal, or None if there should be no reply, as after a flood's first warning."""
     return REFUSALS.get(refusal.reason, _simple("refused-other"))(language, refusal)
 
 
 def ways_out(language: Language, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
-    """What can be done instead, as buttons below the sentence; None where that is nothing in particular."""
+    """Return the buttons that suggest a next step after a refusal, or None if there are none."""
     steps = [(language.say(f"step-{name}"), f"/{name}") for name in STEPS.get(refusal.reason, ())]
     if isinstance(refusal, GameRunning) and refusal.wanted is not None:
         label, way = ("button-instead", INSTEAD) if refusal.alone else ("button-next", NEXT)
@@ -238,7 +238,7 @@ def ways_out(language: Language, refusal: GuessRefused | GameRefused) -> dict[st
 
 
 def bad_secret(language: Language, refusal: GuessRefused, keyboard: Keyboard) -> Html:
-    """Why emojis can be no secret on ``keyboard``; they were read like a guess."""
+    """Explain why a secret is invalid on ``keyboard``, given the refusal from parsing it as a guess."""
     match refusal:
         case TooLong():
             return language.say("secret-too-long")
@@ -259,5 +259,5 @@ def bad_secret(language: Language, refusal: GuessRefused, keyboard: Keyboard) ->
 
 
 def bad_length(language: Language, count: int) -> Html:
-    """No code of any level has so many emojis."""
+    """Explain that no level has codes of ``count`` emojis."""
     return language.say("secret-no-length", count=count, least=min(LENGTHS), most=max(LENGTHS))

@@ -15,7 +15,7 @@ from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
 
 _CELLS = 10
-_FEW = 5  # guesses left that are worth a word in company
+_FEW = 5  # with several players, the guesses left are shown only at or below this number
 _DOT = " · "
 
 
@@ -28,12 +28,12 @@ def result(language: Language, data: Mapping[str, Any]) -> Html:
 
 
 def late(language: Language, data: Mapping[str, Any]) -> Html:
-    """A guess that was admitted after the crack."""
+    """Describe a guess that was admitted after the winning one."""
     return language.say("result-late", symbols="".join(data["symbols"]))
 
 
 def bar(total: int, places: int, cells: int = _CELLS) -> str:
-    """Points as a picture; full only for a crack."""
+    """Draw the points as a bar, which is full only for a correct guess."""
     full = total * cells // crack(places)
     return "▰" * full + "▱" * (cells - full)
 
@@ -45,7 +45,7 @@ def _points(language: Language, data: Mapping[str, Any]) -> Html:
     said = [language.say("result-classic", symbols="".join(data["symbols"]), **earned)]
     if total < most and data["number"] > 1 and data["best"]:
         best = data["best"]
-        new = data.get("new_best")  # a notice of an earlier version has no such field
+        new = data.get("new_best")  # absent from notices written by earlier releases
         said.append(language.say("result-best-now") if new else language.say("result-best", best=best))
     if data["rank"] and data["of"] > 1:
         said.append(language.say("rank", data["rank"], of=data["of"]))
@@ -66,7 +66,7 @@ def _blind(language: Language, data: Mapping[str, Any]) -> Html:
 
 
 def _left(language: Language, data: Mapping[str, Any]) -> list[Html]:
-    """How many guesses are left, to who plays alone; in company only when they run short."""
+    """Say how many guesses are left: always to a solo player, and otherwise only when few remain."""
     left = data["limit"] - data["number"]
     if left <= 0:
         return [language.say("result-none-left")]
@@ -75,5 +75,5 @@ def _left(language: Language, data: Mapping[str, Any]) -> list[Html]:
 
 
 def _told(said: list[Html], picture: str, below: list[Html]) -> Html:
-    # The picture stands alone: beside the guesses that are left it would be taken for them.
+    # The bar gets its own line. Next to the number of guesses left, it would seem to depict that number.
     return Html("\n".join([_DOT.join(said), picture, *([_DOT.join(below)] if below else [])]))

@@ -11,7 +11,7 @@ from codemojex.texts.buttons import menu, share_url
 from codemojex.texts.language import Language, Topic, rows
 from codemojex.texts.markup import Html
 
-_SHOWN = 10  # names
+_SHOWN = 10  # the maximum number of names in a list
 _MAX_REMOVE_BUTTONS = 20
 _OFFERED_SIZES = range(2, 6)
 _START = "/invite start"

@@ -44,12 +44,12 @@ class ScreenReader:
         self._names = {char: plain(name(language, char)) for char in KEYS}
 
     def text(self, text: str) -> Html:
-        """``text`` in words; as it is, where they would be too long for a message."""
+        """Convert ``text`` to words. Return it unchanged if the result would be empty or too long for a message."""
         said = Html(_PARTS.sub(self._part, text).strip())
         return said if said and fits(said) else Html(text)
 
     def buttons(self, markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
-        """A ``reply_markup`` with names on its buttons."""
+        """Return a ``reply_markup`` with the emojis on its buttons replaced by names."""
         if markup is None or "inline_keyboard" not in markup:
             return None if markup is None else dict(markup)
         rows = [
@@ -73,14 +73,14 @@ class ScreenReader:
             return self._after(found, self._language.say("aloud-free", len(found["free"])))
         if found["symbols"]:
             named = self._named(found["symbols"])
-            # "🍎 apple" says it already.
+            # In "🍎 apple" the name follows anyway, so drop the emoji.
             if found["gap"] and found.string.startswith(named, found.end()):
                 return ""
             return f"{self._after(found, named)}{found['gap']}"
         return ""
 
     def _after(self, found: regex.Match[str], words: str) -> str:
-        """``words``, apart from those right before them."""
+        """Prefix ``words`` with a comma if they would otherwise run into the preceding text."""
         before = found.string[: found.start()][-1:]
         return f", {words}" if before and not before.isspace() and before not in "(>“«" else words
 
@@ -95,5 +95,5 @@ class ScreenReader:
 
 @lru_cache
 def aloud(language: Language) -> ScreenReader:
-    """Puts messages into words of ``language``."""
+    """Return the cached `ScreenReader` for ``language``."""
     return ScreenReader(language)

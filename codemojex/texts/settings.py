@@ -12,33 +12,33 @@ from codemojex.texts.markup import Html, as_html, plain
 
 
 class SettingTexts(Topic):
-    """What /settings and /privacy say."""
+    """The replies to /settings and /privacy."""
 
     def settings(self, *, group: bool) -> Html:
-        """Above the buttons that show what is set."""
+        """Return the heading of the settings menu."""
         return rows(self._say("settings-group" if group else "settings"), self._say("settings-tap"))
 
     def settings_read(self, shown: Mapping[str, str]) -> Html:
-        """What is set in a group, for somebody who cannot change it; ``shown`` is the word of each setting."""
+        """List a group's settings for a member who cannot change them. ``shown`` maps each name to its value."""
         set_ = [self._setting(name, word) for name, word in shown.items()]
         return blocks(rows(self._say("settings-group"), *set_), self._say("settings-of-admins"))
 
     def setting(self, name: str, clock: str) -> Html:
-        """Above the buttons with what a setting can be; ``clock`` shows the time by which hours go."""
+        """Describe one setting, above the buttons for its values. ``clock`` is the bot's current local time."""
         about = self._say(f"setting-{name}-about", clock=clock, modes=options.modes(self._language))
         return rows(self._say("setting", name=self._say(f"setting-{name}")), about)
 
     def setting_button(self, name: str, word: str) -> str:
-        """A setting and what it is, for a button."""
+        """Return a button label with a setting's name and current value."""
         return plain(self._setting(name, word))
 
     def setting_word(self, name: str, word: str, *, chosen: bool = False) -> str:
-        """What a setting can be, for a button; ``chosen``: it is that."""
+        """Return the button label for one value of a setting, with a check mark if it is ``chosen``."""
         said = _word(self._language, name, word)
         return plain(self._say("setting-chosen", word=said) if chosen else said)
 
     def mode_name(self, mode: Mode) -> str:
-        """What a mode is called, for a button."""
+        """Return a mode's name, for a button."""
         return plain(self._say(f"mode-{mode}"))
 
     def mode_button(self, mode: Mode) -> Html:
@@ -46,11 +46,11 @@ class SettingTexts(Topic):
         return self._say("level-mode", mode=self.mode_name(mode))
 
     def setting_changed(self, name: str, word: str) -> Html:
-        """A setting is another one from now on."""
+        """Confirm a setting's new value."""
         return self._say("setting-changed", what=self._setting(name, word))
 
     def back(self) -> str:
-        """The button to the menu before this one."""
+        """Return the label of the button that goes back to the previous menu."""
         return plain(self._say("menu-back"))
 
     def _setting(self, name: str, word: str) -> Html:
@@ -59,43 +59,43 @@ class SettingTexts(Topic):
         )
 
     def privacy(self) -> Html:
-        """What is stored."""
+        """Describe the data that is stored about a player."""
         return self._say("privacy")
 
     def privacy_ask(self) -> Html:
-        """Whether to forget the reader."""
+        """Ask the reader to confirm the deletion of their data."""
         return self._say("privacy-ask")
 
     def privacy_buttons(self) -> tuple[str, str]:
-        """What the buttons below that say: to forget, and to keep everything."""
+        """Return the labels of the buttons that delete and keep the data."""
         return plain(self._say("privacy-button-forget")), plain(self._say("privacy-button-keep"))
 
     def privacy_kept(self) -> Html:
-        """The reader thought better of it."""
+        """Confirm that the reader has cancelled the deletion."""
         return self._say("privacy-kept")
 
     def requested(self, kind: RequestKind) -> Html:
-        """What the reader has asked for is begun."""
+        """Confirm that an export or deletion has started."""
         forgets = kind is RequestKind.FORGET
         return self._say("privacy-begun-forget" if forgets else "privacy-begun-export")
 
     def working_on_it(self, rows: int) -> Html:
-        """What the reader has asked for before is not done yet; ``rows`` of it are."""
+        """Say that an earlier request is still in progress, and has processed ``rows`` rows."""
         return self._say("privacy-goes-on", rows)
 
     def forgotten(self) -> Html:
-        """The reader is forgotten."""
+        """Confirm that the reader's data has been deleted."""
         return self._say("privacy-forgotten")
 
     def exported(self, part: int | None = None, *, more: bool = False) -> Html:
-        """What stands beside a file with what is stored about the reader: all of it, or a part."""
+        """Return the caption of a data export, or of one ``part`` of it."""
         if part is None:
             return self._say("privacy-exported")
         return self._say("privacy-exported-more" if more else "privacy-exported-last", part=part)
 
 
 def _word(language: Language, name: str, word: str) -> Html:
-    """What a word of a setting is called; a number in the sentence for all of them, and others speak for themselves."""
+    """Return the label for a setting's value. Numbers share one message; a value with no message is shown as is."""
     if name in ("level", "theme"):
         return as_html(options.name(language, word))
     if name == "language" and word in languages():

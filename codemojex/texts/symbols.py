@@ -18,11 +18,11 @@ from codemojex.texts.markup import Html, as_html, plain
 
 @cache
 def vocabulary() -> Vocabulary:
-    """The names of all emojis, and the words that may stand beside a guess."""
+    """Return the names of all emojis and the filler words, from all languages."""
     spoken = [language(code) for code in languages()]
     fillers = " ".join(plain(each.say("fillers")) for each in spoken)
     others = dict(_other_names())
-    # What an emoji is called here goes before what others call it.
+    # An emoji's own name takes precedence over another emoji's synonym.
     return Vocabulary(others | dict(_names()), frozenset(plainly(fillers).split()), others)
 
 
@@ -41,7 +41,7 @@ def _names() -> Iterator[tuple[str, str]]:
 _A_ROW = 3
 _DOT = " · "
 
-# The key of each emoji's name: that of its English name, which the themes give.
+# Maps each emoji to the catalog key of its name, which is derived from its English name.
 KEYS: Mapping[str, str] = MappingProxyType(
     {
         symbol.char: f"symbol-{symbol.name.replace(' ', '-')}"
@@ -52,20 +52,20 @@ KEYS: Mapping[str, str] = MappingProxyType(
 
 
 def name(language: Language, char: str) -> Html:
-    """What an emoji is called; the emoji itself when no theme of this version knows it."""
+    """Return an emoji's name, or the emoji itself if it is in no current theme."""
     key = KEYS.get(char)
     return as_html(char) if key is None else language.say(key)
 
 
 @lru_cache(maxsize=1_024)
 def names(language: Language, chars: tuple[str, ...]) -> tuple[Html, ...]:
-    """Emojis with their names, three a row; kept, since each card of a game says them."""
+    """Return rows of three emojis with their names. Cached, because every card of a game repeats them."""
     named = [f"{char} {name(language, char)}" for char in chars]
     return tuple(Html(_DOT.join(named[i : i + _A_ROW])) for i in range(0, len(named), _A_ROW))
 
 
 def listed(language: Language, keyboard: Keyboard) -> Html:
-    """The keyboard of a game, by name."""
+    """List a game's keyboard with the names of its emojis."""
     return rows(
         language.say("new-keyboard", len(keyboard.symbols), places=keyboard.places),
         *names(language, keyboard.chars),
@@ -73,24 +73,24 @@ def listed(language: Language, keyboard: Keyboard) -> Html:
 
 
 def theme(language: Language, theme: Theme) -> Html:
-    """Everything of a theme, by name."""
+    """List all emojis of a theme with their names."""
     named = ", ".join(f"{symbol.char} {name(language, symbol.char)}" for symbol in theme.symbols)
     title = language.say("rules-theme", title=language.say(f"theme-{theme.name}"), theme=theme.name)
     return rows(title, named)
 
 
 DRAFT = "🎯"
-"""What the line of a guess on its way begins with, in every language."""
+"""The prefix of a draft's line, in every language."""
 
-_EMPTY = "⬜"  # as wide as an emoji, and seen on light and on dark
+_EMPTY = "⬜"  # as wide as an emoji, and visible on both light and dark backgrounds
 _NOTHING = re.compile(rf"(?:^|\s){_EMPTY}+$")
 Pins = Sequence[str | None]
-"""What is pinned to each place of a guess; None where nothing is."""
+"""The pinned symbol at each position of a guess, or None."""
 
 
 def slots(draft: Sequence[str], pins: Pins) -> str:
-    """The places: pins where they are pinned, the draft in the places between, or in all."""
-    if len(draft) > pins.count(None):  # a whole guess was chosen: pins take the places of some
+    """Render a guess in progress: the pins in their positions, and the draft in the others."""
+    if len(draft) > pins.count(None):  # the draft covers pinned positions too, and the pins override them
         chosen = [*draft, *_EMPTY * len(pins)]
         return "".join(pin or symbol for pin, symbol in zip(pins, chosen, strict=False))
     rest = iter(draft)
@@ -98,18 +98,18 @@ def slots(draft: Sequence[str], pins: Pins) -> str:
 
 
 def composer_line(language: Language, draft: Sequence[str], pins: Pins) -> Html:
-    """The guess so far, and what is pinned."""
+    """Render the draft, followed by a line that lists the pins if there are any."""
     said = Html(f"{DRAFT} {language.say('composer', slots=slots(draft, pins))}")
     return Html(f"{said}\n{places(language, pins)}") if any(pins) else said
 
 
 def is_unbegun(line: str) -> bool:
-    """Whether a line shows a guess of which nothing is chosen or pinned."""
+    """Return whether ``line`` shows a draft with no chosen or pinned symbols."""
     return _NOTHING.search(line) is not None
 
 
 def places(language: Language, pins: Pins) -> Html:
-    """What is pinned where, in words."""
+    """List the pins and their positions in words."""
     pinned = [
         language.say("composer-pin", symbol=symbol, position=position)
         for position, symbol in enumerate(pins, 1)

@@ -49,7 +49,7 @@ class Texts(
     SettingTexts,
     SuggestionTexts,
 ):
-    """Every sentence in one language, as Telegram HTML within the limits of one message."""
+    """All messages in one language, as Telegram HTML within the limits of one message."""
 
     def __init__(self, spoken: Language | None = None, *, in_words: bool = False) -> None:
         super().__init__(language(DEFAULT) if spoken is None else spoken)
@@ -101,7 +101,7 @@ class Texts(
 
     @property
     def in_words(self) -> bool:
-        """Whether the reader has a screen reader, and hears no bars."""
+        """Whether messages are adapted for a screen reader."""
         return self._aloud is not None
 
     @property
@@ -110,28 +110,28 @@ class Texts(
         return self._language.code
 
     def shown(self, text: str) -> str:
-        """``text``, markup or not, as its reader gets it: for a screen reader in words alone."""
+        """Adapt ``text``, with or without markup, for a screen reader if the reader uses one."""
         return text if self._aloud is None else self._aloud.text(text)
 
     def shown_keys(self, markup: dict[str, Any] | None) -> dict[str, Any] | None:
-        """The same of a ``reply_markup``."""
+        """Adapt a ``reply_markup`` for a screen reader if the reader uses one."""
         return markup if self._aloud is None else self._aloud.buttons(markup)
 
     def notice(self, kind: str, data: Mapping[str, Any]) -> Html:
-        """A notice of the outbox.
+        """Render an outbox notice.
 
         Raises:
-            KeyError: no such kind, or the data lacks something of it.
+            KeyError: the kind is unknown, or ``data`` lacks a required field.
         """
         return self._notices[kind](data)
 
     def buttons(
         self, kind: str, data: Mapping[str, Any], game_id: int | None = None
     ) -> dict[str, Any] | None:
-        """The buttons below a notice of the outbox, as ``reply_markup``; None where there are none.
+        """Return the ``reply_markup`` for an outbox notice, or None if it has no buttons.
 
         Args:
-            game_id: of the game that it is about.
+            game_id: the game that the notice is about.
         """
         if kind == "ended":
             share = self.share_buttons(data.get("day") or game_id)
@@ -150,23 +150,23 @@ class Texts(
         return commands_in(self._language, names)
 
     def name(self, name: str | None, player_id: int) -> Html:
-        """A player's name as it may stand in any sentence; "Player 1234" for one that looks blank."""
+        """Return a player's name, safe to embed in any message; see `Language.name`."""
         return self._language.name(name, player_id)
 
     def refused(self, refusal: GuessRefused | GameRefused) -> Html | None:
-        """Why not; None where nothing is to be said, because a flood is told once."""
+        """Return the message for a refusal, or None if there should be no reply, as after a flood's first warning."""
         return refusals.refused(self._language, refusal)
 
     def ways_out(self, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
-        """The buttons below that sentence, as ``reply_markup``; None without any."""
+        """Return the ``reply_markup`` that suggests a next step after a refusal, or None if there is none."""
         return refusals.ways_out(self._language, refusal)
 
     def bad_length(self, count: int) -> str:
-        """Why so many emojis, chosen on the command line, are a secret at no level; plain text."""
+        """Explain in plain text that a secret given on the command line has a length that no level uses."""
         return plain(refusals.bad_length(self._language, count))
 
     def bad_secret(self, refusal: GuessRefused, keyboard: Keyboard) -> str:
-        """Why the emojis chosen on the command line can be no secret on ``keyboard``; plain text."""
+        """Explain in plain text why a secret given on the command line is invalid on ``keyboard``."""
         return plain(refusals.bad_secret(self._language, refusal, keyboard))
 
     def _vote(self, data: Mapping[str, Any]) -> Html:
@@ -178,9 +178,9 @@ class Texts(
 
 
 def texts_in(code: str | None) -> Texts:
-    """The sentences for an IETF tag such as Telegram tells: ``ru-RU`` is Russian, an unknown one English.
+    """Return the texts for an IETF language tag such as ``ru-RU``. An unknown language falls back to English.
 
-    With `IN_WORDS` behind it, everything is said in words.
+    A tag that ends with `IN_WORDS` selects screen reader mode.
     """
     return _texts(language_for(code), (code or "").endswith(IN_WORDS))
 

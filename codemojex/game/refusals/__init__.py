@@ -1,4 +1,4 @@
-"""The reasons for which the game refuses an action. A refusal carries data; `texts` words it by its ``reason``."""
+"""The reasons why the game refuses an action. A refusal carries data; `texts` picks its message by ``reason``."""
 
 from codemojex.game.refusals.game import (
     AdminsOnly,

@@ -8,19 +8,19 @@ from typing import ClassVar
 
 
 class GameRefused(Exception):
-    """Something about a game that cannot be done now; ``reason`` and ``tell`` as in `GuessRefused`."""
+    """Base class for refusals of anything but a guess. ``reason`` and ``tell`` are as in `GuessRefused`."""
 
     reason: ClassVar[str] = "refused"
     tell: bool = True
 
 
 class GameRunning(GameRefused):
-    """A game is open in this room already; there is one at a time.
+    """The room already has an open game, and can have only one at a time.
 
     Attributes:
-        opened_at: since when, aware UTC.
-        wanted: what to say after `/new` for the game that was not opened; None in a room of friends.
-        alone: whoever asks plays alone, and may have it instead; in a group it can be the next one.
+        opened_at: when the open game started, aware UTC.
+        wanted: the `/new` arguments for the game that was requested; None in a friends' room.
+        alone: the open game is solo, so the player may replace it. A group can only queue the request as its next game.
     """
 
     reason = "game_running"
@@ -33,10 +33,10 @@ class GameRunning(GameRefused):
 
 
 class NoSuchChallenge(GameRefused):
-    """Nobody has passed on a code by this name, or they were forgotten.
+    """No challenge has this code, or its sender has been forgotten.
 
     Attributes:
-        code: what was typed.
+        code: the challenge code as typed.
     """
 
     reason = "no_such_challenge"
@@ -53,41 +53,41 @@ class NotRegistered(GameRefused):
 
 
 class CodeKnown(GameRefused):
-    """This player has played the code that a friend has passed on."""
+    """The player has already played the challenge's secret code."""
 
     reason = "code_known"
 
 
 class NothingToShare(GameRefused):
-    """This player has not finished the game that is meant."""
+    """The player has not finished the game that they want to share."""
 
     reason = "nothing_to_share"
 
 
 class NothingToGiveUp(GameRefused):
-    """No game runs in this room."""
+    """The room has no open game."""
 
     reason = "nothing_to_give_up"
 
 
 class NotYoursToGiveUp(GameRefused):
-    """Only those who have guessed vote on the end of a game; before the first guess, only who opened it."""
+    """Only players who have guessed may vote to give up. Before the first guess, only the game's opener may."""
 
     reason = "not_yours_to_give_up"
 
 
 class DailyNotGivenUp(GameRefused):
-    """The puzzle of the day ends by itself."""
+    """The daily puzzle cannot be given up; it ends with its day."""
 
     reason = "daily_not_given_up"
 
 
 class VoteCounted(GameRefused):
-    """This player has voted to give up already.
+    """The player has already voted to give up.
 
     Attributes:
-        votes: how many want to give up.
-        needed: how many it takes.
+        votes: the number of votes so far.
+        needed: the number of votes that end the game.
     """
 
     reason = "vote_counted"
@@ -99,10 +99,10 @@ class VoteCounted(GameRefused):
 
 
 class NoHintsLeft(GameRefused):
-    """The player has had all their hints in this game.
+    """The player has used all their hints in this game.
 
     Attributes:
-        limit: how many that is.
+        limit: the number of hints per game.
     """
 
     reason = "no_hints_left"
@@ -113,16 +113,16 @@ class NoHintsLeft(GameRefused):
 
 
 class NothingToReview(GameRefused):
-    """The coach looks back at games that are over and in which the player has guessed; this is none."""
+    """The coach reviews only finished games in which the player has guessed."""
 
     reason = "nothing_to_review"
 
 
 class NotCoached(GameRefused):
-    """Nobody is coached in this game while it is played.
+    """The coach is not available while this game is open.
 
     Attributes:
-        where: daily, link or group: the kind of place that says so.
+        where: the kind of room that forbids it: ``daily``, ``link`` or ``group``.
     """
 
     reason = "not_coached"
@@ -139,11 +139,11 @@ class BlindToCoach(GameRefused):
 
 
 class BadPosition(GameRefused):
-    """A pin has a position of the code.
+    """The position is outside the code.
 
     Attributes:
-        position: what stands there, shortened; whatever the player typed, so escape it.
-        places: the last position there is; the first is 1.
+        position: the position as typed, truncated. It is player input, so escape it.
+        places: the last valid position; the first is 1.
     """
 
     reason = "bad_position"
@@ -155,10 +155,10 @@ class BadPosition(GameRefused):
 
 
 class NotOneSymbol(GameRefused):
-    """A pin is one symbol.
+    """A pin must be exactly one symbol.
 
     Attributes:
-        count: how many the message holds.
+        count: the number of symbols in the message.
     """
 
     reason = "not_one_symbol"
@@ -169,10 +169,10 @@ class NotOneSymbol(GameRefused):
 
 
 class NotOnKeyboard(GameRefused):
-    """What is not on the keyboard can be neither pinned nor tapped.
+    """The pinned or tapped symbol is not on the keyboard.
 
     Attributes:
-        shown: it, shortened; whatever the player typed, so escape it.
+        shown: the symbol, truncated. It is player input, so escape it.
     """
 
     reason = "not_on_keyboard"
@@ -183,11 +183,10 @@ class NotOnKeyboard(GameRefused):
 
 
 class PinTaken(GameRefused):
-    """The symbol is pinned to another position.
+    """The symbol is already pinned to another position.
 
     Attributes:
-        symbol: the symbol.
-        position: where it is, from 1.
+        position: the position that it is pinned to, from 1.
     """
 
     reason = "pin_taken"
@@ -205,10 +204,10 @@ class StaleDraft(GameRefused):
 
 
 class BadOption(GameRefused):
-    """A word after ``/new`` that means nothing here.
+    """A word after ``/new`` is not a known option.
 
     Attributes:
-        option: the word, shortened; whatever the player typed, so escape it.
+        option: the word, truncated. It is player input, so escape it.
     """
 
     reason = "bad_option"
@@ -219,11 +218,11 @@ class BadOption(GameRefused):
 
 
 class OneOfAKind(BadOption):
-    """Two words of which only one fits a game: two levels, two modes, two themes or two times.
+    """Two options of the same kind were given, such as two levels.
 
     Attributes:
-        kind: level, mode, theme or minutes.
-        first: the one that came first, shortened.
+        kind: ``level``, ``mode``, ``theme`` or ``minutes``.
+        first: the earlier of the two options, truncated.
     """
 
     reason = "one_of_a_kind"
@@ -235,10 +234,10 @@ class OneOfAKind(BadOption):
 
 
 class BadMinutes(BadOption):
-    """A number that is no time a game can have.
+    """The time limit is out of range.
 
     Attributes:
-        least, most: the minutes a game may have.
+        least, most: the allowed range, in minutes.
     """
 
     reason = "bad_minutes"
@@ -250,10 +249,10 @@ class BadMinutes(BadOption):
 
 
 class NoSuchRoom(GameRefused):
-    """No room has the code after `/join`.
+    """No room has the code given to `/join`.
 
     Attributes:
-        code: what stands there, shortened; whatever the player typed, so escape it. Empty: nothing stands there.
+        code: the code, truncated, or empty if none was given. It is player input, so escape it.
     """
 
     reason = "no_such_room"
@@ -264,12 +263,12 @@ class NoSuchRoom(GameRefused):
 
 
 class UnknownArgument(GameRefused):
-    """A word after a command that takes none, or not this one.
+    """The command does not accept this argument.
 
     Attributes:
-        command: as it was typed, like ``/top``, without the bot's name.
-        argument: the word, shortened; whatever the player typed, so escape it.
-        known: the words that the command takes.
+        command: the command as typed, such as ``/top``, without the bot's name.
+        argument: the argument, truncated. It is player input, so escape it.
+        known: the arguments that the command accepts.
     """
 
     reason = "unknown_argument"
@@ -282,10 +281,10 @@ class UnknownArgument(GameRefused):
 
 
 class Banned(GameRefused):
-    """An operator wants them not to play here.
+    """An operator has banned the player.
 
     Attributes:
-        tell: True the first time only.
+        tell: whether to reply; true only the first time.
     """
 
     reason = "banned"
@@ -296,10 +295,10 @@ class Banned(GameRefused):
 
 
 class TooMuch(GameRefused):
-    """More commands, taps, codes or mistakes than one person's pace allows.
+    """The player has exceeded the rate limit for commands, taps, join codes or invalid input.
 
     Attributes:
-        tell: True for the first refusal of a flood only; the others stay silent.
+        tell: whether to reply; true only for the first refusal of a flood.
         wait_s: the time until the limit allows another request.
     """
 
@@ -312,19 +311,19 @@ class TooMuch(GameRefused):
 
 
 class AdminsOnly(GameRefused):
-    """Only an admin decides for a group."""
+    """Only a group's admins may do this."""
 
     reason = "admins_only"
 
 
 class OpenedByAdmins(GameRefused):
-    """In this group only admins begin games; it has chosen so."""
+    """The group's settings allow only admins to start games."""
 
     reason = "opened_by_admins"
 
 
 class RoomNotYours(GameRefused):
-    """Somebody else decides who is in the room, or there is none."""
+    """The player does not own a friends' room, so they cannot manage its members."""
 
     reason = "room_not_yours"
 

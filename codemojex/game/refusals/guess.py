@@ -7,11 +7,11 @@ from typing import ClassVar
 
 
 class GuessRefused(Exception):
-    """A guess that does not count.
+    """Base class for refusals of a guess.
 
     Attributes:
-        reason: stable: programs and texts may rely on it.
-        tell: False where nothing is said, because the first refusal of a flood was told.
+        reason: a stable identifier that clients and catalogs may rely on.
+        tell: whether to reply. False if the player has already been warned about the same flood.
     """
 
     reason: ClassVar[str] = "refused"
@@ -19,14 +19,14 @@ class GuessRefused(Exception):
 
 
 class NotSix(GuessRefused):
-    """The message does not hold as many symbols as the code of its game.
+    """The guess does not have as many symbols as the code.
 
     Attributes:
-        count: how many it holds; None when it was too long to be looked at.
-        places: how many are wanted.
+        count: the number of symbols sent; None if the message was too long to parse.
+        places: the length of the code.
     """
 
-    reason = "not_six"  # as many as every code once had
+    reason = "not_six"  # a stable identifier from when every code had six symbols
 
     def __init__(self, count: int | None, places: int) -> None:
         super().__init__(f"{count} of {places} symbols" if count is not None else "not looked at")
@@ -35,7 +35,7 @@ class NotSix(GuessRefused):
 
 
 class Empty(NotSix):
-    """Nothing is left once white space and invisible characters are dropped."""
+    """The guess contains only whitespace and invisible characters."""
 
     reason = "empty"
 
@@ -44,11 +44,11 @@ class Empty(NotSix):
 
 
 class TooLong(NotSix):
-    """Longer than any guess can be; the text was not looked at.
+    """The message is too long to be a guess, and was not parsed.
 
     Attributes:
-        length: code points in the message.
-        limit: code points that are looked at.
+        length: the message's length in code points.
+        limit: the maximum length in code points.
     """
 
     reason = "too_long"
@@ -60,11 +60,11 @@ class TooLong(NotSix):
 
 
 class NotAName(GuessRefused):
-    """Among the names of symbols stands something else.
+    """A guess typed as names contains words that name no symbol.
 
     Attributes:
-        words: it, shortened; whatever the player typed, so escape it.
-        suggestion: the guess that results if the words are taken for typos, if any.
+        words: the unknown words, truncated. They are player input, so escape them.
+        suggestion: the guess that results from correcting the words as typos, if any.
     """
 
     reason = "not_a_name"
@@ -76,10 +76,10 @@ class NotAName(GuessRefused):
 
 
 class Unknown(GuessRefused):
-    """Symbols that are not on the keyboard.
+    """The guess contains symbols that are not on the keyboard.
 
     Attributes:
-        found: (position from 1, what stands there, shortened for showing), in order, at least one.
+        found: one or more pairs of a position, from 1, and the truncated symbol at that position, in order.
     """
 
     reason = "unknown"
@@ -90,22 +90,21 @@ class Unknown(GuessRefused):
 
     @property
     def position(self) -> int:
-        """Where the first of them stands, from 1."""
+        """The position of the first unknown symbol, from 1."""
         return self.found[0][0]
 
     @property
     def shown(self) -> str:
-        """The first of them, shortened; whatever the player typed, so escape it."""
+        """The first unknown symbol, truncated. It is player input, so escape it."""
         return self.found[0][1]
 
 
 class Repeated(GuessRefused):
-    """A symbol stands in two positions.
+    """A symbol appears twice in the guess.
 
     Attributes:
-        position: where it stands again, from 1.
-        first: where it stood first, from 1.
-        symbol: the symbol.
+        position: the position of the repeat, from 1.
+        first: the position of the first occurrence, from 1.
     """
 
     reason = "repeated"
@@ -118,13 +117,13 @@ class Repeated(GuessRefused):
 
 
 class NoGame(GuessRefused):
-    """No game runs in this room."""
+    """The room has no open game."""
 
     reason = "no_game"
 
 
 class Forwarded(GuessRefused):
-    """The message was forwarded: somebody else's guess, or an old one."""
+    """The message was forwarded, so it is another player's guess or an old one."""
 
     reason = "forwarded"
 
@@ -136,10 +135,10 @@ class GameOver(GuessRefused):
 
 
 class OutOfGuesses(GuessRefused):
-    """The player has had all their guesses in this game.
+    """The player has used all their guesses in this game.
 
     Attributes:
-        limit: how many that is.
+        limit: the number of guesses per player.
     """
 
     reason = "out_of_guesses"
@@ -150,14 +149,14 @@ class OutOfGuesses(GuessRefused):
 
 
 class AlreadyTried(GuessRefused):
-    """The player has sent exactly this guess in this game before.
+    """The player has already made the same guess in this game.
 
-    What it earned is here only where the game's mode shows it at once, and once it has its score.
+    The score fields are None if the mode hides them, or if the earlier guess is not scored yet.
 
     Attributes:
-        number: which of their guesses it was, from 1.
-        total: its points; None where they are not shown.
-        exact, misplaced: its pegs; None where they are not shown.
+        number: the number of the earlier guess, from 1.
+        total: its points.
+        exact, misplaced: its marks.
     """
 
     reason = "already_tried"
@@ -173,10 +172,10 @@ class AlreadyTried(GuessRefused):
 
 
 class NotFilling(NotSix):
-    """With pins, a guess is as many symbols as the code has, or as there are positions without a pin.
+    """With pins, a guess must have one symbol for every position, or one for every unpinned position.
 
     Attributes:
-        free: how many positions are without one.
+        free: the number of unpinned positions.
     """
 
     reason = "not_filling"
@@ -187,17 +186,17 @@ class NotFilling(NotSix):
 
 
 class AlreadySolved(GuessRefused):
-    """The player has cracked the puzzle of the day; it goes on for the others only."""
+    """The player has already cracked the daily puzzle, which stays open for the others."""
 
     reason = "already_solved"
 
 
 class TooFast(GuessRefused):
-    """More guesses than the pace allows.
+    """The player has exceeded the rate limit for guesses.
 
     Attributes:
-        per_second: the sustained pace.
-        tell: True for the first refusal of a flood only; the others stay silent.
+        per_second: the sustained rate that is allowed.
+        tell: whether to reply; true only for the first refusal of a flood.
     """
 
     reason = "too_fast"
@@ -209,16 +208,16 @@ class TooFast(GuessRefused):
 
 
 class NotAPlayer(GuessRefused):
-    """A sender who cannot score: a bot, an anonymous admin, somebody writing as a channel."""
+    """The sender cannot play: a bot, an anonymous admin, or a user posting as a channel."""
 
     reason = "not_a_player"
 
 
 class DayOver(GuessRefused):
-    """The puzzle takes guesses that were sent on its day, until it is closed.
+    """The daily puzzle is closed, or the guess was not sent on the puzzle's day.
 
     Attributes:
-        day: the puzzle's, YYYY-MM-DD.
+        day: the puzzle's date, YYYY-MM-DD.
     """
 
     reason = "day_over"
