@@ -201,7 +201,7 @@ async def test_every_update_and_response_validates_against_aiogram_types(
 async def test_group_upgrade_updates_parse_in_both_client_libraries(
     tg: LocalTelegram, ada: Person, aiogram: Any
 ) -> None:
-    """python-telegram-bot must also parse each update and find a chat in it.
+    """python-telegram-bot must also parse each update and find a chat in it."""
     fruit = tg.group("Fruit", admins=[ada])
     fruit.upgrade()
 
