@@ -23,7 +23,7 @@ from codemojex.game.refusals import (
 )
 
 # A stored time that is further ahead of a request than this came from a wrong clock, and would block every refill.
-_MAX_DISORDER = timedelta(minutes=1)
+_MAX_CLOCK_SKEW = timedelta(minutes=1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +50,7 @@ class Pace:
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class RateDecision:
     """The result of a rate limit check: the updated bucket, whether the request is allowed, and whether to warn."""
 
     pace: Pace
@@ -58,21 +58,21 @@ class Step:
     tell: bool
 
 
-def step(pace: Pace, at: datetime, per_second: float, burst: int) -> Step:
+def step(bucket: Pace, at: datetime, per_second: float, burst: int) -> RateDecision:
     """Try to take a token for a request sent at ``at``. A ``per_second`` of 0 allows every request.
 
     A flood lasts until the bucket has refilled completely. Only its first refusal gets a warning.
     """
     if per_second <= 0:
-        return Step(pace, allowed=True, tell=False)
+        return RateDecision(bucket, allowed=True, tell=False)
     tokens, latest = float(burst), at
-    if pace.tokens is not None and pace.at is not None and pace.at - at <= _MAX_DISORDER:
-        latest = max(pace.at, at)
-        tokens = min(float(burst), pace.tokens + (latest - pace.at).total_seconds() * per_second)
-    told = pace.told and tokens < burst
+    if bucket.tokens is not None and bucket.at is not None and bucket.at - at <= _MAX_CLOCK_SKEW:
+        latest = max(bucket.at, at)
+        tokens = min(float(burst), bucket.tokens + (latest - bucket.at).total_seconds() * per_second)
+    warned = bucket.told and tokens < burst
     if tokens < 1:
-        return Step(Pace(tokens, latest, told=True), allowed=False, tell=not told)
-    return Step(Pace(tokens - 1, latest, told), allowed=True, tell=False)
+        return RateDecision(Pace(tokens, latest, told=True), allowed=False, tell=not warned)
+    return RateDecision(Pace(tokens - 1, latest, warned), allowed=True, tell=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,15 +181,15 @@ def judge(facts: Facts, guess: Guess) -> Decision:
         refusal = OutOfGuesses(game.guess_limit)
     if refusal is not None:
         return Decision(refusal, facts.pace)
-    paced = step(facts.pace, guess.at, facts.rate.per_second, facts.rate.burst)
-    if not paced.allowed:
-        refusal = TooFast(facts.rate.per_second, paced.tell)
+    decision = step(facts.pace, guess.at, facts.rate.per_second, facts.rate.burst)
+    if not decision.allowed:
+        refusal = TooFast(facts.rate.per_second, decision.tell)
     elif facts.tried is not None:
-        refusal = _repeated(facts.tried, game.mode)
-    return Decision(refusal, paced.pace)
+        refusal = _refuse_repeat(facts.tried, game.mode)
+    return Decision(refusal, decision.pace)
 
 
-def _repeated(tried: Tried, mode: Mode) -> AlreadyTried:
+def _refuse_repeat(tried: Tried, mode: Mode) -> AlreadyTried:
     """Refuse a repeated guess, restating the feedback that it already received."""
     shown = feedback(mode, tried.points, tried.exact, tried.misplaced)
     return AlreadyTried(tried.number, shown.points, shown.exact, shown.misplaced)

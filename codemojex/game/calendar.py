@@ -7,7 +7,7 @@ from datetime import UTC, date, datetime, time, timedelta
 
 from codemojex.game import zones
 
-_A_DAY = timedelta(days=1)
+_ONE_DAY = timedelta(days=1)
 
 
 def local_day(at: datetime, tz: str) -> str:
@@ -25,13 +25,13 @@ def day_end(day: str, tz: str) -> datetime:
 
     If daylight saving time skips midnight, this is the instant at which the clocks change.
     """
-    midnight = datetime.combine(date.fromisoformat(day) + _A_DAY, time(), zones.load(tz))
+    midnight = datetime.combine(date.fromisoformat(day) + _ONE_DAY, time(), zones.load(tz))
     return midnight.astimezone(UTC)
 
 
 def day_before(day: str) -> str:
     """Return the date before ``day``."""
-    return (date.fromisoformat(day) - _A_DAY).isoformat()
+    return (date.fromisoformat(day) - _ONE_DAY).isoformat()
 
 
 def minute_of(at: datetime, tz: str) -> int:
@@ -45,8 +45,8 @@ def at_minute(day: str, minute: int, tz: str) -> datetime:
 
     A time that daylight saving time skips is interpreted with the offset from before the change.
     """
-    clock = datetime.combine(date.fromisoformat(day), time(*divmod(minute, 60)), zones.load(tz))
-    return clock.astimezone(UTC)
+    local = datetime.combine(date.fromisoformat(day), time(*divmod(minute, 60)), zones.load(tz))
+    return local.astimezone(UTC)
 
 
 def next_at(minute: int, now: datetime, tz: str) -> datetime:
@@ -68,15 +68,15 @@ def read_clock(text: str) -> int | None:
 
     Returns None for any other text.
     """
-    found = _CLOCK.fullmatch(text)
-    if found is None:
+    match = _CLOCK.fullmatch(text)
+    if match is None:
         return None
-    hour, half = int(found["hour"]), (found["half"] or "").lower()
-    if hour > (12 if half == "a" else 23):
+    hour, meridiem = int(match["hour"]), (match["half"] or "").lower()
+    if hour > (12 if meridiem == "a" else 23):
         return None
-    if half:
-        hour = hour % 12 + (12 if half == "p" else 0)
-    return hour * 60 + int(found["minute"] or 0)
+    if meridiem:
+        hour = hour % 12 + (12 if meridiem == "p" else 0)
+    return hour * 60 + int(match["minute"] or 0)
 
 
 def clock(minute: int) -> str:

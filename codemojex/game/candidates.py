@@ -23,7 +23,7 @@ Code = tuple[int, ...]
 _T = TypeVar("_T")
 
 
-class Dice(Protocol):
+class RandomSource(Protocol):
     """The part of `random.Random` that sampling needs."""
 
     def getrandbits(self, k: int, /) -> int:
@@ -43,8 +43,8 @@ class Pegs:
     misplaced: int
 
     @property
-    def sums(self) -> tuple[int, ...]:
-        """The values that `sums` computes for a code that gives this feedback."""
+    def expected_sums(self) -> tuple[int, ...]:
+        """The values that `feedback_digits` computes for a code that gives this feedback."""
         return self.exact, self.exact + self.misplaced
 
 
@@ -55,15 +55,15 @@ class Total:
     points: int
 
     @property
-    def sums(self) -> tuple[int, ...]:
-        """The values that `sums` computes for a code that gives this feedback; negative if no code can."""
-        steps, rest = divmod(self.points, _STEP)
-        return (-1 if rest else steps,)
+    def expected_sums(self) -> tuple[int, ...]:
+        """The values that `feedback_digits` computes for a code that gives this feedback; negative if no code can."""
+        steps, remainder = divmod(self.points, _POINTS_STEP)
+        return (-1 if remainder else steps,)
 
 
 Answer = Pegs | Total
 
-_STEP = 20  # every total is a multiple of this
+_POINTS_STEP = 20  # every total is a multiple of this
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,60 +72,65 @@ class Table:
 
     Attributes:
         at: ``at[symbol][place]`` is the set of codes that have the symbol at that place.
-        within: ``within[symbol]`` is the set of codes that contain the symbol.
+        containing: ``containing[symbol]`` is the set of codes that contain the symbol.
         every: the set of all the codes.
     """
 
     at: Sequence[Sequence[int]]
-    within: Sequence[int]
+    containing: Sequence[int]
     every: int
 
 
 def table_of(codes: Sequence[Code], symbols: int) -> Table:
     """Build the table for ``codes``, given the number of symbols on the keyboard."""
     columns = [bytes(column)[::-1] for column in zip(*codes, strict=True)]
-    at = [[int(column.translate(_ONLY[symbol]), 2) for column in columns] for symbol in range(symbols)]
-    return Table(at, [_any(places) for places in at], (1 << len(codes)) - 1)
+    at = [
+        [int(column.translate(_SYMBOL_MASKS[symbol]), 2) for column in columns] for symbol in range(symbols)
+    ]
+    return Table(at, [_union(places) for places in at], (1 << len(codes)) - 1)
 
 
 # One `bytes.translate` table per symbol, which maps that symbol to the digit 1 and all others to 0.
-_ONLY = [bytes(b"01"[other == symbol] for other in range(256)) for symbol in range(64)]
+_SYMBOL_MASKS = [bytes(b"01"[other == symbol] for other in range(256)) for symbol in range(64)]
 
 
-def sums(table: Table, guess: Code, answer: type[Answer]) -> list[list[int]]:
+def feedback_digits(table: Table, guess: Code, answer: type[Answer]) -> list[list[int]]:
     """Compute the feedback to ``guess`` for all codes at once.
 
     Each resulting number is a list of bitsets, lowest digit first: the codes for which that binary digit is 1.
     """
     if answer is Pegs:
         exact = [table.at[symbol][place] for place, symbol in enumerate(guess)]
-        return [_sum([exact]), _sum([[table.within[symbol] for symbol in guess]])]
+        return [_add_bitwise([exact]), _add_bitwise([[table.containing[symbol] for symbol in guess]])]
     columns = [
-        [_any(table.at[symbol][there] for there in near) for symbol, near in zip(guess, places, strict=True)]
-        for places in _earning(len(guess))
+        [
+            _union(table.at[symbol][secret_place] for secret_place in secret_places)
+            for symbol, secret_places in zip(guess, places, strict=True)
+        ]
+        for places in _scoring_places(len(guess))
     ]
-    return [_sum(columns)]
+    return [_add_bitwise(columns)]
 
 
 def matching(table: Table, among: int, guess: Code, answer: Answer) -> int:
     """Return the codes in ``among`` that would give ``answer`` to ``guess``."""
-    for number, digits in zip(answer.sums, sums(table, guess, type(answer)), strict=True):
+    for number, digits in zip(answer.expected_sums, feedback_digits(table, guess, type(answer)), strict=True):
         if not 0 <= number < 1 << len(digits):
             return 0
         for place, codes in enumerate(digits):
-            has = among & codes
-            among = has if number >> place & 1 else among ^ has
+            with_digit = among & codes
+            among = with_digit if number >> place & 1 else among ^ with_digit
     return among
 
 
 def number_of(table: Table, among: int, symbols: Sequence[int]) -> int | None:
     """Return how many of ``symbols`` each code in ``among`` contains, or None if the codes disagree."""
     number = 0
-    for digit, codes in enumerate(_sum([[table.within[symbol] for symbol in symbols]])):
-        has = among & codes
-        if has and has != among:
+    for digit, codes in enumerate(_add_bitwise([[table.containing[symbol] for symbol in symbols]])):
+        with_digit = among & codes
+        if with_digit and with_digit != among:
             return None
-        number |= bool(has) << digit
+        number |= bool(with_digit) << digit
     return number
 
 
@@ -153,10 +158,10 @@ class Candidates:
         parts = ((first, matching(tables[first], left, guess, answer)) for first, left in self.parts)
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
-    def both(self, other: Candidates) -> Candidates:
+    def intersection(self, other: Candidates) -> Candidates:
         """Return the codes that are also in ``other``, which must use the same keyboard."""
-        there = dict(other.parts)
-        parts = ((first, left & there.get(first, 0)) for first, left in self.parts)
+        other_parts = dict(other.parts)
+        parts = ((first, left & other_parts.get(first, 0)) for first, left in self.parts)
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def number_of(self, symbols: Sequence[int]) -> int | None:
@@ -168,30 +173,30 @@ class Candidates:
         """Return whether ``symbol`` is at the zero-based ``place``, or None if that is not yet certain."""
         found = set()
         for table, left in self._tables():
-            has = left & table.at[symbol][place]
-            if has and has != left:
+            with_symbol = left & table.at[symbol][place]
+            if with_symbol and with_symbol != left:
                 return None
-            found.add(bool(has))
+            found.add(bool(with_symbol))
         return found.pop() if len(found) == 1 else None
 
-    def sample(self, most: int, dice: Dice) -> list[Code]:
-        """Return a uniform random sample of up to ``most`` codes. If that covers all codes, they are in order."""
+    def sample(self, limit: int, rng: RandomSource) -> list[Code]:
+        """Return a uniform random sample of up to ``limit`` codes. If that covers all codes, they are in order."""
         count = len(self)
         # Each round drops a random half of the codes. Stop while somewhat more remain than were requested.
-        halvings = (count // (2 * most + 6 * isqrt(most) + 8)).bit_length()
+        halvings = (count // (2 * limit + 6 * isqrt(limit) + 8)).bit_length()
         drawn: list[Code] = []
-        while len(drawn) < min(most, count):
-            drawn = [code for part in self._thinned(halvings, dice) for code in part]
-        return drawn if len(drawn) <= most else dice.sample(drawn, most)
+        while len(drawn) < min(limit, count):
+            drawn = [code for part in self._thin_out(halvings, rng) for code in part]
+        return drawn if len(drawn) <= limit else rng.sample(drawn, limit)
 
-    def _thinned(self, halvings: int, dice: Dice) -> Iterator[Iterator[Code]]:
+    def _thin_out(self, halvings: int, rng: RandomSource) -> Iterator[Iterator[Code]]:
         # Random bits are expensive, so all rounds share one bit string and each starts at a random offset in it.
         offset = max((left.bit_length() for _, left in self.parts), default=0).bit_length()
-        noise = dice.getrandbits(2 << offset) if halvings else 0
+        noise = rng.getrandbits(2 << offset) if halvings else 0
         for first, left in self.parts:
             for _ in range(halvings):
-                left &= noise >> dice.getrandbits(offset)
-            yield (_code(self.symbols, self.places, first, number) for number in _ones(left))
+                left &= noise >> rng.getrandbits(offset)
+            yield (_code_at(self.symbols, self.places, first, number) for number in _set_bits(left))
 
     def _tables(self) -> Iterator[tuple[Table, int]]:
         tables = _tables(self.symbols, self.places)
@@ -206,30 +211,36 @@ def everything(symbols: int, places: int) -> Candidates:
 
 
 @lru_cache
-def _earning(places: int) -> list[list[list[int]]]:
+def _scoring_places(places: int) -> list[list[list[int]]]:
     """Return, for each binary digit and guessed place, the secret's places whose points have that digit set.
 
-    Points are counted in units of `_STEP`, and the lowest digit comes first.
+    Points are counted in units of `_POINTS_STEP`, and the lowest digit comes first.
     """
-    steps = [[points(abs(place - there)) // _STEP for there in range(places)] for place in range(places)]
-    return [[[there for there, n in enumerate(row) if n >> digit & 1] for row in steps] for digit in range(3)]
+    steps = [
+        [points(abs(place - secret_place)) // _POINTS_STEP for secret_place in range(places)]
+        for place in range(places)
+    ]
+    return [
+        [[secret_place for secret_place, n in enumerate(row) if n >> digit & 1] for row in steps]
+        for digit in range(3)
+    ]
 
 
-def _any(sets: Iterable[int]) -> int:
+def _union(sets: Iterable[int]) -> int:
     """Return the union of the bitsets."""
     return reduce(or_, sets, 0)
 
 
-def _sum(columns: Iterable[Iterable[int]]) -> list[int]:
+def _add_bitwise(columns: Iterable[Iterable[int]]) -> list[int]:
     """Add several numbers for all codes at once, and return the sum's binary digits as bitsets.
 
     Args:
         columns: one column per binary digit, lowest first. A column has a bitset for each number to be added: the
             codes for which that number has the digit set.
     """
-    waiting = [list(column) for column in columns]
+    pending = [list(column) for column in columns]
     digits = []
-    for place, column in enumerate(waiting):
+    for place, column in enumerate(pending):
         while len(column) > 1:
             one, other = column.pop(), column.pop()
             third = column.pop() if column else 0
@@ -237,9 +248,9 @@ def _sum(columns: Iterable[Iterable[int]]) -> list[int]:
             column.append(half ^ third)
             carry = one & other | half & third
             if carry:
-                if place + 1 == len(waiting):
-                    waiting.append([])
-                waiting[place + 1].append(carry)
+                if place + 1 == len(pending):
+                    pending.append([])
+                pending[place + 1].append(carry)
         digits.append(column[0] if column else 0)
     return digits
 
@@ -247,71 +258,72 @@ def _sum(columns: Iterable[Iterable[int]]) -> list[int]:
 @lru_cache
 def _tables(symbols: int, places: int) -> list[Table]:
     """Return, for each symbol, the table of the codes that start with it."""
-    shorter = _shorter(symbols - 1, places - 1)
+    shorter = _full_table(symbols - 1, places - 1)
     tables = []
     for first in range(symbols):
         at = [[0, *row] for row in shorter.at]
         at.insert(first, [shorter.every] + [0] * (places - 1))
-        within = list(shorter.within)
-        within.insert(first, shorter.every)
-        tables.append(Table(at, within, shorter.every))
+        containing = list(shorter.containing)
+        containing.insert(first, shorter.every)
+        tables.append(Table(at, containing, shorter.every))
     return tables
 
 
-def _shorter(symbols: int, places: int) -> Table:
+def _full_table(symbols: int, places: int) -> Table:
     """Return the table of all codes of one size, in lexicographic order."""
-    packed, every = _packed(symbols, places)
+    packed, every = _packed_table(symbols, places)
     at = [[int.from_bytes(codes, "little") for codes in row] for row in packed]
-    return Table(at, [_any(row) for row in at], int.from_bytes(every, "little"))
+    return Table(at, [_union(row) for row in at], int.from_bytes(every, "little"))
 
 
-def _packed(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
+def _packed_table(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
     """Return `Table.at` and `Table.every` as bytes, for all codes of one size in lexicographic order.
 
     Each run of codes that differ only in their last symbol is padded to whole bytes, so runs can be concatenated.
     """
     numbers = range(symbols)
     if places == 1:
-        size = _size(symbols, 1) // 8
+        size = _bit_length(symbols, 1) // 8
         last = [[(1 << symbol).to_bytes(size, "little")] for symbol in numbers]
         return last, ((1 << symbols) - 1).to_bytes(size, "little")
-    shorter, every = _packed(symbols - 1, places - 1)
-    none = bytes(len(every))
+    shorter, every = _packed_table(symbols - 1, places - 1)
+    empty = bytes(len(every))
 
-    def beginning(symbol: int) -> bytes:
-        return b"".join(every if symbol == first else none for first in numbers)
+    def at_first_place(symbol: int) -> bytes:
+        return b"".join(every if symbol == first else empty for first in numbers)
 
-    def behind(symbol: int, place: int) -> bytes:
+    def at_later_place(symbol: int, place: int) -> bytes:
         # Removing the first symbol lowers the index of every later symbol by one.
-        sets = (none if symbol == first else shorter[symbol - (symbol > first)][place] for first in numbers)
+        sets = (empty if symbol == first else shorter[symbol - (symbol > first)][place] for first in numbers)
         return b"".join(sets)
 
     rows = [
-        [beginning(symbol), *(behind(symbol, place) for place in range(places - 1))] for symbol in numbers
+        [at_first_place(symbol), *(at_later_place(symbol, place) for place in range(places - 1))]
+        for symbol in numbers
     ]
     return rows, every * symbols
 
 
 @cache
-def _size(symbols: int, places: int) -> int:
+def _bit_length(symbols: int, places: int) -> int:
     """Return the number of bits, including padding, in a bitset of all codes of one size."""
-    return (symbols + 7) // 8 * 8 if places == 1 else symbols * _size(symbols - 1, places - 1)
+    return (symbols + 7) // 8 * 8 if places == 1 else symbols * _bit_length(symbols - 1, places - 1)
 
 
-def _code(symbols: int, places: int, first: int, number: int) -> Code:
+def _code_at(symbols: int, places: int, first: int, number: int) -> Code:
     """Return the code at bit ``number`` in the table of the codes that start with ``first``."""
     others = [symbol for symbol in range(symbols) if symbol != first]
     code = [first]
-    for behind in reversed(range(places - 1)):
-        nth, number = divmod(number, _size(len(others) - 1, behind)) if behind else (number, 0)
+    for remaining in reversed(range(places - 1)):
+        nth, number = divmod(number, _bit_length(len(others) - 1, remaining)) if remaining else (number, 0)
         code.append(others.pop(nth))
     return tuple(code)
 
 
-def _ones(bits: int) -> Iterator[int]:
+def _set_bits(bits: int) -> Iterator[int]:
     """Yield the indexes of the set bits, lowest first."""
-    written = f"{bits:b}"[::-1]
-    place = written.find("1")
-    while place >= 0:
-        yield place
-        place = written.find("1", place + 1)
+    binary = f"{bits:b}"[::-1]
+    index = binary.find("1")
+    while index >= 0:
+        yield index
+        index = binary.find("1", index + 1)

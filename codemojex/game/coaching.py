@@ -18,21 +18,21 @@ from codemojex.game.candidates import (
     Answer,
     Candidates,
     Code,
-    Dice,
     Pegs,
+    RandomSource,
     Table,
     everything,
+    feedback_digits,
     matching,
     number_of,
-    sums,
     table_of,
 )
 
-MOST = 99
+MAX_SCORE = 99
 """The maximum of the skill and luck scores. The minimum is 0."""
 
-_WEIGHED_AGAINST = 500  # the maximum number of possible codes that a guess is evaluated against
-_POSSIBLE_TRIED, _OTHERS_TRIED = 100, 50
+_SAMPLE_SIZE = 500  # the maximum number of possible codes that a guess is evaluated against
+_POSSIBLE_ALTERNATIVES, _RANDOM_ALTERNATIVES = 100, 50
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +67,7 @@ class Verdict:
     against: int | None = None
 
 
-def review(symbols: int, turns: Sequence[Turn], dice: Dice) -> list[Verdict]:
+def review(symbols: int, turns: Sequence[Turn], rng: RandomSource) -> list[Verdict]:
     """Evaluate each guess of a game by what the player could know at the time.
 
     Args:
@@ -75,75 +75,86 @@ def review(symbols: int, turns: Sequence[Turn], dice: Dice) -> list[Verdict]:
         turns: the guesses in order; at least one.
     """
     verdicts = []
-    left = everything(symbols, len(turns[0].guess))
+    remaining = everything(symbols, len(turns[0].guess))
     for number, turn in enumerate(turns):
-        after = left.after(turn.guess, turn.answer)
-        verdicts.append(_judge(left, len(after), turn, turns[:number], dice))
-        left = after
+        after = remaining.after(turn.guess, turn.answer)
+        verdicts.append(_review_guess(remaining, len(after), turn, turns[:number], rng))
+        remaining = after
     return verdicts
 
 
-def _judge(left: Candidates, after: int, turn: Turn, earlier: Sequence[Turn], dice: Dice) -> Verdict:
-    drawn = left.sample(_WEIGHED_AGAINST, dice)
-    table, told = table_of(drawn, left.symbols), type(turn.answer)
+def _review_guess(
+    remaining: Candidates, after: int, turn: Turn, earlier: Sequence[Turn], rng: RandomSource
+) -> Verdict:
+    sample = remaining.sample(_SAMPLE_SIZE, rng)
+    table, answer_type = table_of(sample, remaining.symbols), type(turn.answer)
     luck = _luck(table, turn)
     if not earlier:
-        return Verdict(len(left), after, None, luck)
-    others = [tuple(dice.sample(range(left.symbols), left.places)) for _ in range(_OTHERS_TRIED)]
-    tried = [*dice.sample(drawn, min(len(drawn), _POSSIBLE_TRIED)), *others]
-    worth, best = max(((_worth(table, code, told), code) for code in tried), key=lambda each: each[0])
-    own = _worth(table, turn.guess, told)
-    out = tuple(symbol for symbol in turn.guess if left.number_of([symbol]) == 0)
+        return Verdict(len(remaining), after, None, luck)
+    others = [
+        tuple(rng.sample(range(remaining.symbols), remaining.places)) for _ in range(_RANDOM_ALTERNATIVES)
+    ]
+    alternatives = [*rng.sample(sample, min(len(sample), _POSSIBLE_ALTERNATIVES)), *others]
+    best_value, best = max(
+        ((_guess_value(table, code, answer_type), code) for code in alternatives), key=lambda each: each[0]
+    )
+    value = _guess_value(table, turn.guess, answer_type)
+    ruled_out = tuple(symbol for symbol in turn.guess if remaining.number_of([symbol]) == 0)
     return Verdict(
-        len(left),
+        len(remaining),
         after,
-        round(MOST * min(1.0, own / worth)),
+        round(MAX_SCORE * min(1.0, value / best_value)),
         luck,
-        best if worth > own else None,
-        out,
+        best if best_value > value else None,
+        ruled_out,
         tuple(
             (symbol, place)
             for place, symbol in enumerate(turn.guess)
-            if symbol not in out and left.is_at(symbol, place) is False
+            if symbol not in ruled_out and remaining.is_at(symbol, place) is False
         ),
         next(
-            (number for number, each in enumerate(earlier) if not _fits(turn.guess, each, left.symbols)), None
+            (
+                number
+                for number, each in enumerate(earlier)
+                if not _is_consistent(turn.guess, each, remaining.symbols)
+            ),
+            None,
         ),
     )
 
 
-def _worth(table: Table, guess: Code, told: type[Answer]) -> float:
+def _guess_value(table: Table, guess: Code, answer_type: type[Answer]) -> float:
     """Return the expected information of a guess in bits, plus its chance of being the code."""
     count = table.every.bit_count()
-    sizes = [codes.bit_count() for codes in _by_answer(table, guess, told)]
+    sizes = [codes.bit_count() for codes in _partition_by_answer(table, guess, answer_type)]
     right = reduce(and_, (table.at[symbol][place] for place, symbol in enumerate(guess))).bit_count()
     return log2(count) - sum(size * log2(size) for size in sizes) / count + right / count
 
 
 def _luck(table: Table, turn: Turn) -> int:
-    """Return the chance of feedback that leaves more codes, scaled to `MOST`. Ties count half."""
-    own = matching(table, table.every, turn.guess, turn.answer).bit_count()
-    sizes = [codes.bit_count() for codes in _by_answer(table, turn.guess, type(turn.answer))]
-    more = sum(size for size in sizes if size > own) + sum(size for size in sizes if size == own) / 2
-    return round(MOST * more / table.every.bit_count())
+    """Return the chance of feedback that leaves more codes, scaled to `MAX_SCORE`. Ties count half."""
+    actual = matching(table, table.every, turn.guess, turn.answer).bit_count()
+    sizes = [codes.bit_count() for codes in _partition_by_answer(table, turn.guess, type(turn.answer))]
+    worse = sum(size for size in sizes if size > actual) + sum(size for size in sizes if size == actual) / 2
+    return round(MAX_SCORE * worse / table.every.bit_count())
 
 
-def _by_answer(table: Table, guess: Code, told: type[Answer]) -> list[int]:
+def _partition_by_answer(table: Table, guess: Code, answer_type: type[Answer]) -> list[int]:
     """Partition the codes of a table by the feedback that they give to ``guess``."""
     sets = [table.every]
-    for digits in sums(table, guess, told):
-        for has in digits:
-            sets = [part for codes in sets for part in (codes & has, codes & ~has) if part]
+    for digits in feedback_digits(table, guess, answer_type):
+        for with_digit in digits:
+            sets = [part for codes in sets for part in (codes & with_digit, codes & ~with_digit) if part]
     return sets
 
 
-def _fits(code: Code, turn: Turn, symbols: int) -> bool:
+def _is_consistent(code: Code, turn: Turn, symbols: int) -> bool:
     """Return whether ``code`` is consistent with the feedback in ``turn``."""
     return matching(table_of([code], symbols), 1, turn.guess, turn.answer) == 1
 
 
 @dataclass(frozen=True, slots=True)
-class Counted:
+class CountFact:
     """The fact that exactly ``number`` of these symbols are in the code."""
 
     symbols: tuple[int, ...]
@@ -159,21 +170,23 @@ class Placed:
     there: bool
 
 
-Fact = Counted | Placed
+Fact = CountFact | Placed
 
 
-def consequence(left: Candidates, before: Candidates, turns: Sequence[Turn], dice: Dice) -> Fact | None:
+def consequence(
+    remaining: Candidates, before: Candidates, turns: Sequence[Turn], rng: RandomSource
+) -> Fact | None:
     """Return one fact that holds for every remaining code, or None if there is no simple one.
 
     Prefer a fact that no single result states outright, and then one that only became certain with the last result.
 
     Args:
-        left: the possible codes after all ``turns``.
+        remaining: the possible codes after all ``turns``.
         before: the possible codes before the last turn.
     """
     best, rank = None, 4
-    for fact in _facts(left, dice):
-        known = 2 * any(_says(turn, fact) for turn in turns) + _holds(before, fact)
+    for fact in _facts(remaining, rng):
+        known = 2 * any(_is_stated_by(turn, fact) for turn in turns) + _holds(before, fact)
         if known < rank:
             best, rank = fact, known
         if not rank:
@@ -181,41 +194,41 @@ def consequence(left: Candidates, before: Candidates, turns: Sequence[Turn], dic
     return best
 
 
-def _facts(left: Candidates, dice: Dice) -> Iterator[Fact]:
+def _facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
     """Yield the facts that are certain, the most helpful first."""
-    symbols, places = range(left.symbols), range(left.places)
-    numbers = {symbol: left.number_of([symbol]) for symbol in symbols}
-    inside = [symbol for symbol in symbols if numbers[symbol] == 1]
-    for symbol in inside:
-        yield from (Placed(symbol, place, True) for place in places if left.is_at(symbol, place))
-    yield from (Counted((symbol,), 1) for symbol in inside)
-    yield from (Counted((symbol,), 0) for symbol in symbols if numbers[symbol] == 0)
-    yield from _groups(left, [symbol for symbol in symbols if numbers[symbol] is None], dice)
+    symbols, places = range(remaining.symbols), range(remaining.places)
+    numbers = {symbol: remaining.number_of([symbol]) for symbol in symbols}
+    present = [symbol for symbol in symbols if numbers[symbol] == 1]
+    for symbol in present:
+        yield from (Placed(symbol, place, True) for place in places if remaining.is_at(symbol, place))
+    yield from (CountFact((symbol,), 1) for symbol in present)
+    yield from (CountFact((symbol,), 0) for symbol in symbols if numbers[symbol] == 0)
+    yield from _group_facts(remaining, [symbol for symbol in symbols if numbers[symbol] is None], rng)
     for symbol in symbols:
         if numbers[symbol] != 0:
             yield from (
-                Placed(symbol, place, False) for place in places if left.is_at(symbol, place) is False
+                Placed(symbol, place, False) for place in places if remaining.is_at(symbol, place) is False
             )
 
 
-def _groups(left: Candidates, symbols: Sequence[int], dice: Dice) -> Iterator[Fact]:
+def _group_facts(remaining: Candidates, symbols: Sequence[int], rng: RandomSource) -> Iterator[Fact]:
     """Yield the pairs and triples of uncertain symbols for which the number in the code is certain."""
-    some = table_of(left.sample(_WEIGHED_AGAINST, dice), left.symbols)
+    sample = table_of(remaining.sample(_SAMPLE_SIZE, rng), remaining.symbols)
     for size in (2, 3):
         for group in combinations(symbols, size):
             # Check the sample first, because a fact that fails there needs no check against all codes.
-            number = number_of(some, some.every, group)
-            if number is not None and left.number_of(group) == number:
-                yield Counted(group, number)
+            number = number_of(sample, sample.every, group)
+            if number is not None and remaining.number_of(group) == number:
+                yield CountFact(group, number)
 
 
-def _holds(left: Candidates, fact: Fact) -> bool:
+def _holds(remaining: Candidates, fact: Fact) -> bool:
     if isinstance(fact, Placed):
-        return left.is_at(fact.symbol, fact.place) is fact.there
-    return left.number_of(fact.symbols) == fact.number
+        return remaining.is_at(fact.symbol, fact.place) is fact.there
+    return remaining.number_of(fact.symbols) == fact.number
 
 
-def _says(turn: Turn, fact: Fact) -> bool:
+def _is_stated_by(turn: Turn, fact: Fact) -> bool:
     """Return whether one result states the fact outright, by marking none or all of the guessed symbols."""
     if not isinstance(turn.answer, Pegs):
         return False

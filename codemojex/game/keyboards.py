@@ -40,19 +40,19 @@ class Level(StrEnum):
         return _LEVELS[self].guesses
 
 
-class _Measures(NamedTuple):
+class _LevelSpec(NamedTuple):
     places: int
     size: int
     guesses: int
 
 
-_LEVELS: Mapping[Level, _Measures] = MappingProxyType(
+_LEVELS: Mapping[Level, _LevelSpec] = MappingProxyType(
     {
-        Level.FIRST: _Measures(places=4, size=6, guesses=10),
-        Level.EASY: _Measures(places=5, size=8, guesses=10),
-        Level.NORMAL: _Measures(places=6, size=8, guesses=12),
-        Level.HARD: _Measures(places=6, size=12, guesses=12),
-        Level.EXPERT: _Measures(places=6, size=18, guesses=14),
+        Level.FIRST: _LevelSpec(places=4, size=6, guesses=10),
+        Level.EASY: _LevelSpec(places=5, size=8, guesses=10),
+        Level.NORMAL: _LevelSpec(places=6, size=8, guesses=12),
+        Level.HARD: _LevelSpec(places=6, size=12, guesses=12),
+        Level.EXPERT: _LevelSpec(places=6, size=18, guesses=14),
     }
 )
 

@@ -33,7 +33,7 @@ def may_hold_guess(text: str, vocabulary: Vocabulary) -> bool:
     """Return whether ``text`` may be a guess in some game. Most conversation fails this test."""
     if len(text) > MAX_CODE_POINTS:
         return False
-    return bool(_bare_emojis(text)) or len(_named(text, vocabulary)) >= min(LENGTHS)
+    return bool(_bare_emojis(text)) or len(_named_symbols(text, vocabulary)) >= min(LENGTHS)
 
 
 def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard | None:
@@ -47,15 +47,15 @@ def overhear(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard
     """
     if len(text) > MAX_CODE_POINTS:
         return None
-    said = len(_WORD.findall(text))
+    word_count = len(_WORD.findall(text))
     # Punctuation and list numbers may stand between the symbols of a code.
-    marks = [each for each in clusters(text) if is_emoji(each) or each[0].isalpha()]
-    runs = [tuple(run) for known, run in groupby(marks, keyboard.chars.__contains__) if known]
-    if len(runs) == 1 and _is_code(runs[0], keyboard) and said <= MAX_WORDS:
-        return Overheard(runs[0], with_words=said > 0)
+    tokens = [each for each in clusters(text) if is_emoji(each) or each[0].isalpha()]
+    runs = [tuple(run) for known, run in groupby(tokens, keyboard.chars.__contains__) if known]
+    if len(runs) == 1 and _is_code(runs[0], keyboard) and word_count <= MAX_WORDS:
+        return Overheard(runs[0], with_words=word_count > 0)
     if bare := _bare_emojis(text):
         return Overheard(bare)
-    if len(_named(text, vocabulary)) != keyboard.places:
+    if len(_named_symbols(text, vocabulary)) != keyboard.places:
         return None
     reading = words.read(text, keyboard.chars, (keyboard.places,), vocabulary)
     return Overheard(reading.symbols) if not reading.strange and _is_code(reading.symbols, keyboard) else None
@@ -66,7 +66,7 @@ def _bare_emojis(text: str) -> tuple[str, ...]:
     return () if _WORD.search(text) else tuple(filter(is_emoji, clusters(text)))
 
 
-def _named(text: str, vocabulary: Vocabulary) -> tuple[str, ...]:
+def _named_symbols(text: str, vocabulary: Vocabulary) -> tuple[str, ...]:
     """Return the emojis that a text contains or names in full; without a keyboard, no shorthand applies."""
     return words.read(text, (), LENGTHS, vocabulary).symbols
 

@@ -23,7 +23,7 @@ from codemojex.game.refusals import (
 
 MAX_CODE_POINTS: Final = 256
 
-_SHOWN_CODE_POINTS: Final = 8
+_MAX_SHOWN_CODE_POINTS: Final = 8
 _JOINER: Final = "\u200d"
 # Invisible characters, whitespace and list separators.
 _DROPPED = regex.compile(
@@ -63,7 +63,7 @@ def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
     if len(symbols) != keyboard.places:
         raise NotSix(len(symbols), keyboard.places)
     known = set(keyboard.chars)
-    unknown = [(i, _shown(symbol)) for i, symbol in enumerate(symbols, 1) if symbol not in known]
+    unknown = [(i, _shorten(symbol)) for i, symbol in enumerate(symbols, 1) if symbol not in known]
     if unknown:
         raise Unknown(tuple(unknown))
     first: dict[str, int] = {}
@@ -95,6 +95,6 @@ def without_selectors(cluster: str) -> str:
     return cluster.translate(_SELECTORS).removesuffix(_JOINER)
 
 
-def _shown(symbol: str) -> str:
+def _shorten(symbol: str) -> str:
     """Shorten an unknown symbol for display, since it may carry any number of combining marks."""
-    return symbol if len(symbol) <= _SHOWN_CODE_POINTS else symbol[:_SHOWN_CODE_POINTS] + "…"
+    return symbol if len(symbol) <= _MAX_SHOWN_CODE_POINTS else symbol[:_MAX_SHOWN_CODE_POINTS] + "…"

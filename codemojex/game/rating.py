@@ -28,7 +28,7 @@ PROVISIONAL: Final = 10
 """The number of rated games after which a rating is no longer provisional."""
 
 _SCALE = 400
-_LEAST_STAKE, _STAKES, _BEFORE = 16, 640, 4
+_MIN_K_FACTOR, _K_NUMERATOR, _K_PRIOR_GAMES = 16, 640, 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,22 +67,22 @@ def change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | N
     Returns:
         None if the game is unrated: the puzzle is unmeasured, or the game was stopped before a loss was certain.
     """
-    found = _strength(puzzle)
-    if found is None:
+    strength = _strength(puzzle)
+    if strength is None:
         return None
-    expected = _expected(rating - found.rating)
+    expected = _expected_result(rating - strength.rating)
     # A game that predates the levels may allow more guesses than were measured.
-    result = found.results[min(attempt.used, len(found.results)) - 1] if attempt.cracked else 0.0
+    result = strength.results[min(attempt.used, len(strength.results)) - 1] if attempt.cracked else 0.0
     if attempt.stopped and not attempt.cracked:
         # Rate it as if the next guess had cracked the code, so that stalling cannot avoid a certain loss.
-        result = found.results[attempt.used] if attempt.used < len(found.results) else 0.0
+        result = strength.results[attempt.used] if attempt.used < len(strength.results) else 0.0
         if result >= expected:
             return None
-    if rating > found.highest:
+    if rating > strength.highest:
         return 0
-    stake = max(_LEAST_STAKE, _STAKES / (games + _BEFORE))
-    most = 0 if attempt.coached else found.highest - rating
-    return min(round(stake * (result - expected)), most)
+    k_factor = max(_MIN_K_FACTOR, _K_NUMERATOR / (games + _K_PRIOR_GAMES))
+    max_gain = 0 if attempt.coached else strength.highest - rating
+    return min(round(k_factor * (result - expected)), max_gain)
 
 
 class _Strength(NamedTuple):
@@ -105,22 +105,24 @@ def _strength(puzzle: Puzzle) -> _Strength | None:
     if measured is None:
         return None
     careful, perfect = ([codes / OF for codes in row[: puzzle.guesses]] for row in measured)
-    results = [1 - by + share / 2 for share, by in zip(careful, accumulate(careful), strict=True)]
-    rating = START - _ahead(_mean(results, careful))
-    return _Strength(rating, rating + _ahead(_mean(results, perfect)), results)
+    results = [
+        1 - cumulative + share / 2 for share, cumulative in zip(careful, accumulate(careful), strict=True)
+    ]
+    rating = START - _rating_lead(_mean_result(results, careful))
+    return _Strength(rating, rating + _rating_lead(_mean_result(results, perfect)), results)
 
 
-def _mean(results: Sequence[float], shares: Sequence[float]) -> float:
+def _mean_result(results: Sequence[float], shares: Sequence[float]) -> float:
     """Return the mean result of a player, given the share of codes that they crack in each number of guesses."""
     return sum(result * share for result, share in zip(results, shares, strict=True))
 
 
-def _expected(ahead: float) -> float:
+def _expected_result(lead: float) -> float:
     """Return Elo's expected result for a player with the given rating lead."""
-    return 1 / (1 + 10 ** (-ahead / _SCALE))
+    return 1 / (1 + 10 ** (-lead / _SCALE))
 
 
-def _ahead(result: float) -> int:
+def _rating_lead(result: float) -> int:
     """Return the rating lead whose expected result is ``result``, clamped so that the lead stays finite."""
     result = min(max(result, 0.01), 0.99)
     return round(_SCALE * math.log10(result / (1 - result)))

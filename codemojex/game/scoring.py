@@ -2,7 +2,7 @@
 
 A symbol earns 100 points in its own position, 20 fewer for each position it is off, and 0 if it is absent.
 In a mode that reveals only pegs, ranking by distance would leak information, so a misplaced symbol is worth
-`ELSEWHERE` at any distance. A whole guess of misplaced symbols is worth less than one exact symbol.
+`MISPLACED_POINTS` at any distance. A whole guess of misplaced symbols is worth less than one exact symbol.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ from typing import Final
 
 HINT_COST: Final = 60
 IN_PLACE: Final = 100
-ELSEWHERE: Final = 10
+MISPLACED_POINTS: Final = 10
 
-_PER_PLACE: Final = 20
+_PENALTY_PER_PLACE: Final = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,16 +43,16 @@ def distances(secret: Sequence[str], guess: Sequence[str]) -> tuple[int | None, 
 
 def points(distance: int | None) -> int:
     """Return the points, 0 to 100, for a symbol that is ``distance`` positions off."""
-    return 0 if distance is None else IN_PLACE - _PER_PLACE * distance
+    return 0 if distance is None else IN_PLACE - _PENALTY_PER_PLACE * distance
 
 
 def score(secret: Sequence[str], guess: Sequence[str]) -> Score:
     """Score a guess. The guess and the secret must have the same length and no repeated symbols."""
-    off = distances(secret, guess)
-    total = sum(points(distance) for distance in off)
-    exact = sum(distance == 0 for distance in off)
+    offsets = distances(secret, guess)
+    total = sum(points(distance) for distance in offsets)
+    exact = sum(distance == 0 for distance in offsets)
     return Score(
-        total, percent(total, len(secret)), exact, sum(distance is not None for distance in off) - exact
+        total, percent(total, len(secret)), exact, sum(distance is not None for distance in offsets) - exact
     )
 
 

@@ -26,9 +26,9 @@ class Dice(Protocol):
         ...
 
 
-def draw(keyboard: Keyboard, dice: Dice) -> tuple[str, ...]:
+def draw(keyboard: Keyboard, rng: Dice) -> tuple[str, ...]:
     """Return a random code of distinct symbols from ``keyboard``."""
-    return tuple(dice.sample(keyboard.chars, keyboard.places))
+    return tuple(rng.sample(keyboard.chars, keyboard.places))
 
 
 def commitment(symbols: Sequence[str], nonce: str) -> str:

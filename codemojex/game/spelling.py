@@ -8,7 +8,7 @@ from typing import TypeVar
 
 Meaning = TypeVar("Meaning")
 
-_SHORTEST, _LONGEST = 3, 32
+_MIN_LENGTH, _MAX_LENGTH = 3, 32
 
 
 def closest(word: str, known: Mapping[str, Meaning], similarity: float = 0.65) -> Meaning | None:
@@ -21,7 +21,7 @@ def closest(word: str, known: Mapping[str, Meaning], similarity: float = 0.65) -
     """
     if word in known:
         return known[word]
-    if not _SHORTEST <= len(word) <= _LONGEST:
+    if not _MIN_LENGTH <= len(word) <= _MAX_LENGTH:
         return None
     matches = get_close_matches(word, known, n=1, cutoff=similarity)
     return known[matches[0]] if matches else None

@@ -10,10 +10,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import date, timedelta
 
-THAW = timedelta(days=7)
+FREEZE_INTERVAL = timedelta(days=7)
 """The minimum interval between two missed days that are both covered by a freeze."""
 
-_A_DAY = timedelta(days=1)
+_ONE_DAY = timedelta(days=1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,12 +43,16 @@ def follow(run: Run | None, day: date) -> Run:
     A second missed day within seven drops only the days before the first missed one. This ensures that finishing a
     day never shortens a streak, even if its score arrives late.
     """
-    missed = day - _A_DAY
-    if run is None or run.day < missed - _A_DAY:
+    missed = day - _ONE_DAY
+    if run is None or run.day < missed - _ONE_DAY:
         return Run(day, 1)
     if run.day == missed:
         return Run(day, run.length + 1, run.freeze)
-    kept = run.length if run.freeze is None or missed - run.freeze >= THAW else (run.day - run.freeze).days
+    kept = (
+        run.length
+        if run.freeze is None or missed - run.freeze >= FREEZE_INTERVAL
+        else (run.day - run.freeze).days
+    )
     return Run(day, kept + 1, missed)
 
 

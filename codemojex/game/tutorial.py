@@ -10,14 +10,14 @@ from itertools import combinations
 from math import comb
 from typing import Final
 
-LESSONS: Final = 3
+MAX_TIPS: Final = 3
 """The number of guesses that get a tip."""
 
 _MAX_SETS: Final = 1_000  # every render of the board needs the tip, so the search must stay small
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class ScoredGuess:
     """A guess and its result."""
 
     symbols: str
@@ -52,9 +52,9 @@ class Advice:
     symbols: str = ""
 
 
-def advice(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
-    """Return the tip for the last of ``answers``; None after a crack or after `LESSONS` guesses."""
-    if not 0 < len(answers) <= LESSONS:
+def advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
+    """Return the tip for the last of ``answers``; None after a crack or after `MAX_TIPS` guesses."""
+    if not 0 < len(answers) <= MAX_TIPS:
         return None
     last = answers[-1]
     places = len(last.symbols)
@@ -75,7 +75,7 @@ def advice(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
     return Advice(Lesson.KEEP if last.exact else Lesson.MOVE)
 
 
-def _newly_certain(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice | None:
+def _newly_certain(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
     """Find a symbol of the last guess that its result, with the earlier ones, proves to be in or out of the code.
 
     A candidate is a set of symbols that the code may consist of. An integer holds many candidates, one bit for each.
@@ -85,16 +85,16 @@ def _newly_certain(keyboard: Sequence[str], answers: Sequence[Told]) -> Advice |
     total = comb(len(keyboard), places)
     if not earlier or total > _MAX_SETS:
         return None
-    having = dict(zip(keyboard, _candidates_by_key(len(keyboard), places), strict=True))
+    containing = dict(zip(keyboard, _candidates_by_key(len(keyboard), places), strict=True))
     before = (1 << total) - 1
     for answer in earlier:
-        before = _matching(before, having, answer)
-    now = _matching(before, having, last)
+        before = _matching(before, containing, answer)
+    now = _matching(before, containing, last)
     # Prefer a symbol that the player has just brought in, because the deduction is easier to follow.
     for symbol in sorted(last.symbols, key=lambda symbol: symbol in earlier[-1].symbols):
-        was_open = before & having[symbol] not in (0, before)
-        if was_open and now and now & having[symbol] in (0, now):
-            return Advice(Lesson.IN if now & having[symbol] else Lesson.OUT, symbol)
+        was_open = before & containing[symbol] not in (0, before)
+        if was_open and now and now & containing[symbol] in (0, now):
+            return Advice(Lesson.IN if now & containing[symbol] else Lesson.OUT, symbol)
     return None
 
 
@@ -105,12 +105,13 @@ def _candidates_by_key(keys: int, places: int) -> tuple[int, ...]:
     return tuple(sum(1 << bit for bit, each in enumerate(candidates) if key in each) for key in range(keys))
 
 
-def _matching(candidates: int, having: Mapping[str, int], answer: Told) -> int:
+def _matching(candidates: int, containing: Mapping[str, int], answer: ScoredGuess) -> int:
     """Return the candidates that have as many symbols in common with the guess as its result says."""
     sharing = [candidates]  # sharing[n]: those that contain n of the symbols seen so far
     for symbol in answer.symbols:
-        has = having[symbol]
+        with_symbol = containing[symbol]
         sharing = [
-            same & ~has | fewer & has for same, fewer in zip([*sharing, 0], [0, *sharing], strict=True)
+            same & ~with_symbol | fewer & with_symbol
+            for same, fewer in zip([*sharing, 0], [0, *sharing], strict=True)
         ]
     return sharing[answer.exact + answer.misplaced]

@@ -17,9 +17,9 @@ import regex
 from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, without_selectors
 from codemojex.game.spelling import closest
 
-_LONGEST_NAME: Final = 3
+_MAX_NAME_WORDS: Final = 3
 """The maximum number of words in an emoji's name."""
-_LEAST_BEGINNING: Final = 3
+_MIN_PREFIX_LENGTH: Final = 3
 """The minimum length of a prefix that stands for a name."""
 _TOKEN = regex.compile(r"[\p{L}\p{M}]+(?:['’]\p{L}+)*|[0-9]+|\X")
 _PHRASE_SIMILARITY: Final = 0.8
@@ -29,14 +29,14 @@ _NUMBERING = regex.compile(r"(?<![0-9])[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-
 _PLURALS: Final = (("s", ""), ("es", ""), ("ies", "y"))
 _KEYCAPS = str.maketrans("", "", "\ufe0f\u20e3")
 # Ordinary words that also spell a valid guess in the letters of an 18-key keyboard. They may be conversation.
-_SPELLED = """
+_AMBIGUOUS_WORDS_TEXT = """
     able bead bike cafe cake calf chef deaf each face fade head help hide home idea jail lake lead leaf life like line
     beach being black blind bring child climb clean doing field flick frame phone
     backed baking behind bleach bridge broken candle chance change coding dancer danger domain dragon fickle finger
     french friend frozen garden german hacked hiking income iphone jacked joking making marine mobile online orange
     pencil pigeon planer poland prince region remain
 """
-_TALK = frozenset(_SPELLED.split())
+_AMBIGUOUS_WORDS = frozenset(_AMBIGUOUS_WORDS_TEXT.split())
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,12 +46,12 @@ class Vocabulary:
     Attributes:
         names: maps each name to its emoji.
         fillers: words to ignore around a guess, as in "my guess is".
-        others: maps synonyms to emojis. A synonym overrides ``names`` if only its emoji is on the keyboard.
+        synonyms: maps synonyms to emojis. A synonym overrides ``names`` if only its emoji is on the keyboard.
     """
 
     names: Mapping[str, str]
     fillers: frozenset[str] = frozenset()
-    others: Mapping[str, str] = field(default_factory=dict)
+    synonyms: Mapping[str, str] = field(default_factory=dict)
 
 
 class Sense(Enum):
@@ -59,7 +59,7 @@ class Sense(Enum):
 
     GUESS = auto()
     PERHAPS = auto()
-    TALK = auto()
+    CONVERSATION = auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,61 +83,61 @@ def plainly(name: str) -> str:
     return name.lower().replace("_", " ").replace("-", " ").replace("ё", "е").replace("’", "'")
 
 
-def read(text: str, keyboard: Sequence[str], needs: Collection[int], vocabulary: Vocabulary) -> Reading:
+def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabulary: Vocabulary) -> Reading:
     """Classify ``text`` and extract its symbols. Only the first `MAX_CODE_POINTS` characters are read.
 
     Args:
         keyboard: the emojis in display order.
-        needs: the valid lengths of a guess: the code's length, and the number of unpinned positions.
+        lengths: the valid lengths of a guess: the code's length, and the number of unpinned positions.
     """
     tokens = _tokens(text[:MAX_CODE_POINTS])
     if any(len(token) > 1 for token in tokens):  # otherwise "a" and "i" are key letters, not fillers
         tokens = [token for token in tokens if plainly(token) not in vocabulary.fillers]
     reader = _Reader(
-        keyboard, needs, vocabulary, joined=len(tokens) == 1 or not regex.search(r"\s", text.strip())
+        keyboard, lengths, vocabulary, joined=len(tokens) == 1 or not regex.search(r"\s", text.strip())
     )
     reader.read(tokens)
-    reading = reader.said(tokens)
+    reading = reader.classify(tokens)
     if (
         reading.strange
         and reading.sense is not Sense.PERHAPS
-        and 1 < len(tokens) <= _LONGEST_NAME * max(needs)
+        and 1 < len(tokens) <= _MAX_NAME_WORDS * max(lengths)
     ):
-        lenient = _Reader(keyboard, needs, vocabulary, joined=False, typos=True)
+        lenient = _Reader(keyboard, lengths, vocabulary, joined=False, typos=True)
         lenient.read(tokens)
-        if not lenient.strange and lenient.whole(lenient.symbols) == tuple(lenient.symbols):
+        if not lenient.strange and lenient.valid_guess(lenient.symbols) == tuple(lenient.symbols):
             return Reading(Sense.GUESS, reading.symbols, reading.strange, tuple(lenient.symbols))
     return reading
 
 
 def symbols(
-    text: str, keyboard: Sequence[str], needs: Collection[int], vocabulary: Vocabulary
+    text: str, keyboard: Sequence[str], lengths: Collection[int], vocabulary: Vocabulary
 ) -> tuple[str, ...] | None:
     """Return all symbols that ``text`` names, or None if it has other words. For input that is never conversation."""
-    reader = _Reader(keyboard, needs, vocabulary, joined=True, alone=True)
+    reader = _Reader(keyboard, lengths, vocabulary, joined=True, any_length=True)
     reader.read(_tokens(text[:MAX_CODE_POINTS]))
     return None if reader.strange else tuple(reader.symbols)
 
 
 def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
     """Return the one symbol that ``text`` names, allowing for typos; otherwise ``text`` itself."""
-    said = read(text, keyboard, (1,), vocabulary)
-    if len(said.symbols) == 1 and not said.strange:
-        return said.symbols[0]
+    reading = read(text, keyboard, (1,), vocabulary)
+    if len(reading.symbols) == 1 and not reading.strange:
+        return reading.symbols[0]
     lenient = _Reader(keyboard, (1,), vocabulary, joined=False, typos=True)
     lenient.read(_tokens(text[:MAX_CODE_POINTS]))
     return lenient.symbols[0] if len(lenient.symbols) == 1 and not lenient.strange else text
 
 
-def by_order(token: str, keyboard: Sequence[str]) -> str | None:
+def symbol_for_key(token: str, keyboard: Sequence[str]) -> str | None:
     """Return the symbol for a key letter (from a) or key number (from 1), or None if there is no such key."""
     if len(token) == 1 and token.isascii() and token.isalpha():
-        place = ord(token.lower()) - ord("a")
+        index = ord(token.lower()) - ord("a")
     elif token.isascii() and token.isdigit() and len(token) <= 2:
-        place = int(token) - 1
+        index = int(token) - 1
     else:
         return None
-    return keyboard[place] if 0 <= place < len(keyboard) else None
+    return keyboard[index] if 0 <= index < len(keyboard) else None
 
 
 def _tokens(text: str) -> list[str]:
@@ -153,21 +153,21 @@ class _Reader:
     def __init__(
         self,
         keyboard: Sequence[str],
-        needs: Collection[int],
+        lengths: Collection[int],
         vocabulary: Vocabulary,
         *,
         joined: bool,
-        alone: bool = False,
+        any_length: bool = False,
         typos: bool = False,
     ) -> None:
-        self._keyboard, self._needs, self._vocabulary = keyboard, needs, vocabulary
+        self._keyboard, self._lengths, self._vocabulary = keyboard, lengths, vocabulary
         self._joined = joined  # read "abcd" as four key letters rather than as a word
-        self._alone = alone  # do so even for a single word of the wrong length, such as "ab"
+        self._any_length = any_length  # do so even for a single word of the wrong length, such as "ab"
         self._typos = typos  # read a misspelled word as the closest name
         self._names = {name: char for name, char in vocabulary.names.items() if char in keyboard}
         self.symbols: list[str] = []
         self.strange: list[str] = []
-        self._named = 0
+        self._name_count = 0
         self._unpaired: Counter[tuple[str, bool]] = Counter()
 
     def read(self, tokens: Sequence[str]) -> None:
@@ -179,13 +179,13 @@ class _Reader:
                 return
             char, length = self._name_at(tokens, at)
             if char is not None:
-                self._named += 1
+                self._name_count += 1
                 self._add(char, as_emoji=False)
             elif is_emoji(tokens[at]):
                 self._add(tokens[at], as_emoji=True)
-            elif ordered := by_order(tokens[at], self._keyboard):
-                self.symbols.append(ordered)
-            elif spelled and (len(tokens) > 1 or self._alone):
+            elif keyed := symbol_for_key(tokens[at], self._keyboard):
+                self.symbols.append(keyed)
+            elif spelled and (len(tokens) > 1 or self._any_length):
                 self.symbols += spelled
             else:
                 self.strange.append(tokens[at])
@@ -199,30 +199,32 @@ class _Reader:
             self._unpaired[char, as_emoji] += 1
             self.symbols.append(char)
 
-    def said(self, tokens: Sequence[str]) -> Reading:
+    def classify(self, tokens: Sequence[str]) -> Reading:
         """Classify the text from what `read` has collected."""
         emojis = [token for token in tokens if is_emoji(token)]
-        whole = (() if self.strange else self.whole(self.symbols)) or self.whole(emojis)
-        likely = bool(emojis) or self._named > 1 or self._is_near(len(self.symbols))
-        sense = Sense.TALK
+        guess = (() if self.strange else self.valid_guess(self.symbols)) or self.valid_guess(emojis)
+        likely = bool(emojis) or self._name_count > 1 or self._is_near(len(self.symbols))
+        sense = Sense.CONVERSATION
         if self.strange:
-            listed = self._named > len(self.strange) and self._named + len(self.strange) in self._needs
-            sense = Sense.GUESS if listed else sense
-        elif likely and not (len(tokens) == 1 and plainly(tokens[0]) in _TALK):
+            mostly_names = (
+                self._name_count > len(self.strange) and self._name_count + len(self.strange) in self._lengths
+            )
+            sense = Sense.GUESS if mostly_names else sense
+        elif likely and not (len(tokens) == 1 and plainly(tokens[0]) in _AMBIGUOUS_WORDS):
             # An extra emoji beside a full guess, such as a smiley, makes it only a possible guess.
-            sense = Sense.GUESS if len(self.symbols) in self._needs or not whole else sense
-        if sense is Sense.TALK and whole:
-            return Reading(Sense.PERHAPS, whole, tuple(self.strange))
+            sense = Sense.GUESS if len(self.symbols) in self._lengths or not guess else sense
+        if sense is Sense.CONVERSATION and guess:
+            return Reading(Sense.PERHAPS, guess, tuple(self.strange))
         return Reading(sense, tuple(self.symbols), tuple(self.strange))
 
-    def whole(self, symbols: Sequence[str]) -> tuple[str, ...]:
+    def valid_guess(self, symbols: Sequence[str]) -> tuple[str, ...]:
         """Return the symbols that are on the keyboard if they form a valid guess, otherwise an empty tuple."""
         known = tuple(char for char in symbols if char in self._keyboard)
-        return known if len(known) in self._needs and len(set(known)) == len(known) else ()
+        return known if len(known) in self._lengths and len(set(known)) == len(known) else ()
 
-    def _called(self, name: str) -> str | None:
+    def _lookup(self, name: str) -> str | None:
         """Return the emoji with this name, preferring one that is on the keyboard."""
-        char, other = self._vocabulary.names.get(name), self._vocabulary.others.get(name)
+        char, other = self._vocabulary.names.get(name), self._vocabulary.synonyms.get(name)
         return other if other in self._keyboard and char not in self._keyboard else char
 
     def _name_at(self, tokens: Sequence[str], at: int) -> tuple[str | None, int]:
@@ -232,21 +234,21 @@ class _Reader:
         """
         if not tokens[at][0].isalpha():
             return None, 1
-        for length in range(min(_LONGEST_NAME, len(tokens) - at), 0, -1):
+        for length in range(min(_MAX_NAME_WORDS, len(tokens) - at), 0, -1):
             words = plainly(" ".join(tokens[at : at + length]))
             singulars = [words.removesuffix(end) + stem for end, stem in _PLURALS if words.endswith(end)]
-            char = next(filter(None, map(self._called, [words, *singulars])), None)
+            char = next(filter(None, map(self._lookup, [words, *singulars])), None)
             if char is not None:
                 return char, length
         if self._typos and (char := self._misspelled_phrase(tokens[at : at + 2])):
             return char, 2
-        begun = plainly(tokens[at])
-        if len(begun) < _LEAST_BEGINNING:
+        prefix = plainly(tokens[at])
+        if len(prefix) < _MIN_PREFIX_LENGTH:
             return None, 1
-        found = {char for name, char in self._names.items() if name.startswith(begun)}
+        found = {char for name, char in self._names.items() if name.startswith(prefix)}
         if len(found) == 1:
             return found.pop(), 1
-        return (closest(begun, self._names) if self._typos and not found else None), 1
+        return (closest(prefix, self._names) if self._typos and not found else None), 1
 
     def _misspelled_phrase(self, pair: Sequence[str]) -> str | None:
         """Return the emoji whose two-word name two tokens resemble, as "ice craem" does."""
@@ -257,7 +259,7 @@ class _Reader:
 
     def _spelled(self, token: str) -> list[str] | None:
         """Return the symbols for a run of key letters or digits, or None if a character is not a key."""
-        found = [by_order(char, self._keyboard) for char in token]
+        found = [symbol_for_key(char, self._keyboard) for char in token]
         return None if None in found else [char for char in found if char is not None]
 
     def _is_spelled(self, symbols: Sequence[str]) -> bool:
@@ -265,10 +267,10 @@ class _Reader:
 
         A word of the wrong length qualifies only if it repeats no letter, which excludes words such as "hello".
         """
-        return len(symbols) in self._needs or (
+        return len(symbols) in self._lengths or (
             self._is_near(len(symbols)) and len(set(symbols)) == len(symbols)
         )
 
     def _is_near(self, count: int) -> bool:
         """Return whether ``count`` is within one of a valid length, which suggests that a guess was intended."""
-        return count > 0 and any(abs(count - need) <= 1 for need in self._needs)
+        return count > 0 and any(abs(count - length) <= 1 for length in self._lengths)

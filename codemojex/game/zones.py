@@ -68,6 +68,6 @@ def fixed(minutes: int) -> str:
 def showing(minute: int, now: datetime, likely: Iterable[str]) -> str:
     """Return the first ``likely`` zone whose clocks show this minute of the day, or else a fixed offset."""
     # Offsets are multiples of 15 minutes, and typing takes a while.
-    ahead = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)
-    matching = (zone for zone in likely if offset(zone, now) % (24 * 60) == ahead)
-    return next(matching, fixed(ahead if ahead in _OFFSETS else ahead - 24 * 60))
+    utc_offset = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)
+    matching = (zone for zone in likely if offset(zone, now) % (24 * 60) == utc_offset)
+    return next(matching, fixed(utc_offset if utc_offset in _OFFSETS else utc_offset - 24 * 60))

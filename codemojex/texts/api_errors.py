@@ -13,15 +13,15 @@ from codemojex.texts.refusals import refused
 def error_message(language: Language, reason: str) -> str:
     """Return the message for ``reason``. Errors that only a faulty client causes share one message."""
     key = _key(reason)
-    return plain(language.say(key if language.knows(key) else "api-other"))
+    return plain(language.say(key if language.has_message(key) else "api-other"))
 
 
 def refusal_message(language: Language, refusal: GuessRefused | GameRefused) -> str:
     """Return a refusal's chat message, unless the app overrides it because that message names a command."""
     if isinstance(refusal, TooMuch):
         return plain(language.say(_key(refusal.reason), max(1, math.ceil(refusal.wait_s))))
-    if not language.knows(_key(refusal.reason)) and (said := refused(language, refusal)):
-        return plain(said)
+    if not language.has_message(_key(refusal.reason)) and (message := refused(language, refusal)):
+        return plain(message)
     return error_message(language, refusal.reason)
 
 

@@ -8,17 +8,17 @@ from codemojex.game.scoring import HINT_COST, crack
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import BoardRow, BoardView
 from codemojex.texts import marks
-from codemojex.texts.language import Language, Topic
-from codemojex.texts.markup import Html, messages
+from codemojex.texts.language import Language, TextsMixin
+from codemojex.texts.markup import Html, split_messages
 
-_DOT = " · "
+_SEPARATOR = " · "
 
 
 # Thousands may play the daily puzzle, so the standings show only the top rows.
-_MOST_ROWS = 100
+_MAX_ROWS = 100
 
 
-class BoardTexts(Topic):
+class BoardTexts(TextsMixin):
     """The standings of one game."""
 
     def board(self, view: BoardView, now: datetime) -> list[Html]:
@@ -28,17 +28,17 @@ class BoardTexts(Topic):
 
 def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
     """Render the top rows of the standings and a count of the rest, split into messages between rows."""
-    said: list[str] = [language.say("board-running" if view.game.open else "board-closed")]
-    said += [row(language, each, view.game) for each in view.rows[:_MOST_ROWS]]
-    if len(view.rows) > _MOST_ROWS:
-        said.append(language.say("board-more", len(view.rows) - _MOST_ROWS))
+    lines: list[str] = [language.say("board-running" if view.game.open else "board-closed")]
+    lines += [row(language, each, view.game) for each in view.rows[:_MAX_ROWS]]
+    if len(view.rows) > _MAX_ROWS:
+        lines.append(language.say("board-more", len(view.rows) - _MAX_ROWS))
     if not view.rows:
-        nobody = language.say("board-nobody", places=view.game.places)
-        said.append(nobody if view.game.open else language.say("board-nobody-did"))
-    foot = _foot_open(language, view, now) if view.game.open else closed(language, view.game)
-    if foot:
-        said.append(f"\n{foot}")
-    return messages(said)
+        no_guesses = language.say("board-nobody", places=view.game.places)
+        lines.append(no_guesses if view.game.open else language.say("board-nobody-did"))
+    footer = _open_footer(language, view, now) if view.game.open else closed_footer(language, view.game)
+    if footer:
+        lines.append(f"\n{footer}")
+    return split_messages(lines)
 
 
 def row(
@@ -49,14 +49,16 @@ def row(
     Args:
         short: show marks as emojis instead of words.
     """
-    shown = language.name(row.name, row.player_id) if name is None else name
+    display_name = language.name(row.name, row.player_id) if name is None else name
     score = _score(language, row, game, short=short)
-    rest = [] if not row.hints else [_hints(language, row.hints, game)]
-    rest.append(language.say("board-guesses", row.guesses))
-    return Html(_DOT.join([Html(f"{_mark(language, row, game)} {shown}"), *score, *rest]))
+    details = [] if not row.hints else [_hints(language, row.hints, game)]
+    details.append(language.say("board-guesses", row.guesses))
+    return Html(
+        _SEPARATOR.join([Html(f"{_rank_label(language, row, game)} {display_name}"), *score, *details])
+    )
 
 
-def clock(language: Language, left: timedelta) -> Html:
+def time_left(language: Language, left: timedelta) -> Html:
     """Describe the time that remains."""
     if left <= timedelta(0):
         return language.say("board-time-up")
@@ -66,7 +68,7 @@ def clock(language: Language, left: timedelta) -> Html:
     return language.say("board-minutes", -(-left // timedelta(minutes=1)))
 
 
-def _mark(language: Language, row: BoardRow, game: GameView) -> Html:
+def _rank_label(language: Language, row: BoardRow, game: GameView) -> Html:
     if game.winner_id == row.player_id:
         return language.say("board-winner")
     if row.rank is None:
@@ -89,22 +91,22 @@ def _score(language: Language, row: BoardRow, game: GameView, *, short: bool) ->
     return [] if row.best is None else [language.say("board-points", best=row.best, most=crack(game.places))]
 
 
-def _foot_open(language: Language, view: BoardView, now: datetime) -> Html:
-    said = [] if view.game.closes_at is None else [clock(language, view.game.closes_at - now)]
+def _open_footer(language: Language, view: BoardView, now: datetime) -> Html:
+    parts = [] if view.game.closes_at is None else [time_left(language, view.game.closes_at - now)]
     if not view.game.mode.spec.live_ranking:
-        said.append(language.say("board-blind"))
+        parts.append(language.say("board-blind"))
     mine = view.mine
     if mine is not None:
         if mine.rank is not None and mine.of > 1:
-            said.append(language.say("board-mine", rank=language.say("rank", mine.rank, of=mine.of)))
+            parts.append(language.say("board-mine", rank=language.say("rank", mine.rank, of=mine.of)))
         left = max(0, view.game.guess_limit - mine.guesses)
-        said.append(language.say("board-left", left) if left else language.say("board-none-left"))
-    return Html(" ".join(said))
+        parts.append(language.say("board-left", left) if left else language.say("board-none-left"))
+    return Html(" ".join(parts))
 
 
-def closed(language: Language, game: GameView) -> Html:
+def closed_footer(language: Language, game: GameView) -> Html:
     """Return the footer of a finished game: its code, and how to start a new game."""
-    said = [language.say("board-new")]
+    parts = [language.say("board-new")]
     if game.secret is not None:
-        said.insert(0, language.say("board-code", symbols="".join(game.secret)))
-    return Html(" ".join(said))
+        parts.insert(0, language.say("board-code", symbols="".join(game.secret)))
+    return Html(" ".join(parts))

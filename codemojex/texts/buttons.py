@@ -8,7 +8,7 @@ from urllib.parse import quote, urlencode
 
 from codemojex.texts.markup import plain
 
-MOST_BYTES = 64  # Telegram's limit on callback data
+MAX_CALLBACK_BYTES = 64  # Telegram's limit on callback data
 
 
 def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
@@ -37,17 +37,19 @@ def share_url(text: str, link: str) -> str:
 def grid(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
     """Arrange buttons in rows, with as many columns as their labels allow on a phone."""
     longest = max((len(plain(label)) for label, _ in buttons), default=0)
-    columns = next((columns for columns, widest in _WIDEST.items() if longest <= widest), 1)
+    columns = next(
+        (columns for columns, max_length in _MAX_LABEL_LENGTHS.items() if longest <= max_length), 1
+    )
     return [buttons[start : start + columns] for start in range(0, len(buttons), columns)]
 
 
 # Maps a number of columns to the longest label that fits.
-_WIDEST = {6: 5, 5: 7, 4: 9, 3: 13, 2: 19}
+_MAX_LABEL_LENGTHS = {6: 5, 5: 7, 4: 9, 3: 13, 2: 19}
 
 
 def _button(label: str, command: str) -> dict[str, str]:
     if command.startswith("https://"):
         return {"text": plain(label), "url": command}
-    if not command.startswith("/") or len(command.encode()) > MOST_BYTES:
-        raise ValueError(f"a button's command must be at most {MOST_BYTES} bytes, not {command!r}")
+    if not command.startswith("/") or len(command.encode()) > MAX_CALLBACK_BYTES:
+        raise ValueError(f"a button's command must be at most {MAX_CALLBACK_BYTES} bytes, not {command!r}")
     return {"text": plain(label), "callback_data": command}

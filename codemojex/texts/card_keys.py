@@ -21,15 +21,15 @@ _KEYS_PAGE, _MENU_PAGE = 1, 2  # the pages of a card in a private chat
 def keys(language: Language, view: CardView) -> dict[str, Any] | None:
     """Return the card's ``reply_markup``, or None if it has no buttons."""
     if view.shared:
-        rows = _shared(language, view)
+        rows = _group_rows(language, view)
     elif not view.playing:
         rows = []
     else:
-        rows = _own(language, view) if view.page == _KEYS_PAGE else _more(language, view)
+        rows = _player_rows(language, view) if view.page == _KEYS_PAGE else _menu_rows(language, view)
     return {"inline_keyboard": rows} if rows else None
 
 
-def _shared(language: Language, view: CardView) -> Rows:
+def _group_rows(language: Language, view: CardView) -> Rows:
     """Return the emoji keys of a group, the buttons that page through its guesses, and the link to the Mini App."""
     game = view.game
     rows: Rows = key_rows(game.id, game.keyboard, None)["inline_keyboard"] if view.playing else []
@@ -41,7 +41,7 @@ def _shared(language: Language, view: CardView) -> Rows:
     return [*rows, last] if last else rows
 
 
-def _own(language: Language, view: CardView) -> Rows:
+def _player_rows(language: Language, view: CardView) -> Rows:
     """Return a player's emoji keys, and under them Last guess, Hint and More."""
     game, pinned = view.game, [pin for pin in view.pins if pin]
     full = len(view.draft) + len(pinned) >= game.places
@@ -60,7 +60,7 @@ def _own(language: Language, view: CardView) -> Rows:
     return [*markup["inline_keyboard"], [button(plain(language.say(key)), tap) for key, tap in taps.items()]]
 
 
-def _more(language: Language, view: CardView) -> Rows:
+def _menu_rows(language: Language, view: CardView) -> Rows:
     """Return the menu that More shows in place of the keys. It disappears with them when the game ends."""
     say, solo = language.say, view.kind is RoomKind.PRIVATE
     choices = [(say("guide-skip"), "/skip")] if view.learning else []

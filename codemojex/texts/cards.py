@@ -19,9 +19,9 @@ from codemojex.play.views.boards import BoardRow, FeedLine
 from codemojex.play.views.cards import CardView
 from codemojex.texts import boards, options, symbols
 from codemojex.texts.card_keys import keys
-from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.marks import counts, in_words
-from codemojex.texts.markup import Html, fits, folded, looks_blank, short
+from codemojex.texts.markup import Html, collapsed, fits, looks_blank, short
 from codemojex.texts.results import bar
 from codemojex.texts.tutorial import tip
 
@@ -30,9 +30,9 @@ PAGE = 12
 MAX_FEED = 50
 """The number of guesses that always fit, however long the players' names are."""
 
-_MOST_ROWS = 30
-_CELLS = 5
-_DOT = " · "
+_MAX_ROWS = 30
+_BAR_CELLS = 5
+_SEPARATOR = " · "
 _MINUTE = timedelta(minutes=1)
 
 
@@ -44,7 +44,7 @@ class CardMessage:
     keys: dict[str, Any] | None
 
 
-class CardTexts(Topic):
+class CardTexts(TextsMixin):
     """The board of an open or finished game."""
 
     def card(
@@ -59,50 +59,54 @@ class CardTexts(Topic):
         """
         language = self._language
         if view.shared:
-            text = _shared(language, view, now, sees_all)
+            text = _group_card(language, view, now, sees_all)
         else:
-            text = _spoken(language, view, now) if spoken and view.guesses else _own(language, view, now)
+            text = (
+                _screen_reader_card(language, view, now)
+                if spoken and view.guesses
+                else _player_card(language, view, now)
+            )
         return CardMessage(text, keys(language, view))
 
     def guess_results(self, guesses: Sequence[FeedLine], game: GameView) -> Html:
         """Render results as they appear on a group's board, for a reply while the board is out of sight."""
-        return rows(*(_named(self._language, each, game) for each in guesses))
+        return rows(*(_line_with_name(self._language, each, game) for each in guesses))
 
     def board_moved(self) -> Html:
         """Return the text that is left in a board's old message."""
         return self._language.say("board-moved")
 
 
-def _own(language: Language, view: CardView, now: datetime) -> Html:
+def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     """Render the card in a player's private chat."""
     game = view.game
     opening = view.playing and not view.guesses
-    head = [_head(language, view, now)]
+    header = [_header(language, view, now)]
     if opening or not game.open:
-        head.append(_fingerprint(language, game))
+        header.append(_fingerprint(language, game))
     guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED:]]
     middle = _rules(language, view) if opening else [*guesses, *_explanation(language, view)]
     draft = _next_guess(language, view)
     # A tip takes the place of the blank line, or it would push the newest result off a small screen.
     body = rows(*middle, draft) if guesses and tip(language, view) else blocks(rows(*middle), draft)
-    return blocks(rows(*head), _rivals(language, view), body)
+    return blocks(rows(*header), _rivals(language, view), body)
 
 
-def _spoken(language: Language, view: CardView, now: datetime) -> Html:
+def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Html:
     """Render a player's card for a screen reader: the newest result, then the state, then the earlier guesses."""
     *earlier, newest = view.guesses[-MAX_FEED:]
     result = language.say("aloud-newest", len(view.guesses), result=line(language, newest, view.game))
     history = [line(language, each, view.game) for each in earlier]
     return blocks(
         rows(result, *_explanation(language, view._replace(learning=False))),
-        _head(language, view, now),
+        _header(language, view, now),
         _next_guess(language, view),
         rows(language.say("aloud-earlier"), *history) if history else "",
         _rivals(language, view),
     )
 
 
-def _head(language: Language, view: CardView, now: datetime) -> Html:
+def _header(language: Language, view: CardView, now: datetime) -> Html:
     """Return the first line: which game, its level, and the guesses and time that remain."""
     game, say = view.game, language.say
     parts = [_title(language, view)]
@@ -112,14 +116,14 @@ def _head(language: Language, view: CardView, now: datetime) -> Html:
             parts.append(say("card-over", symbols="".join(game.secret)))
         else:
             parts.append(say("card-cracked" if game.winner_id and view.day is None else "card-ended"))
-    elif view.shared or not any(map(_cracks, view.guesses)):
+    elif view.shared or not any(map(_is_correct, view.guesses)):
         if not view.shared:
             left = game.guess_limit - view.used
             parts.append(say("result-left", left) if left > 0 else say("result-none-left"))
         if game.closes_at is not None:
             # Rounded up: a 15-minute game shows 15 until its first minute has passed.
             parts.append(say("card-minutes", max(0, -(-(game.closes_at - now) // _MINUTE))))
-    return Html(_DOT.join(parts))
+    return Html(_SEPARATOR.join(parts))
 
 
 def _title(language: Language, view: CardView) -> Html:
@@ -135,19 +139,19 @@ def _title(language: Language, view: CardView) -> Html:
 
 def _gets_ending(view: CardView) -> bool:
     """Return whether the player left a daily unfinished, in which case a message announces its end."""
-    return 0 < view.used < view.game.guess_limit and not any(map(_cracks, view.guesses))
+    return 0 < view.used < view.game.guess_limit and not any(map(_is_correct, view.guesses))
 
 
 def _rules(language: Language, view: CardView) -> list[Html]:
     """State the task and the legend. A new player also gets the mode's explanation and the emojis' names."""
     game, say = view.game, language.say
-    said = [say("new-title", places=game.places), _legend(language, game)]
+    lines = [say("new-title", places=game.places), _legend(language, game)]
     if view.learning:
-        said.append(say(f"new-{game.mode}"))
-        said.append(folded(rows(*symbols.names(language, game.keyboard.chars))))
+        lines.append(say(f"new-{game.mode}"))
+        lines.append(collapsed(rows(*symbols.names(language, game.keyboard.chars))))
     elif view.day is not None:  # only an experienced player can have another game to return to
-        said.append(say("daily-now"))
-    return said
+        lines.append(say("daily-now"))
+    return lines
 
 
 def _legend(language: Language, game: GameView) -> Html:
@@ -176,16 +180,16 @@ def line(language: Language, guess: FeedLine, game: GameView) -> Html:
 def _result(language: Language, guess: FeedLine) -> str:
     if guess.late:
         return language.say("card-late")
-    if _cracks(guess):
+    if _is_correct(guess):
         return "🎉"
     if guess.exact is not None:
         return f" {counts(guess.exact, guess.misplaced)}"  # a wider gap sets the marks apart from the guess
     if guess.total is not None:
-        return f"{bar(guess.total, len(guess.symbols), _CELLS)} {guess.total}"
+        return f"{bar(guess.total, len(guess.symbols), _BAR_CELLS)} {guess.total}"
     return ""
 
 
-def _cracks(guess: FeedLine) -> bool:
+def _is_correct(guess: FeedLine) -> bool:
     places = len(guess.symbols)
     return guess.exact == places or guess.total == crack(places)
 
@@ -197,22 +201,22 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
     *earlier, newest = view.guesses
     if newest.late:
         return [language.say("result-late", symbols=newest.symbols)]
-    if _cracks(newest):
+    if _is_correct(newest):
         return [language.say("result-crack")] if view.playing else []
     if newest.exact is not None:
-        teaches = view.learning and view.playing
-        return [in_words(language, "card", newest.exact, newest.misplaced)] if teaches else []
+        explain = view.learning and view.playing
+        return [in_words(language, "card", newest.exact, newest.misplaced)] if explain else []
     if newest.total is None:
         return [language.say("card-blind")]
     places = view.game.places
-    earned = {"most": crack(places), "percent": percent(newest.total, places)}
-    said = [language.say("card-classic", total=newest.total, **earned)]
+    values = {"most": crack(places), "percent": percent(newest.total, places)}
+    parts = [language.say("card-classic", total=newest.total, **values)]
     best = max((each.total or 0 for each in earlier if not each.late), default=0)
     if newest.total > best and earlier:
-        said.append(language.say("result-best-now"))
+        parts.append(language.say("result-best-now"))
     elif best:
-        said.append(language.say("result-best", best=best))
-    return [Html(_DOT.join(said))]
+        parts.append(language.say("result-best", best=best))
+    return [Html(_SEPARATOR.join(parts))]
 
 
 def _rivals(language: Language, view: CardView) -> Html:
@@ -223,43 +227,45 @@ def _rivals(language: Language, view: CardView) -> Html:
 
 def _standings(language: Language, view: CardView) -> list[Html]:
     """Return each player's rank and best result, without their guesses."""
-    return [_standing(language, row, view.game) for row in view.players[:_MOST_ROWS]]
+    return [_standing(language, row, view.game) for row in view.players[:_MAX_ROWS]]
 
 
 def _standing(language: Language, row: BoardRow, game: GameView) -> Html:
-    return boards.row(language, row, game, name=small(language, row.name, row.player_id), short=True)
+    return boards.row(language, row, game, name=list_name(language, row.name, row.player_id), short=True)
 
 
-def small(language: Language, name: str | None, player_id: int) -> Html:
+def list_name(language: Language, name: str | None, player_id: int) -> Html:
     """Shorten a name for a list, so that no part of it becomes a link."""
     if name is None or looks_blank(name):
         return language.name(None, player_id)
     return short(name)
 
 
-def _shared(language: Language, view: CardView, now: datetime, sees_all: bool) -> Html:
+def _group_card(language: Language, view: CardView, now: datetime, sees_all: bool) -> Html:
     """Render a group's card. All guesses are shown; players whose rows do not fit are only counted."""
     game, say = view.game, language.say
-    head = [_head(language, view, now)]
+    header = [_header(language, view, now)]
     if game.open and not view.guesses:
-        head.append(Html(f"{say('new-title', places=game.places)} {say('live-each', game.guess_limit)}"))
+        header.append(Html(f"{say('new-title', places=game.places)} {say('live-each', game.guess_limit)}"))
     if game.open:  # someone may join at any time
-        head.append(_legend(language, game))
+        header.append(_legend(language, game))
     if not game.open or not view.guesses:
-        head.append(_fingerprint(language, game))
+        header.append(_fingerprint(language, game))
     if view.vote is not None:
-        head.append(Html(f"🏳️ {say('vote', view.vote.votes, needed=view.vote.needed)} {say('vote-how')}"))
-    guesses = rows(*(_named(language, each, game) for each in view.guesses[-MAX_FEED:]))
-    how = say("live-how-sees-all" if sees_all else "live-how", places=game.places) if game.open else ""
+        header.append(Html(f"🏳️ {say('vote', view.vote.votes, needed=view.vote.needed)} {say('vote-how')}"))
+    guesses = rows(*(_line_with_name(language, each, game) for each in view.guesses[-MAX_FEED:]))
+    instructions = (
+        say("live-how-sees-all" if sees_all else "live-how", places=game.places) if game.open else ""
+    )
     ranked = _standings(language, view)
     for shown in range(len(ranked), -1, -1):  # the first attempt almost always fits
         left_out = len(view.players) - shown
         more = [say("board-more", left_out)] if left_out else []
-        text = blocks(rows(*head), rows(*ranked[:shown], *more), guesses, how)
+        text = blocks(rows(*header), rows(*ranked[:shown], *more), guesses, instructions)
         if fits(text):
             break
     return text
 
 
-def _named(language: Language, guess: FeedLine, game: GameView) -> Html:
-    return Html(f"{line(language, guess, game)} – {small(language, guess.name, guess.player_id)}")
+def _line_with_name(language: Language, guess: FeedLine, game: GameView) -> Html:
+    return Html(f"{line(language, guess, game)} – {list_name(language, guess.name, guess.player_id)}")

@@ -51,7 +51,7 @@ class Catalog:
             CatalogError: a file has a syntax error, or an id is defined twice.
         """
         self.entries: dict[str, ast.Message | ast.Term] = {}
-        self._places: dict[str, str] = {}
+        self._locations: dict[str, str] = {}
         self._fallback = fallback
         for file, source in sources.items():
             self._parse(file, source)
@@ -95,19 +95,21 @@ class Catalog:
     def _parse(self, file: str, source: str) -> None:
         source = source.removeprefix("\N{BYTE ORDER MARK}")
 
-        def place(node: ast.SyntaxNode) -> str:
+        def location(node: ast.SyntaxNode) -> str:
             line = source.count("\n", 0, node.span.start if node.span else 0) + 1
             return f"{file}:{line}"
 
         for entry in FluentParser().parse(source).body:
             if isinstance(entry, ast.Junk):
                 error = entry.annotations[0]
-                raise CatalogError(f"{place(entry)}: invalid Fluent syntax: {error.message}")
+                raise CatalogError(f"{location(entry)}: invalid Fluent syntax: {error.message}")
             if isinstance(entry, (ast.Message, ast.Term)):
                 key = f"-{entry.id.name}" if isinstance(entry, ast.Term) else entry.id.name
                 if key in self.entries:
-                    raise CatalogError(f"{place(entry.id)}: {key} is already defined at {self._places[key]}")
-                self.entries[key], self._places[key] = entry, place(entry.id)
+                    raise CatalogError(
+                        f"{location(entry.id)}: {key} is already defined at {self._locations[key]}"
+                    )
+                self.entries[key], self._locations[key] = entry, location(entry.id)
 
     def _pattern(self, key: str) -> Any:
         """Return this catalog's own compiled pattern for ``key``, or None."""
@@ -127,7 +129,7 @@ class Catalog:
             return self._fallback._resolve(key, *arguments)
         text, errors = self._bundle.format_pattern(pattern, {name: _fluent(name, v) for name, v in arguments})
         if errors:
-            raise CatalogError(f"{self._places[key.partition('.')[0]]}: cannot format {key}: {errors[0]}")
+            raise CatalogError(f"{self._locations[key.partition('.')[0]]}: cannot format {key}: {errors[0]}")
         return _PLACEHOLDER.sub(r"{\1}", str(text).replace("{", "{{").replace("}", "}}"))
 
 

@@ -9,13 +9,13 @@ from codemojex.game.duels import DuelResult, DuelScore, Outcome, outcome
 from codemojex.play.rooms.challenges import Challenge
 from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Topic, blocks, rows
+from codemojex.texts.language import TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
 
 _HEADLINES = {Outcome.WON: "duel-won", Outcome.LOST: "duel-lost", Outcome.DRAWN: "duel-drawn"}
 
 
-class ChallengeTexts(Topic):
+class ChallengeTexts(TextsMixin):
     """A rivalry from the first challenge to each rematch.
 
     The ``id`` and ``name`` in a notice's data are those of the reader's rival.

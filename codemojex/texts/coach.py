@@ -8,25 +8,25 @@ from typing import Any
 from codemojex.game.keyboards import Level
 from codemojex.texts import options
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html, fits
 
-_DOT = " · "
-_GOOD = 90  # a guess with at least this skill is not criticized
+_SEPARATOR = " · "
+_GOOD_SKILL = 90  # a guess with at least this skill is not criticized
 
 
-class CoachTexts(Topic):
+class CoachTexts(TextsMixin):
     """The prompts, confirmations and buttons around the coach's answers."""
 
     def coach_ask(self, level: Level) -> Html:
-        """Ask whether the reader wants a tip in their open game, which is identified by its ``level``."""
+        """Ask whether the reader wants a tip in their open game at ``level``, and explain what it costs."""
         return self._say("coach-ask", level=options.name(self._language, level))
 
     def coach_buttons(self) -> tuple[Html, Html]:
         """Return the labels of the buttons that accept and decline coaching."""
         return self._say("coach-yes"), self._say("coach-no")
 
-    def coach_next(self) -> dict[str, Any]:
+    def review_buttons(self) -> dict[str, Any]:
         """Return the Play again button below a review."""
         return menu([(self._say("step-again"), "/new")])
 
@@ -43,7 +43,7 @@ class CoachTexts(Topic):
         return self._say("coach-private" if reachable else "coach-start-first")
 
 
-def helps(language: Language, data: Mapping[str, Any]) -> Html:
+def tip(language: Language, data: Mapping[str, Any]) -> Html:
     """Render a tip for an open game: the number of possible codes, and one deduction."""
     return rows(language.say("coach-left", data["left"]), _fact(language, data["fact"]))
 
@@ -60,22 +60,24 @@ def _fact(language: Language, fact: Mapping[str, Any] | None) -> Html:
     return language.say("coach-some", number, symbols=symbols)
 
 
-def reviews(language: Language, data: Mapping[str, Any]) -> Html:
+def review(language: Language, data: Mapping[str, Any]) -> Html:
     """Render a review: the main lesson, skill and luck, and each guess in a collapsed quote."""
     guesses = data["guesses"]
     skill, luck = skill_and_luck(guesses)
-    marks = language.say("coach-marks-luck" if skill is None else "coach-marks", skill=skill, luck=luck)
-    about = [] if skill is None else [language.say("coach-about-skill")]
-    about.append(language.say("coach-about-luck"))
-    judged = [_judged(language, number, guess) for number, guess in enumerate(guesses, 1)]
+    scores = language.say("coach-marks-luck" if skill is None else "coach-marks", skill=skill, luck=luck)
+    explanations = [] if skill is None else [language.say("coach-about-skill")]
+    explanations.append(language.say("coach-about-luck"))
+    guess_reviews = [_guess_review(language, number, guess) for number, guess in enumerate(guesses, 1)]
     while True:
-        details = blocks(rows(language.say("coach-after-each"), *judged), rows(*about))
-        said = rows(
-            blocks(lesson(language, guesses), marks), f"<blockquote expandable>{details}</blockquote>"
+        details = blocks(rows(language.say("coach-after-each"), *guess_reviews), rows(*explanations))
+        text = rows(
+            blocks(lesson(language, guesses), scores), f"<blockquote expandable>{details}</blockquote>"
         )
-        if fits(said) or len(judged) == 1:
-            return said
-        judged = judged[1:]  # drop the earliest guess, since the later ones are more instructive
+        if fits(text) or len(guess_reviews) == 1:
+            return text
+        guess_reviews = guess_reviews[
+            1:
+        ]  # drop the earliest guess, since the later ones are more instructive
 
 
 def skill_and_luck(guesses: Sequence[Mapping[str, Any]]) -> tuple[int | None, int]:
@@ -107,25 +109,25 @@ def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
 
 
 def _is_weak(guess: Mapping[str, Any]) -> bool:
-    return guess["best"] is not None and guess["skill"] < _GOOD and not guess["cracked"]
+    return guess["best"] is not None and guess["skill"] < _GOOD_SKILL and not guess["cracked"]
 
 
-def _judged(language: Language, number: int, guess: Mapping[str, Any]) -> Html:
+def _guess_review(language: Language, number: int, guess: Mapping[str, Any]) -> Html:
     """Render the rating of one guess, and the reason for it."""
     before, after = guess["before"], guess["after"]
     head = [language.say("coach-guess", number=number, symbols=guess["symbols"], before=before, after=after)]
     if guess["skill"] is not None:
         head.append(language.say("coach-skill", skill=guess["skill"]))
     head.append(language.say("coach-luck", luck=guess["luck"]))
-    return rows(_DOT.join(head), comment(language, guess))
+    return rows(_SEPARATOR.join(head), comment(language, guess))
 
 
 def comment(language: Language, guess: Mapping[str, Any]) -> Html:
     """Explain the rating of one guess, and name a stronger guess if it was weak."""
-    why = [_reason(language, guess)]
+    sentences = [_reason(language, guess)]
     if _is_weak(guess):
-        why.append(language.say("coach-best", symbols=guess["best"]))
-    return Html(" ".join(why))
+        sentences.append(language.say("coach-best", symbols=guess["best"]))
+    return Html(" ".join(sentences))
 
 
 def _reason(language: Language, guess: Mapping[str, Any]) -> Html:
@@ -136,7 +138,9 @@ def _reason(language: Language, guess: Mapping[str, Any]) -> Html:
     if guess["skill"] is None:
         return language.say("coach-first")
     if guess["out"]:
-        return language.say("coach-ruled-out", len(guess["out"]), symbols=_and(language, guess["out"]))
+        return language.say(
+            "coach-ruled-out", len(guess["out"]), symbols=_join_with_and(language, guess["out"])
+        )
     if guess["misplaced"]:
         symbol, place = guess["misplaced"][0]
         return language.say("coach-not-there", symbol=symbol, place=place)
@@ -145,7 +149,7 @@ def _reason(language: Language, guess: Mapping[str, Any]) -> Html:
     return language.say("coach-fitted")
 
 
-def _and(language: Language, symbols: Sequence[str]) -> Html:
+def _join_with_and(language: Language, symbols: Sequence[str]) -> Html:
     """Join symbols as in ``🍎, 🍌 and 🍇``."""
     *others, last = symbols
     return language.say("coach-and", others=", ".join(others), last=last) if others else Html(last)

@@ -18,9 +18,9 @@ from codemojex.texts.symbols import name as name_of
 class ConsoleTexts:
     """The terminal client's messages in one language."""
 
-    def __init__(self, spoken: Language) -> None:
-        self._language = spoken
-        self.code = spoken.code
+    def __init__(self, loaded_language: Language) -> None:
+        self._language = loaded_language
+        self.code = loaded_language.code
 
     def _say(self, key: str, n: int | None = None, /, **values: object) -> str:
         return plain(self._language.say(key, n, **values))
@@ -111,9 +111,9 @@ class ConsoleTexts:
         """Say where a file was saved."""
         return self._say("terminal-saved", path=path)
 
-    def unsaved(self, why: str) -> str:
+    def unsaved(self, reason: str) -> str:
         """Say why a file could not be saved."""
-        return self._say("terminal-unsaved", why=why)
+        return self._say("terminal-unsaved", why=reason)
 
     # -- invalid input -----------------------------------------------------------------------------
 
@@ -121,13 +121,13 @@ class ConsoleTexts:
         """Say that the input was empty."""
         return self._say("terminal-empty")
 
-    def cut(self, most: int) -> str:
+    def cut(self, limit: int) -> str:
         """Say that the input was truncated to the maximum length of a message."""
-        return self._say("terminal-cut", most=f"{most:,}")
+        return self._say("terminal-cut", most=f"{limit:,}")
 
-    def refused(self, why: str) -> str:
+    def refused(self, reason: str) -> str:
         """Say why the input cannot be sent as a Telegram message."""
-        return self._say("terminal-refused", why=why)
+        return self._say("terminal-refused", why=reason)
 
     def long(self, shown: str, length: int) -> str:
         """Echo the start of a long line, with its full length."""
@@ -135,27 +135,29 @@ class ConsoleTexts:
 
     def wrong_length(self, word: str, free: int, places: int) -> str:
         """Say that a guess in key letters has the wrong length."""
-        return self._say("terminal-length", len(word), word=word, needs=self._needs(free, places))
+        return self._say("terminal-length", len(word), word=word, needs=self._length_hint(free, places))
 
     def strange(self, letters: Sequence[str], span: str, free: int | None, places: int) -> str:
         """List the letters that are not on the keyboard. Pass ``free`` if the length is wrong as well."""
-        several = {"letters": self._listed(letters), "span": span}
+        values = {"letters": self._join_with_and(letters), "span": span}
         if free is None:
-            return self._say("terminal-strange", len(letters), **several)
-        return self._say("terminal-strange-needs", len(letters), **several, needs=self._needs(free, places))
+            return self._say("terminal-strange", len(letters), **values)
+        return self._say(
+            "terminal-strange-needs", len(letters), **values, needs=self._length_hint(free, places)
+        )
 
     def no_name(self, names: Sequence[str]) -> str:
         """List the words that are not names of emojis."""
-        return self._say("terminal-no-name", len(names), names=self._listed(names))
+        return self._say("terminal-no-name", len(names), names=self._join_with_and(names))
 
-    def _needs(self, free: int, places: int) -> str:
+    def _length_hint(self, free: int, places: int) -> str:
         if free == places:
             return self._say("terminal-needs-all", places=places)
         return self._say("terminal-needs", free, places=places)
 
-    def _listed(self, words: Sequence[str]) -> str:
-        *some, last = words
-        return self._say("terminal-and", some=", ".join(some), last=last) if some else last
+    def _join_with_and(self, words: Sequence[str]) -> str:
+        *others, last = words
+        return self._say("terminal-and", some=", ".join(others), last=last) if others else last
 
     # -- resuming a game ---------------------------------------------------------------------------
 
@@ -163,8 +165,8 @@ class ConsoleTexts:
         """List the player's earlier guesses with their results. Returns an empty string if there are none."""
         if not lines:
             return ""
-        said = [f"{number}. {self._guess(line)}" for number, line in enumerate(lines, 1)]
-        return "\n".join([self._say("terminal-past"), *said])
+        rows = [f"{number}. {self._guess(line)}" for number, line in enumerate(lines, 1)]
+        return "\n".join([self._say("terminal-past"), *rows])
 
     def _guess(self, line: FeedLine) -> str:
         if line.exact is not None:

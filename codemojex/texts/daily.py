@@ -8,16 +8,18 @@ from typing import Any
 
 from codemojex.play.daily.streaks import WEEKS, Mark
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
 
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
-_OTHER = "⬜"  # a future day, or one before the player's first; a narrower sign would misalign the columns
-_FIRST = date(2026, 1, 1)
+_BLANK_DAY = (
+    "⬜"  # a future day, or one before the player's first; a narrower sign would misalign the columns
+)
+_FIRST_PUZZLE_DAY = date(2026, 1, 1)
 _SATURDAY = 5
 
 
-class DailyTexts(Topic):
+class DailyTexts(TextsMixin):
     """Messages about the daily puzzle."""
 
     def daily_already(self) -> Html:
@@ -40,7 +42,7 @@ class DailyTexts(Topic):
         """Say that the daily is played in private, with a ``link`` to it."""
         return self._say("daily-in-group", link=link)
 
-    def daily_next(self, data: Mapping[str, Any]) -> dict[str, Any]:
+    def daily_done_buttons(self, data: Mapping[str, Any]) -> dict[str, Any]:
         """Return the buttons of a ``daily_done`` notice."""
         share = f"/share {data['day']}" if "day" in data else "/share"
         review = f"/coach {data['game']}" if data.get("game") else "/coach"
@@ -67,9 +69,9 @@ def title(language: Language, day: date, places: int) -> Html:
 
 def done(language: Language, data: Mapping[str, Any]) -> Html:
     """Render a ``daily_done`` notice: the result, the rank, the streak and the time of the next puzzle."""
-    run = [streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
+    streak_lines = [streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
     if "guesses" not in data:  # written by early 0.1.0
-        return rows(_headline(language, data["number"], 0), *run)
+        return rows(_headline(language, data["number"], 0), *streak_lines)
     cracked = data["cracked"]
     head = [_headline(language, len(data["guesses"]) if cracked else None, data.get("hints", 0))]
     if not cracked:
@@ -77,19 +79,19 @@ def done(language: Language, data: Mapping[str, Any]) -> Html:
     if players := data.get("players"):
         head.append(_rank(language, players, data["ahead"], cracked=cracked))
     if data["kept"]:
-        run.append(language.say("daily-kept"))
+        streak_lines.append(language.say("daily-kept"))
     calendar = data["days"] if "days" in data else data["calendar"]
     return blocks(
         rows(*head),
-        rows(*run, *weeks(calendar, date.fromisoformat(data["today"]), language.first_weekday)),
-        _next(language, data),
+        rows(*streak_lines, *weeks(calendar, date.fromisoformat(data["today"]), language.first_weekday)),
+        _next_puzzle(language, data),
     )
 
 
 def _headline(language: Language, guesses: int | None, hints: int) -> Html:
     if guesses is None:
         return language.say("daily-missed")
-    return noting_hints(language, language.say("daily-cracked", guesses), hints)
+    return with_hints(language, language.say("daily-cracked", guesses), hints)
 
 
 def _rank(language: Language, players: int, ahead: int, *, cracked: bool) -> Html:
@@ -98,28 +100,28 @@ def _rank(language: Language, players: int, ahead: int, *, cracked: bool) -> Htm
     return language.say("daily-others", players, cracked=language.number(ahead))
 
 
-def noting_hints(language: Language, result: str, hints: int) -> Html:
+def with_hints(language: Language, result: str, hints: int) -> Html:
     """Append the number of hints to a result, if any were used."""
     return Html(f"{result} {language.say('share-hints', hints)}" if hints else result)
 
 
-def _next(language: Language, data: Mapping[str, Any]) -> Html:
+def _next_puzzle(language: Language, data: Mapping[str, Any]) -> Html:
     """Say when the next puzzle starts."""
     at, now = data["next_at"], data["now"]
     if at is None:
         return language.say("daily-next-now")
-    return language.say("daily-next", left=language.left(at, now), time=language.moment(at))
+    return language.say("daily-next", left=language.time_left(at, now), time=language.time_of_day(at))
 
 
 def streak(language: Language, days: int, best: int) -> Html:
     """Describe the current streak, and the best one if that was longer."""
-    now = language.say("daily-streak", days)
-    return Html(f"{now} {language.say('daily-best-streak', best)}") if best > days else now
+    current = language.say("daily-streak", days)
+    return Html(f"{current} {language.say('daily-best-streak', best)}") if best > days else current
 
 
-def pending(language: Language, moved: int | None) -> list[Html]:
+def pending(language: Language, change: int | None) -> list[Html]:
     """Return the line of `/stats` about the rating change of an unsettled daily, if there is one."""
-    return [language.say("daily-pending", change=f"{moved:+}".replace("-", "−"))] if moved else []
+    return [language.say("daily-pending", change=f"{change:+}".replace("-", "−"))] if change else []
 
 
 def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:
@@ -129,12 +131,14 @@ def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:
         calendar: a `Mark` for each day, ending with ``today``.
         first_weekday: the first day of the week; Monday is 0.
     """
-    rest = 6 - (today.weekday() - first_weekday) % 7
-    squares = [_SQUARES[Mark(mark)] for mark in calendar[-(7 * WEEKS - rest) :]] + [_OTHER] * rest
-    squares = [_OTHER] * (-len(squares) % 7) + squares
+    days_ahead = 6 - (today.weekday() - first_weekday) % 7
+    squares = [_SQUARES[Mark(mark)] for mark in calendar[-(7 * WEEKS - days_ahead) :]] + [
+        _BLANK_DAY
+    ] * days_ahead
+    squares = [_BLANK_DAY] * (-len(squares) % 7) + squares
     return [Html("".join(squares[n : n + 7])) for n in range(0, len(squares), 7)]
 
 
 def number(day: str) -> int:
     """Return the puzzle's serial number, which lets friends see that they played the same one."""
-    return date.fromisoformat(day).toordinal() - _FIRST.toordinal() + 1
+    return date.fromisoformat(day).toordinal() - _FIRST_PUZZLE_DAY.toordinal() + 1

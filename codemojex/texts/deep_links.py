@@ -12,11 +12,11 @@ from codemojex.play.rooms.members import ALPHABET, CODE_LENGTH
 
 DAILY = "daily"
 
-_ROOM = "r_"
-_CHALLENGE = "c_"
-_GROUP = "g_"
-_SENT = re.compile(r"c_[A-Za-z0-9]{1,12}")
-_CODE = re.compile(r"r_([A-Za-z0-9]{1,12})")
+_ROOM_PREFIX = "r_"
+_CHALLENGE_PREFIX = "c_"
+_GROUP_PREFIX = "g_"
+_CHALLENGE_PAYLOAD = re.compile(r"c_[A-Za-z0-9]{1,12}")
+_ROOM_PAYLOAD = re.compile(r"r_([A-Za-z0-9]{1,12})")
 
 
 class NamedBot(Protocol):
@@ -34,12 +34,12 @@ def daily_link(bot: NamedBot, *, app: bool = False) -> str:
 
 def room_link(bot: NamedBot, code: str, *, app: bool = False) -> str:
     """Return a link that joins the room with ``code``."""
-    return _link(bot, f"{_ROOM}{code}", app)
+    return _link(bot, f"{_ROOM_PREFIX}{code}", app)
 
 
 def challenge_payload(code: str) -> str:
     """Return the ``/start`` payload that accepts a challenge."""
-    return f"{_CHALLENGE}{code}"
+    return f"{_CHALLENGE_PREFIX}{code}"
 
 
 def challenge_link(bot: NamedBot, code: str, *, app: bool = False) -> str:
@@ -61,12 +61,12 @@ def share_link(bot: NamedBot, challenge_code: str | None, day: str | None, *, ap
 
 def challenge_in(payload: str) -> str | None:
     """Return the challenge code in a ``/start`` payload, if any."""
-    return payload.removeprefix(_CHALLENGE) if _SENT.fullmatch(payload) else None
+    return payload.removeprefix(_CHALLENGE_PREFIX) if _CHALLENGE_PAYLOAD.fullmatch(payload) else None
 
 
 def has_code(payload: str) -> bool:
     """Return whether a ``/start`` payload claims to carry the code of a room or a challenge."""
-    return payload.startswith((_ROOM, _CHALLENGE))
+    return payload.startswith((_ROOM_PREFIX, _CHALLENGE_PREFIX))
 
 
 def group_link(bot: NamedBot) -> str:
@@ -76,20 +76,20 @@ def group_link(bot: NamedBot) -> str:
 
 def group_token_in(payload: str) -> str | None:
     """Return the unverified token in the ``start_param`` of a link to a group's game, if any."""
-    return payload.removeprefix(_GROUP) if payload.startswith(_GROUP) else None
+    return payload.removeprefix(_GROUP_PREFIX) if payload.startswith(_GROUP_PREFIX) else None
 
 
 def code_in(payload: str) -> str | None:
     """Return the room code in a ``/start`` payload, if any."""
-    found = _CODE.fullmatch(payload)
-    return None if found is None else found[1]
+    match = _ROOM_PAYLOAD.fullmatch(payload)
+    return None if match is None else match[1]
 
 
-_PASTED = re.compile(
+_PASTED_LINK = re.compile(
     r"(?:\b(?:t|telegram)\.me/\w+\?|\btg://resolve\?domain=\w+&)start(?:app)?=([\w-]{1,64})", re.ASCII
 )
 # Text of only keyboard letters, or only digits, is a guess rather than a code.
-_TYPED = re.compile(
+_TYPED_CODE = re.compile(
     rf"\s*(?=\w*[S-Z]|\w*[0-9][A-R]|\w*[A-R][0-9])([{ALPHABET}]{{{CODE_LENGTH}}})\s*",
     re.IGNORECASE | re.ASCII,
 )
@@ -97,13 +97,13 @@ _TYPED = re.compile(
 
 def pasted_payload(text: str) -> str | None:
     """Return the payload of a link to the bot or its Mini App anywhere in ``text``."""
-    found = _PASTED.search(text)
-    return None if found is None else found[1]
+    match = _PASTED_LINK.search(text)
+    return None if match is None else match[1]
 
 
 def pasted_code(text: str) -> str | None:
     """Return the room code in a pasted invitation link, or ``text`` itself if it looks like a code."""
-    payload, typed = pasted_payload(text), _TYPED.fullmatch(text)
+    payload, typed = pasted_payload(text), _TYPED_CODE.fullmatch(text)
     return code_in(payload) if payload is not None else None if typed is None else typed[1]
 
 

@@ -18,7 +18,7 @@ from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
 
 # These causes have a different headline when several people played.
-_TOGETHER = frozenset({EndReason.GAVE_UP, EndReason.OUT_OF_GUESSES})
+_MULTIPLAYER_REASONS = frozenset({EndReason.GAVE_UP, EndReason.OUT_OF_GUESSES})
 
 Button = tuple[str, str]
 
@@ -31,32 +31,37 @@ def ended(language: Language, data: Mapping[str, Any]) -> Html:
             ``level``, ``game``, ``of`` and ``rating``.
     """
     code = language.say("ended-code", symbols="".join(data["secret"]))
-    mine = _mine(language, data)
-    said = [_headline(language, data), code, *([" ".join(mine)] if mine else []), *_rating(language, data)]
-    return rows(*said, *([language.say("ended-next")] if data.get("next") else []))
+    own_result = _own_result(language, data)
+    lines = [
+        _headline(language, data),
+        code,
+        *([" ".join(own_result)] if own_result else []),
+        *_rating(language, data),
+    ]
+    return rows(*lines, *([language.say("ended-next")] if data.get("next") else []))
 
 
 def _rating(language: Language, data: Mapping[str, Any]) -> list[Html]:
     if "rating" not in data:
         return []
-    moved = data["moved"]
-    key = "ended-rating-up" if moved > 0 else "ended-rating-down" if moved < 0 else "ended-rating"
-    how = [language.say("ended-rating-how")] if moved < 0 and data["you_won"] else []
-    return [language.say(key, rating=data["rating"], change=abs(moved)), *how]
+    change = data["moved"]
+    key = "ended-rating-up" if change > 0 else "ended-rating-down" if change < 0 else "ended-rating"
+    advice = [language.say("ended-rating-how")] if change < 0 and data["you_won"] else []
+    return [language.say(key, rating=data["rating"], change=abs(change)), *advice]
 
 
 def _kind(data: Mapping[str, Any]) -> RoomKind:
     return RoomKind(data.get("room", RoomKind.PRIVATE))
 
 
-def _mine(language: Language, data: Mapping[str, Any]) -> list[Html]:
+def _own_result(language: Language, data: Mapping[str, Any]) -> list[Html]:
     """Describe the reader's best guess and rank, unless they won."""
     if not data["best"] or data["you_won"]:
         return []
-    said = [_best(language, data)]
+    parts = [_best(language, data)]
     if data.get("rank") and data["of"] > 1:
-        said.append(language.say("ended-rank", rank=language.say("rank", data["rank"], of=data["of"])))
-    return said
+        parts.append(language.say("ended-rank", rank=language.say("rank", data["rank"], of=data["of"])))
+    return parts
 
 
 def _best(language: Language, data: Mapping[str, Any]) -> Html:
@@ -76,9 +81,9 @@ def _headline(language: Language, data: Mapping[str, Any]) -> Html:
     if reason == "cracked":
         return language.say("ended-other-won", winner=_winner(language, data))
     key = f"ended-{reason.replace('_', '-')}"
-    if kind is not RoomKind.PRIVATE and reason in _TOGETHER:
+    if kind is not RoomKind.PRIVATE and reason in _MULTIPLAYER_REASONS:
         key += "-together"
-    return language.say(key if language.knows(key) else "ended-over")
+    return language.say(key if language.has_message(key) else "ended-over")
 
 
 def _daily(language: Language, data: Mapping[str, Any]) -> Html:
@@ -94,7 +99,7 @@ def _winner(language: Language, data: Mapping[str, Any]) -> Html:
     return language.name(data["winner"], data["winner_id"])
 
 
-def steps(language: Language, data: Mapping[str, Any], share: Sequence[Button]) -> dict[str, Any]:
+def buttons(language: Language, data: Mapping[str, Any], share: Sequence[Button]) -> dict[str, Any]:
     """Return the buttons under an ending: play again, change level, share and review.
 
     Args:
@@ -119,10 +124,13 @@ def _levels(language: Language, data: Mapping[str, Any]) -> list[Button]:
     levels = list(Level)
     if data.get("level") not in levels:
         return []
-    at = levels.index(Level(data["level"]))
+    index = levels.index(Level(data["level"]))
     queue = f" {NEXT}" if data.get("next") else ""  # the next round may have started by then
     return [
         (language.say(key, level=options.name(language, level).capitalize()), f"/new {level}{queue}")
-        for key, neighbour in (("step-level-down", levels[:at][-1:]), ("step-level-up", levels[at + 1 :][:1]))
+        for key, neighbour in (
+            ("step-level-down", levels[:index][-1:]),
+            ("step-level-up", levels[index + 1 :][:1]),
+        )
         for level in neighbour
     ]

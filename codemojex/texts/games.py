@@ -13,18 +13,18 @@ from codemojex.play.rooms.games import GameOptions
 from codemojex.texts import options as options_
 from codemojex.texts import symbols
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Topic, blocks, rows
+from codemojex.texts.language import TextsMixin, blocks, rows
 from codemojex.texts.markup import Html, plain
 from codemojex.texts.symbols import Pins
 
 
-class GameTexts(Topic):
+class GameTexts(TextsMixin):
     """In-game messages other than results and boards."""
 
     def levels(self, options: GameOptions) -> Html:
         """List the levels above the level chooser, and explain the mode in ``options``."""
-        how = self._say(f"new-{options.mode}")
-        return blocks(self._say("levels"), options_.levels(self._language), how)
+        mode_help = self._say(f"new-{options.mode}")
+        return blocks(self._say("levels"), options_.levels(self._language), mode_help)
 
     def is_next(self, level: Level) -> Html:
         """Confirm that the next game will be at this level."""
@@ -40,7 +40,7 @@ class GameTexts(Topic):
 
     def keyboard(self, keyboard: Keyboard) -> Html:
         """List a keyboard's symbols with their names, three per row."""
-        return symbols.listed(self._language, keyboard)
+        return symbols.keyboard_listing(self._language, keyboard)
 
     def composer_line(self, draft: Sequence[str], pins: Pins, keyboard: Keyboard) -> Html:
         """Render the draft and the pins, omitting symbols that are not on ``keyboard``."""
@@ -69,12 +69,12 @@ class GameTexts(Topic):
 
     def hint(self, symbol: str, left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False) -> Html:
         """Reveal one symbol of the code, with the hint's cost in this mode and the number of hints left."""
-        named = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
+        headline = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
         if mode.spec.ranks_by_points:
             cost = self._say("hint-cost", cost=HINT_COST)
         else:
             cost = self._say("hint-cost-board" if in_group else "hint-cost-rating")
-        return rows(named, f"{cost} {self._say('hint-left', left)}")
+        return rows(headline, f"{cost} {self._say('hint-left', left)}")
 
     def hint_in_private(self) -> Html:
         """Say that the hint was sent to the player's private chat."""

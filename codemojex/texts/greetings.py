@@ -13,8 +13,8 @@ from codemojex.play.rooms.games import LEAST_MINUTES, MOST_MINUTES, GameView
 from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import app_button, menu
 from codemojex.texts.commands import commands_in
-from codemojex.texts.language import Language, Topic, blocks, rows
-from codemojex.texts.markup import Html, folded, looks_blank, plain, typed
+from codemojex.texts.language import Language, TextsMixin, blocks, rows
+from codemojex.texts.markup import Html, collapsed, looks_blank, plain, typed
 
 
 class HelpTab(StrEnum):
@@ -29,7 +29,7 @@ class HelpTab(StrEnum):
     COMMANDS = "commands"
 
 
-class GreetingTexts(Topic):
+class GreetingTexts(TextsMixin):
     """Greetings, help and other messages outside a game."""
 
     def about(self) -> str:
@@ -78,14 +78,16 @@ class GreetingTexts(Topic):
             bot: the bot's username.
             sees_all: the bot receives every message, because privacy mode is off or the bot is an admin.
         """
-        how = self._say("greet-sees-all" if sees_all else "greet-privacy")
-        return rows(self._say("greet"), how)
+        instructions = self._say("greet-sees-all" if sees_all else "greet-privacy")
+        return rows(self._say("greet"), instructions)
 
     def help(self, tab: HelpTab = HelpTab.START, commands: Sequence[str] = ()) -> Html:
         """Return a page of the help. ``commands`` are the names that the page of commands lists."""
         if tab is HelpTab.COMMANDS:
-            listed = rows(*(f"/{name} – {what}" for name, what in commands_in(self._language, commands)))
-            return self._say("help-commands", commands=listed)
+            listing = rows(
+                *(f"/{name} – {description}" for name, description in commands_in(self._language, commands))
+            )
+            return self._say("help-commands", commands=listing)
         return _TABS[tab](self._language)
 
     def help_buttons(self, shown: HelpTab, *, private: bool = True, playing: bool = False) -> dict[str, Any]:
@@ -106,13 +108,13 @@ class GreetingTexts(Topic):
 
     def rules(self, keyboard: Keyboard | None = None, theme: str = DEFAULT_THEME) -> Html:
         """Return the rules, with the names of the emojis on ``keyboard``, or of ``theme`` if it is None."""
-        named = (
+        emoji_names = (
             symbols.theme(self._language, THEMES[theme])
             if keyboard is None
             else rows(self._say("rules-names"), *symbols.names(self._language, keyboard.chars))
         )
         rating = self._say("rules-rating", start=START, games=PROVISIONAL)
-        return blocks(self._say("rules", cost=HINT_COST), folded(rating), named)
+        return blocks(self._say("rules", cost=HINT_COST), collapsed(rating), emoji_names)
 
     def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
         """Return a button for each theme's names and, for a reader who is ``playing``, one back to the game."""
@@ -131,9 +133,9 @@ class GreetingTexts(Topic):
         """Say that ``command``, as typed and including its slash, is unknown."""
         return self._say("unknown-command", command=Html(f"/{typed(command[1:])}"))
 
-    def news(self, words: str) -> Html:
+    def news(self, text: str) -> Html:
         """Render an operator's broadcast, with its text escaped but otherwise unchanged."""
-        return self._say("news", words=words)
+        return self._say("news", words=text)
 
     def maintenance(self) -> Html:
         """Say that messages will be processed once maintenance is over."""
@@ -152,8 +154,8 @@ class GreetingTexts(Topic):
         """
         if game is None:
             return self._say("aside-idle")
-        said = self._say("aside-elsewhere", symbols=" ".join(named)) if named else self._say("aside-playing")
-        return blocks(said, symbols.listed(self._language, game.keyboard))
+        reply = self._say("aside-elsewhere", symbols=" ".join(named)) if named else self._say("aside-playing")
+        return blocks(reply, symbols.keyboard_listing(self._language, game.keyboard))
 
     def only_text(self) -> Html:
         """Say that the bot does not read pictures, stickers or voice messages."""

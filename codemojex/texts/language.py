@@ -34,7 +34,7 @@ class Language:
             values["n"] = n
         return self.catalog.format(key, values)
 
-    def knows(self, key: str) -> bool:
+    def has_message(self, key: str) -> bool:
         """Whether the message exists, in this language or in English."""
         return key in self.catalog
 
@@ -61,17 +61,17 @@ class Language:
         """Format a number with digit grouping, as in "13,366,080"."""
         return format_decimal(number, locale=self._locale)
 
-    def moment(self, unix: int) -> Html:
+    def time_of_day(self, unix: int) -> Html:
         """Format a Unix time as a time of day. Telegram shows it in the reader's time zone; older clients show UTC."""
         clock = datetime.fromtimestamp(unix, UTC).strftime("%H:%M")
         return Html(f'<tg-time unix="{unix}" format="t">{clock} UTC</tg-time>')
 
-    def left(self, unix: int, now: int) -> Html:
+    def time_left(self, unix: int, now: int) -> Html:
         """Format the time until ``unix`` as a countdown that Telegram updates by itself."""
         hours, minutes = divmod(-(-max(60, unix - now) // 60), 60)
         key = "in-minutes" if not hours else "in-hours-minutes" if minutes else "in-hours"
-        said = self.say(key, hours=hours, minutes=minutes)
-        return Html(f'<tg-time unix="{unix}" format="r">{said}</tg-time>')
+        text = self.say(key, hours=hours, minutes=minutes)
+        return Html(f'<tg-time unix="{unix}" format="r">{text}</tg-time>')
 
     @cached_property
     def first_weekday(self) -> int:
@@ -103,7 +103,7 @@ def native_name(code: str) -> str:
     return name[0].upper() + name[1:]
 
 
-class Topic:
+class TextsMixin:
     """Base class of the mixins that make up `Texts`. Each renders the messages about one subject."""
 
     def __init__(self, language: Language) -> None:
@@ -111,11 +111,11 @@ class Topic:
         self._say = language.say
 
 
-def rows(*said: str) -> Html:
+def rows(*parts: str) -> Html:
     """Join the parts with newlines."""
-    return Html("\n".join(said))
+    return Html("\n".join(parts))
 
 
-def blocks(*said: str) -> Html:
+def blocks(*parts: str) -> Html:
     """Join the non-empty parts with blank lines."""
-    return Html("\n\n".join(block for block in said if block))
+    return Html("\n\n".join(block for block in parts if block))

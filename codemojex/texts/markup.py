@@ -18,24 +18,24 @@ import regex
 MAX_CODE_POINTS = 3_500
 MAX_ENTITIES = 100
 
-_NAMES_KEPT = 1_024  # a card renders its players' names again on every edit
-_NAME_CLUSTERS = 32
-_NAME_CODE_POINTS = 64
-_SHORT_CLUSTERS = 12
-_SHORT_MARKUP = 32
+_NAME_CACHE_SIZE = 1_024  # a card renders its players' names again on every edit
+_MAX_NAME_CLUSTERS = 32
+_MAX_NAME_CODE_POINTS = 64
+_MAX_SHORT_CLUSTERS = 12
+_MAX_SHORT_MARKUP = 32
 
 _FIRST_STRONG_ISOLATE = "\u2068"
 _POP_ISOLATE = "\u2069"
 _ISOLATES = frozenset("\u2066\u2067\u2068")
-_CONTROLS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"})
-_TURNS = _CONTROLS | {"R", "AL", "AN"}
+_BIDI_CONTROLS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"})
+_DIRECTION_CLASSES = _BIDI_CONTROLS | {"R", "AL", "AN"}
 
 # Characters that look blank although they are not whitespace: Hangul fillers and the empty Braille cell.
 _LOOKS_BLANK = frozenset("\u115f\u1160\u2800\u3164\uffa0")
 
 # Every link that Telegram detects by itself contains one of these signs: /commands, @names, #tags, $TAGS, hosts,
 # addresses and phone numbers. The slash in </a> does not start a command.
-_SIGNS = frozenset("/@#$.:+")
+_LINK_SIGNS = frozenset("/@#$.:+")
 _LINKS = regex.compile(r"(?:(?<!<)/|[@#$.:+])(?=\S)")
 _WORD_JOINER = "\u2060"
 # Matches tags, and text that Telegram may turn into an entity.
@@ -53,7 +53,7 @@ def as_html(value: object) -> Html:
     return value if isinstance(value, Html) else Html(html.escape(str(value), quote=False))
 
 
-def folded(text: str) -> Html:
+def collapsed(text: str) -> Html:
     """Wrap ``text`` in a collapsed quote, which shows only its first lines until it is expanded."""
     return Html(f"<blockquote expandable>{text}</blockquote>")
 
@@ -66,107 +66,107 @@ def plain(markup: str) -> str:
 _ANY_TAG = regex.compile(r"</?[a-z][^<>]*>")
 
 
-@lru_cache(maxsize=_NAMES_KEPT)
+@lru_cache(maxsize=_NAME_CACHE_SIZE)
 def typed(text: str) -> Html:
     """Make untrusted text, such as a name, a title or quoted input, safe to embed in any message.
 
     The text is escaped, truncated, put on one line and bidi-isolated, and no part of it can become a link or a command.
     """
-    return as_html(_isolated(_inert(cut(" ".join(text.split())))))
+    return as_html(_isolate(_break_links(truncate(" ".join(text.split())))))
 
 
-@lru_cache(maxsize=_NAMES_KEPT)
+@lru_cache(maxsize=_NAME_CACHE_SIZE)
 def short(name: str) -> Html:
     """Sanitize a name like `typed`, but for a list: at most 12 characters, or 32 once escaped."""
     kept, length = [], 0
-    line = " ".join(name[: 4 * _NAME_CODE_POINTS].split())
-    straight = "".join(c for c in line if unicodedata.bidirectional(c) not in _CONTROLS)
-    clusters = _with_first_cut(_clusters(straight), _SHORT_CLUSTERS)
-    for cluster in clusters[:_SHORT_CLUSTERS]:
-        length += len(as_html(cluster)) + (cluster in _SIGNS)
-        if length > _SHORT_MARKUP:
+    line = " ".join(name[: 4 * _MAX_NAME_CODE_POINTS].split())
+    without_controls = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)
+    clusters = _truncate_first(_clusters(without_controls), _MAX_SHORT_CLUSTERS)
+    for cluster in clusters[:_MAX_SHORT_CLUSTERS]:
+        length += len(as_html(cluster)) + (cluster in _LINK_SIGNS)
+        if length > _MAX_SHORT_MARKUP:
             break
         kept.append(cluster)
-    cut_off = "" if len(kept) == len(clusters) else "…"
-    return as_html(_contained(_inert("".join(kept).rstrip() + cut_off)))
+    ellipsis = "" if len(kept) == len(clusters) else "…"
+    return as_html(_isolate_plain(_break_links("".join(kept).rstrip() + ellipsis)))
 
 
-@lru_cache(maxsize=_NAMES_KEPT)
+@lru_cache(maxsize=_NAME_CACHE_SIZE)
 def looks_blank(name: str) -> bool:
     """Return whether ``name`` has no visible characters."""
     return all(c in _LOOKS_BLANK or unicodedata.category(c)[0] in "ZCM" for c in name)
 
 
-def cut(name: str) -> str:
+def truncate(name: str) -> str:
     """Truncate ``name`` to 32 grapheme clusters and 64 code points, adding an ellipsis if it was longer."""
-    clusters = _with_first_cut(_clusters(name), _NAME_CODE_POINTS)
+    clusters = _truncate_first(_clusters(name), _MAX_NAME_CODE_POINTS)
     kept, length = [], 0
-    for cluster in clusters[:_NAME_CLUSTERS]:
+    for cluster in clusters[:_MAX_NAME_CLUSTERS]:
         length += len(cluster)
-        if length > _NAME_CODE_POINTS:
+        if length > _MAX_NAME_CODE_POINTS:
             break
         kept.append(cluster)
-    short = "".join(kept)
-    return short if len(short) == len(name) else short.rstrip() + "…"
+    truncated = "".join(kept)
+    return truncated if len(truncated) == len(name) else truncated.rstrip() + "…"
 
 
-def entities(markup: str) -> int:
+def count_entities(markup: str) -> int:
     """Return an upper bound on the number of entities that Telegram finds in ``markup``."""
     return len(_ENTITY.findall(markup))
 
 
 def fits(markup: str) -> bool:
     """Return whether ``markup`` is within the limits of one message."""
-    return len(markup) <= MAX_CODE_POINTS and entities(markup) <= MAX_ENTITIES
+    return len(markup) <= MAX_CODE_POINTS and count_entities(markup) <= MAX_ENTITIES
 
 
-def messages(rows: Iterable[str]) -> list[Html]:
+def split_messages(rows: Iterable[str]) -> list[Html]:
     """Pack ``rows`` into as few messages as the limits allow, splitting only between rows."""
-    made: list[list[str]] = []
-    length = found = 0
+    packed: list[list[str]] = []
+    length = entity_count = 0
     for row in rows:
         # An entity never spans lines, so each row needs to be counted only once.
-        length, found = length + 1 + len(row), found + entities(row)
-        if made and length <= MAX_CODE_POINTS and found <= MAX_ENTITIES:
-            made[-1].append(row)
+        length, entity_count = length + 1 + len(row), entity_count + count_entities(row)
+        if packed and length <= MAX_CODE_POINTS and entity_count <= MAX_ENTITIES:
+            packed[-1].append(row)
         else:
-            made.append([row.lstrip("\n")])  # a message must not start with a blank line
-            length, found = len(made[-1][0]), entities(row)
-    return [Html("\n".join(message)) for message in made]
+            packed.append([row.lstrip("\n")])  # a message must not start with a blank line
+            length, entity_count = len(packed[-1][0]), count_entities(row)
+    return [Html("\n".join(message)) for message in packed]
 
 
-def _inert(text: str) -> str:
+def _break_links(text: str) -> str:
     """Insert an invisible word joiner wherever Telegram would otherwise detect a link."""
     return _LINKS.sub(f"\\g<0>{_WORD_JOINER}", text)
 
 
 def _clusters(name: str) -> list[str]:
     """Split ``name`` into grapheme clusters, ignoring the part that is too far in to be shown."""
-    start = name[: 4 * _NAME_CODE_POINTS]
+    start = name[: 4 * _MAX_NAME_CODE_POINTS]
     return list(start) if start.isascii() else regex.findall(r"\X", start)
 
 
-def _with_first_cut(clusters: list[str], code_points: int) -> list[str]:
+def _truncate_first(clusters: list[str], code_points: int) -> list[str]:
     """Truncate the first cluster, so that a long run of combining marks does not leave the name empty."""
     first, *others = clusters or [""]
     return [first[:code_points], *others]
 
 
-def _turns(name: str) -> bool:
+def _changes_direction(name: str) -> bool:
     """Return whether ``name`` can change the direction of the text that follows it."""
-    return not name.isascii() and any(unicodedata.bidirectional(c) in _TURNS for c in name)
+    return not name.isascii() and any(unicodedata.bidirectional(c) in _DIRECTION_CLASSES for c in name)
 
 
-def _contained(name: str) -> str:
+def _isolate_plain(name: str) -> str:
     """Wrap a name in a bidi isolate if it has right-to-left text. The name must contain no bidi controls."""
-    if not _turns(name):
+    if not _changes_direction(name):
         return name
     return f"{_FIRST_STRONG_ISOLATE}{name}{_POP_ISOLATE}"
 
 
-def _isolated(name: str) -> str:
+def _isolate(name: str) -> str:
     """Wrap ``name`` in a bidi isolate if necessary, balancing its own isolates so that it cannot break out."""
-    if not _turns(name):
+    if not _changes_direction(name):
         return name
     kept, depth = [], 0
     for c in name:

@@ -40,8 +40,8 @@ def strings(language: str) -> Strings:
     Raises:
         CatalogError: an ``app-*`` message uses Fluent syntax that the page cannot format.
     """
-    spoken = load_language(language)
-    entries = load_language(DEFAULT).catalog.entries | spoken.catalog.entries
+    lang = load_language(language)
+    entries = load_language(DEFAULT).catalog.entries | lang.catalog.entries
     return {
         "language": language,
         "messages": {
@@ -49,9 +49,9 @@ def strings(language: str) -> Strings:
             for key, entry in entries.items()
             if key.startswith(PREFIX)
         },
-        "symbols": {char: plain(symbols.name(spoken, char)) for char in symbols.KEYS},
-        "levels": {level.value: options.name(spoken, level).capitalize() for level in Level},
-        "modes": {mode.value: options.name(spoken, mode).capitalize() for mode in Mode},
+        "symbols": {char: plain(symbols.name(lang, char)) for char in symbols.KEYS},
+        "levels": {level.value: options.name(lang, level).capitalize() for level in Level},
+        "modes": {mode.value: options.name(lang, mode).capitalize() for mode in Mode},
     }
 
 

@@ -23,41 +23,35 @@ OPTIONS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 
 def option(word: str) -> Option | None:
     """Return the option for a name or prefix in any language, or None if it is unknown or ambiguous."""
-    return _by_prefix().get(_folded(word))
+    return _by_prefix().get(_fold(word))
 
 
 def closest_name(word: str) -> str | None:
     """Return the option name, in any language, that ``word`` is probably a misspelling of."""
-    return closest(_folded(word), {known: known for known in _known()})
+    return closest(_fold(word), {known: known for known in _known()})
 
 
-def name(spoken: Language, value: str) -> str:
+def name(lang: Language, value: str) -> str:
     """Return an option's name in a language, as a player would type it."""
-    return _names(spoken, value)[0]
+    return _names(lang, value)[0]
 
 
-def named(spoken: Language, kind: str) -> list[str]:
+def named(lang: Language, kind: str) -> list[str]:
     """Return the names of all options of one kind."""
-    return [name(spoken, value) for value in OPTIONS[kind]]
+    return [name(lang, value) for value in OPTIONS[kind]]
 
 
-def levels(spoken: Language) -> Html:
+def levels(lang: Language) -> Html:
     """List the levels, one per line, each with its code length and keyboard size."""
     return rows(
-        *(
-            spoken.say("level", name=name(spoken, level), places=level.places, size=level.size)
-            for level in Level
-        )
+        *(lang.say("level", name=name(lang, level), places=level.places, size=level.size) for level in Level)
     )
 
 
-def modes(spoken: Language) -> Html:
+def modes(lang: Language) -> Html:
     """List the modes, one per line, each with what it shows after a guess."""
     return rows(
-        *(
-            spoken.say("mode-is", name=name(spoken, mode), about=spoken.say(f"mode-{mode}.about"))
-            for mode in Mode
-        )
+        *(lang.say("mode-is", name=name(lang, mode), about=lang.say(f"mode-{mode}.about")) for mode in Mode)
     )
 
 
@@ -68,7 +62,7 @@ def _known() -> Mapping[str, Option]:
     for code in languages():
         for kind, values in OPTIONS.items():
             for value in values:
-                found |= {_folded(name): (kind, value) for name in _names(language(code), value)}
+                found |= {_fold(name): (kind, value) for name in _names(language(code), value)}
     return MappingProxyType(found)
 
 
@@ -76,19 +70,19 @@ def _known() -> Mapping[str, Option]:
 def _by_prefix() -> Mapping[str, Option]:
     """Map each name, and each prefix that fits only one option, to that option."""
     meanings: defaultdict[str, set[Option]] = defaultdict(set)
-    for name, meant in _known().items():
+    for name, target in _known().items():
         for length in range(1, len(name)):
-            meanings[name[:length]].add(meant)
-    return {prefix: meant.pop() for prefix, meant in meanings.items() if len(meant) == 1} | dict(_known())
+            meanings[name[:length]].add(target)
+    return {prefix: target.pop() for prefix, target in meanings.items() if len(target) == 1} | dict(_known())
 
 
-def _names(spoken: Language, value: str) -> list[str]:
-    return _listed(spoken, f"option-{value}")
+def _names(lang: Language, value: str) -> list[str]:
+    return _split_message(lang, f"option-{value}")
 
 
-def _listed(spoken: Language, key: str) -> list[str]:
-    return plain(spoken.say(key)).split(", ")
+def _split_message(lang: Language, key: str) -> list[str]:
+    return plain(lang.say(key)).split(", ")
 
 
-def _folded(word: str) -> str:
+def _fold(word: str) -> str:
     return word.lower().replace("ё", "е")

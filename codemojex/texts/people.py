@@ -15,15 +15,15 @@ from codemojex.play.views.points import PointsBoard, PointsRow
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import cards, daily, options
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, Topic, blocks, rows
-from codemojex.texts.markup import Html, fits, folded
+from codemojex.texts.language import Language, TextsMixin, blocks, rows
+from codemojex.texts.markup import Html, collapsed, fits
 
-_DOT = " · "
+_SEPARATOR = " · "
 _NO_POINTS = PointsBoard(())
-_BAR, _WIDEST = "█", 12  # so that a row fits a phone's narrowest screen
+_BAR, _MAX_BAR_WIDTH = "█", 12  # so that a row fits a phone's narrowest screen
 
 
-class PeopleTexts(Topic):
+class PeopleTexts(TextsMixin):
     """The replies to /stats and /top."""
 
     def stats(
@@ -38,31 +38,31 @@ class PeopleTexts(Topic):
         """
         head = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
-        going = [daily.streak(self._language, streak.days, streak.best)] if streak.best else []
+        streak_lines = [daily.streak(self._language, streak.days, streak.best)] if streak.best else []
         if not (view.games or view.together or view.totals.games or view.duels.played):
-            return rows(head, self._say("stats-none"), *going)
-        said = [*self._rating(view), *daily.pending(self._language, view.pending_rating)]
+            return rows(head, self._say("stats-none"), *streak_lines)
+        lines = [*self._rating(view), *daily.pending(self._language, view.pending_rating)]
         if view.games:
             percent = round(100 * view.cracked / view.games)
-            said.append(self._say("stats-cracked", view.cracked, games=view.games, percent=percent))
-        said += going
+            lines.append(self._say("stats-cracked", view.cracked, games=view.games, percent=percent))
+        lines += streak_lines
         if view.duels.played:
-            said.append(
+            lines.append(
                 self._say("stats-duels-drawn" if view.duels.drawn else "stats-duels", **asdict(view.duels))
             )
         if view.together:
-            said.append(self._say("stats-together", view.together, first=view.first))
-        shown = _chosen(view, level)
-        chart = "" if shown is None else _guesses(self._language, shown, bars=bars)
-        return blocks(rows(head, *said), chart, self._totals(view))
+            lines.append(self._say("stats-together", view.together, first=view.first))
+        shown = _level_to_chart(view, level)
+        chart = "" if shown is None else _guess_chart(self._language, shown, bars=bars)
+        return blocks(rows(head, *lines), chart, self._totals(view))
 
     def stats_buttons(
         self, view: StatsView, level: Level | None = None, *, private: bool = True
     ) -> dict[str, Any]:
         """Return buttons for the other levels, the history, the leaderboard and, in private, the rivals."""
-        shown = _chosen(view, level)
+        shown = _level_to_chart(view, level)
         levels = [
-            (_marked(options.name(self._language, each.level), each is shown), f"/stats {each.level}")
+            (_mark_selected(options.name(self._language, each.level), each is shown), f"/stats {each.level}")
             for each in view.levels
         ]
         rivals = [(self._say("stats-button-rivals"), "/rivals")] if private and view.duels.played else []
@@ -80,25 +80,25 @@ class PeopleTexts(Topic):
         head = self._say("played") if name is None else self._say("played-of", name=name)
         if not games:
             return rows(head, self._say("stats-none"))
-        return rows(head, *(_played(self._language, n, game) for n, game in enumerate(games, 1)))
+        return rows(head, *(_history_row(self._language, n, game) for n, game in enumerate(games, 1)))
 
     def played_buttons(self, games: Sequence[PlayedGame], page: int, *, more: bool) -> dict[str, Any]:
         """Return a button for each listed game, and buttons to turn the page."""
-        turns = [(self._say("played-newer"), f"/stats games {page - 1}")] if page > 1 else []
-        turns += [(self._say("played-older"), f"/stats games {page + 1}")] if more else []
+        paging = [(self._say("played-newer"), f"/stats games {page - 1}")] if page > 1 else []
+        paging += [(self._say("played-older"), f"/stats games {page + 1}")] if more else []
         return menu(
             [(f"▶ {n}", f"/stats game {game.game_id}") for n, game in enumerate(games, 1)],
-            turns,
+            paging,
             [(self._say("played-back"), "/stats")],
         )
 
     def replay(self, game: GameView, guesses: Sequence[FeedLine]) -> Html:
         """Show one player's guesses in a finished game."""
         day = self._language.day((game.closed_at or game.opened_at).date())
-        said = [options.name(self._language, game.level), self._say(f"mode-{game.mode}"), day]
-        head = self._say("replay", about=_DOT.join(said))
-        told = rows(*(cards.line(self._language, each, game) for each in guesses))
-        return blocks(head, told, self._say("board-code", symbols="".join(game.secret or ())))
+        parts = [options.name(self._language, game.level), self._say(f"mode-{game.mode}"), day]
+        head = self._say("replay", about=_SEPARATOR.join(parts))
+        lines = rows(*(cards.line(self._language, each, game) for each in guesses))
+        return blocks(head, lines, self._say("board-code", symbols="".join(game.secret or ())))
 
     def replay_buttons(self) -> dict[str, Any]:
         """Return the button back to the history."""
@@ -126,7 +126,7 @@ class PeopleTexts(Topic):
             return blocks(title, below, self._say("top-none" if group is None else "top-none-here"))
         head = [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
         note = [self._say("top-provisional")] if any(row.provisional for row in ratings.rows) else []
-        text = blocks(title, rows(*head, *self._ranking(ratings), *note), below and folded(below))
+        text = blocks(title, rows(*head, *self._ranking(ratings), *note), below and collapsed(below))
         if points.rows and not fits(text):  # two full lists of long, escaped names
             return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
         return text
@@ -141,13 +141,18 @@ class PeopleTexts(Topic):
         scope = "" if here or not grouped else " global"
         scopes = [(self._say("top-here"), here, ""), (self._say("top-global"), not here, " global")]
         periods = {
-            each: (_marked(_capital(self._say(f"top-{each}")), each is period), f"/top {each}{scope}")
+            each: (
+                _mark_selected(_capitalize(self._say(f"top-{each}")), each is period),
+                f"/top {each}{scope}",
+            )
             for each in Period
         }
         return menu(
             [button for each, button in periods.items() if not each.has_ratings],
             [button for each, button in periods.items() if each.has_ratings],
-            [(_marked(label, on), f"/top {period}{word}") for label, on, word in scopes] if grouped else [],
+            [(_mark_selected(label, selected), f"/top {period}{word}") for label, selected, word in scopes]
+            if grouped
+            else [],
         )
 
     def ranked(self, rating: int) -> Html:
@@ -167,53 +172,53 @@ class PeopleTexts(Topic):
     def _totals(self, view: StatsView) -> str:
         if not view.totals.games:
             return ""
-        said = [self._say("stats-totals", **asdict(view.totals), average=view.totals.average)]
+        lines = [self._say("stats-totals", **asdict(view.totals), average=view.totals.average)]
         if view.fastest is not None:
             guesses, level = view.fastest
-            said.append(self._say("stats-fastest", guesses, level=options.name(self._language, level)))
-        return folded(rows(*said))
+            lines.append(self._say("stats-fastest", guesses, level=options.name(self._language, level)))
+        return collapsed(rows(*lines))
 
     def _rating(self, view: StatsView) -> list[Html]:
         if view.rating is None:
             return []
         if view.missing:
             return [self._say("stats-provisional", view.missing, rating=view.rating)]
-        said = [self._say("stats-rating", rating=view.rating)]
+        parts = [self._say("stats-rating", rating=view.rating)]
         if view.trend:
-            said.append(self._say("stats-up" if view.trend > 0 else "stats-down", by=abs(view.trend)))
-        return [Html(_DOT.join(said))]
+            parts.append(self._say("stats-up" if view.trend > 0 else "stats-down", by=abs(view.trend)))
+        return [Html(_SEPARATOR.join(parts))]
 
 
-def _chosen(view: StatsView, level: Level | None) -> LevelStats | None:
+def _level_to_chart(view: StatsView, level: Level | None) -> LevelStats | None:
     """Return the stats of ``level`` if it has been played, otherwise those of the level played most."""
     asked = next((each for each in view.levels if each.level is level), None)
     return asked or max(view.levels, key=lambda each: each.games, default=None)
 
 
-def _guesses(language: Language, stats: LevelStats, *, bars: bool) -> Html:
+def _guess_chart(language: Language, stats: LevelStats, *, bars: bool) -> Html:
     """Chart how many guesses a level's codes took, as bars or in words."""
     level = stats.level
     about = language.say("level", name=options.name(language, level), places=level.places, size=level.size)
     head = language.say("stats-guesses-needed", level=about)
     numbers = range(min(stats.cracked, default=1), max(stats.cracked, default=0) + 1)
-    found = [(n, stats.cracked.get(n, 0)) for n in numbers]
+    counts = [(n, stats.cracked.get(n, 0)) for n in numbers]
     if not bars:
-        said = [language.say("stats-took", n, games=games) for n, games in found if games]
+        sentences = [language.say("stats-took", n, games=games) for n, games in counts if games]
         if stats.missed:
-            said.append(language.say("stats-missed", games=stats.missed))
-        return rows(head, *said)
-    most = max([stats.missed, *stats.cracked.values()])
-    drawn = [(str(n), games) for n, games in found] + ([("×", stats.missed)] if stats.missed else [])
-    lines = [f"{label:>2} {_bar(games, most)}{games}" for label, games in drawn]
+            sentences.append(language.say("stats-missed", games=stats.missed))
+        return rows(head, *sentences)
+    highest = max([stats.missed, *stats.cracked.values()])
+    bar_rows = [(str(n), games) for n, games in counts] + ([("×", stats.missed)] if stats.missed else [])
+    lines = [f"{label:>2} {_bar(games, highest)}{games}" for label, games in bar_rows]
     return Html(f"{head}\n<pre>{chr(10).join(lines)}</pre>")
 
 
-def _bar(games: int, most: int) -> str:
+def _bar(games: int, highest: int) -> str:
     """Return a bar followed by a space, or nothing for zero."""
-    return f"{_BAR * max(1, round(_WIDEST * games / most))} " if games else ""
+    return f"{_BAR * max(1, round(_MAX_BAR_WIDTH * games / highest))} " if games else ""
 
 
-def _played(language: Language, number: int, game: PlayedGame) -> Html:
+def _history_row(language: Language, number: int, game: PlayedGame) -> Html:
     """Return one row of the history: the result, the level or kind of game, the day and the rating change."""
     result = language.say("played-cracked", game.guesses) if game.cracked else language.say("played-missed")
     kind, day = Html(options.name(language, game.level)), game.closed_at.date()
@@ -221,10 +226,10 @@ def _played(language: Language, number: int, game: PlayedGame) -> Html:
         kind, day = language.say("played-daily"), date.fromisoformat(game.day)
     elif game.challenge:
         kind = language.say("played-challenge")
-    said = [result, kind, Html(language.day(day))]
+    parts = [result, kind, Html(language.day(day))]
     if game.moved is not None:
-        said.append(Html(f"{game.moved:+}".replace("-", "−")))
-    return Html(f"{language.say('board-rank', rank=number)} {_DOT.join(said)}")
+        parts.append(Html(f"{game.moved:+}".replace("-", "−")))
+    return Html(f"{language.say('board-rank', rank=number)} {_SEPARATOR.join(parts)}")
 
 
 def _row(language: Language, row: Leader | PointsRow) -> Html:
@@ -232,20 +237,20 @@ def _row(language: Language, row: Leader | PointsRow) -> Html:
     rank = language.say("board-rank", rank=row.rank)
     if row.rank > RANKED:
         rank = language.say("board-rank-far", rank=RANKED)
-    said = [Html(f"{rank} {name}")]
+    parts = [Html(f"{rank} {name}")]
     if isinstance(row, PointsRow):
-        said.append(language.say("top-points", row.points))
+        parts.append(language.say("top-points", row.points))
     elif row.rating is not None:
-        said.append(Html(f"<b>{row.rating}</b>{'?' if row.provisional else ''}"))
+        parts.append(Html(f"<b>{row.rating}</b>{'?' if row.provisional else ''}"))
     if row.wins:
-        said.append(language.say("top-wins", row.wins))
-    return Html(_DOT.join(said))
+        parts.append(language.say("top-wins", row.wins))
+    return Html(_SEPARATOR.join(parts))
 
 
-def _marked(label: str, on: bool) -> str:
+def _mark_selected(label: str, selected: bool) -> str:
     """Mark a button's label if it is the current choice."""
-    return f"• {label}" if on else label
+    return f"• {label}" if selected else label
 
 
-def _capital(label: str) -> str:
+def _capitalize(label: str) -> str:
     return label[:1].upper() + label[1:]

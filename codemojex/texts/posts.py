@@ -7,39 +7,39 @@ from datetime import date
 from codemojex.play.views.posts import Entrant, PostView
 from codemojex.texts import daily
 from codemojex.texts.buttons import menu
-from codemojex.texts.cards import CardMessage, small
-from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.cards import CardMessage, list_name
+from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
 
-_MOST_NAMES = 40
+_MAX_NAMES = 40
 
 
-class PostTexts(Topic):
+class PostTexts(TextsMixin):
     """The daily post that a group receives at its chosen hour."""
 
     def post(self, view: PostView) -> CardMessage:
         """Render the post as one message, with a button for the puzzle while that is open."""
         say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
-        through = [each for each in view.entrants if each.guesses is not None]
-        told = [_row(self._language, each, game.guess_limit) for each in through[:_MOST_NAMES]]
-        if len(through) > _MOST_NAMES:
-            told.append(say("board-more", len(through) - _MOST_NAMES))
+        finished = [each for each in view.entrants if each.guesses is not None]
+        lines = [_row(self._language, each, game.guess_limit) for each in finished[:_MAX_NAMES]]
+        if len(finished) > _MAX_NAMES:
+            lines.append(say("board-more", len(finished) - _MAX_NAMES))
         if game.secret is not None:
             code = "".join(game.secret)
             return CardMessage(
-                blocks(say("post-over", day=self._language.day(day), symbols=code), rows(*told)), None
+                blocks(say("post-over", day=self._language.day(day), symbols=code), rows(*lines)), None
             )
-        if playing := len(view.entrants) - len(through):
-            told.append(say("post-playing", playing))
+        if playing := len(view.entrants) - len(finished):
+            lines.append(say("post-playing", playing))
         head = [daily.title(self._language, day, game.places)]
         if view.yesterday is not None:
             last = view.yesterday
             head.append(say("post-yesterday", last.players, symbols=last.code, cracked=last.cracked))
-        text = blocks(rows(*head), rows(*told) if told else say("post-how"))
+        text = blocks(rows(*head), rows(*lines) if lines else say("post-how"))
         return CardMessage(text, menu([(say("button-daily"), "/daily")]))
 
 
 def _row(language: Language, entrant: Entrant, limit: int) -> Html:
-    name = small(language, entrant.name, entrant.player_id)
+    name = list_name(language, entrant.name, entrant.player_id)
     result = f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · X/{limit}"
-    return daily.noting_hints(language, result, entrant.hints)
+    return daily.with_hints(language, result, entrant.hints)

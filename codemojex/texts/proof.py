@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from codemojex.game import secret
 from codemojex.play.rooms.games import GameView
-from codemojex.texts.language import Topic, blocks
+from codemojex.texts.language import TextsMixin, blocks
 from codemojex.texts.markup import Html
 
 _SEPARATOR = "\\036"  # U+001E as an octal escape, which every printf supports
 
 
-class ProofTexts(Topic):
+class ProofTexts(TextsMixin):
     """The reply to ``/verify``."""
 
     def verify(self, finished: GameView | None, running: GameView | None = None) -> Html:
@@ -29,16 +29,16 @@ class ProofTexts(Topic):
     def _proof(self, game: GameView) -> Html:
         if game.secret is None or game.nonce is None:
             raise ValueError("an open game cannot be verified")
-        kept = secret.verify(game.secret, game.nonce, game.commitment)
+        valid = secret.verify(game.secret, game.nonce, game.commitment)
         return blocks(
-            self._say("verify-kept" if kept else "verify-broken"),
+            self._say("verify-kept" if valid else "verify-broken"),
             self._say(
                 "verify-code", symbols="".join(game.secret), nonce=game.nonce, commitment=game.commitment
             ),
-            self._say("verify-hand", command=by_hand(game.secret, game.nonce)),
+            self._say("verify-hand", command=verify_command(game.secret, game.nonce)),
         )
 
 
-def by_hand(symbols: tuple[str, ...], nonce: str) -> str:
+def verify_command(symbols: tuple[str, ...], nonce: str) -> str:
     """Return a shell command that prints the commitment."""
     return f"printf '{_SEPARATOR.join([*symbols, nonce])}' | sha256sum"

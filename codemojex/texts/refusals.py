@@ -18,24 +18,24 @@ from codemojex.texts.markup import Html, as_html, typed
 from codemojex.texts.options import name, named
 
 # Renders a refusal in a language, or returns None if there should be no reply.
-Sentence = Callable[[Language, Any], Html | None]
+Renderer = Callable[[Language, Any], Html | None]
 
 
-def _simple(key: str) -> Sentence:
+def _simple(key: str) -> Renderer:
     return lambda language, _: language.say(key)
 
 
-def _wanted(key: str) -> Sentence:
+def _with_length(key: str) -> Renderer:
     return lambda language, refusal: language.say(key, places=refusal.places)
 
 
 def _unknown(language: Language, refusal: Any) -> Html:
     if len(refusal.found) == 1:
         return language.say("refused-unknown", shown=typed(refusal.shown), position=refusal.position)
-    return language.say("refused-unknown-many", emojis=_places(language, refusal))
+    return language.say("refused-unknown-many", emojis=_unknown_positions(language, refusal))
 
 
-def _places(language: Language, refusal: Any) -> Html:
+def _unknown_positions(language: Language, refusal: Any) -> Html:
     places = [
         language.say("refused-unknown-place", shown=typed(shown), position=position)
         for position, shown in refusal.found
@@ -46,13 +46,13 @@ def _places(language: Language, refusal: Any) -> Html:
 def _too_fast(language: Language, refusal: Any) -> Html | None:
     if not refusal.tell:
         return None
-    pace = refusal.per_second
-    if pace < 1:
-        return language.say("refused-too-slow", round(1 / pace))
-    return language.say("refused-too-fast", round(pace))
+    rate = refusal.per_second
+    if rate < 1:
+        return language.say("refused-too-slow", round(1 / rate))
+    return language.say("refused-too-fast", round(rate))
 
 
-def _too_much(language: Language, refusal: Any) -> Html | None:
+def _too_many_requests(language: Language, refusal: Any) -> Html | None:
     return language.say("refused-too-much") if refusal.tell else None
 
 
@@ -70,31 +70,31 @@ def _bad_option(language: Language, refusal: Any) -> Html:
     return language.say(
         "refused-bad-option",
         option=typed(refusal.option),
-        levels=_listed(language, named(language, "level")),
-        modes=_listed(language, named(language, "mode")),
+        levels=_join_words(language, named(language, "level")),
+        modes=_join_words(language, named(language, "mode")),
         themes=", ".join(named(language, "theme")),
         least=LEAST_MINUTES,
         most=MOST_MINUTES,
     )
 
 
-def _one_of_a_kind(language: Language, refusal: Any) -> Html:
-    two = {"first": typed(refusal.first), "option": typed(refusal.option)}
+def _conflicting_options(language: Language, refusal: Any) -> Html:
+    values = {"first": typed(refusal.first), "option": typed(refusal.option)}
     keys = {
         "level": "refused-one-level",
         "mode": "refused-one-mode",
         "theme": "refused-one-theme",
         "minutes": "refused-one-clock",
     }
-    return language.say(keys[refusal.kind], **two)
+    return language.say(keys[refusal.kind], **values)
 
 
 def _mode_not_coached(language: Language, _: Any) -> Html:
     coached = [name(language, mode) for mode in Mode if mode.spec.coach is not None]
-    return language.say("refused-mode-not-coached", modes=_listed(language, coached))
+    return language.say("refused-mode-not-coached", modes=_join_words(language, coached))
 
 
-def _listed(language: Language, words: Sequence[str]) -> Html:
+def _join_words(language: Language, words: Sequence[str]) -> Html:
     *others, last = words
     return language.say("refused-words", others=", ".join(others), last=last) if others else as_html(last)
 
@@ -106,10 +106,10 @@ def _bad_minutes(language: Language, refusal: Any) -> Html:
 
 
 def _unknown_argument(language: Language, refusal: Any) -> Html:
-    told = {"command": refusal.command, "argument": typed(refusal.argument)}
+    values = {"command": refusal.command, "argument": typed(refusal.argument)}
     if not refusal.known:
-        return language.say("refused-unknown-argument", **told)
-    return language.say("refused-other-argument", known=", ".join(refusal.known), **told)
+        return language.say("refused-unknown-argument", **values)
+    return language.say("refused-other-argument", known=", ".join(refusal.known), **values)
 
 
 def _already_tried(language: Language, refusal: Any) -> Html:
@@ -120,13 +120,13 @@ def _already_tried(language: Language, refusal: Any) -> Html:
     return language.say("refused-already-tried", number=refusal.number)
 
 
-REFUSALS: Mapping[str, Sentence] = MappingProxyType(
+REFUSALS: Mapping[str, Renderer] = MappingProxyType(
     {
         "not_six": lambda language, refusal: language.say(
             "refused-not-six", count=refusal.count, places=refusal.places
         ),
-        "empty": _wanted("refused-empty"),
-        "too_long": _wanted("refused-too-long"),
+        "empty": _with_length("refused-empty"),
+        "too_long": _with_length("refused-too-long"),
         "not_a_name": lambda language, refusal: language.say(
             "refused-not-a-name", len(refusal.words), names=typed(", ".join(refusal.words))
         ),
@@ -140,7 +140,7 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
         "out_of_guesses": lambda language, refusal: language.say("refused-out-of-guesses", refusal.limit),
         "already_tried": _already_tried,
         "too_fast": _too_fast,
-        "too_much": _too_much,
+        "too_much": _too_many_requests,
         "banned": _banned,
         "not_a_player": _simple("refused-not-a-player"),
         "forgotten": _simple("refused-forgotten"),
@@ -148,7 +148,7 @@ REFUSALS: Mapping[str, Sentence] = MappingProxyType(
         "nothing_to_give_up": _simple("refused-nothing-to-give-up"),
         "not_yours_to_give_up": _simple("refused-not-yours-to-give-up"),
         "bad_option": _bad_option,
-        "one_of_a_kind": _one_of_a_kind,
+        "one_of_a_kind": _conflicting_options,
         "bad_minutes": _bad_minutes,
         "not_filling": lambda language, refusal: language.say(
             "refused-not-filling", refusal.free, count=refusal.count, places=refusal.places
@@ -232,8 +232,8 @@ def ways_out(language: Language, refusal: GuessRefused | GameRefused) -> dict[st
     """Return the buttons that suggest a next step after a refusal, or None if there are none."""
     steps = [(language.say(f"step-{name}"), f"/{name}") for name in STEPS.get(refusal.reason, ())]
     if isinstance(refusal, GameRunning) and refusal.wanted is not None:
-        label, way = ("button-instead", INSTEAD) if refusal.alone else ("button-next", NEXT)
-        return menu(steps, [(language.say(label), f"/new {way} {refusal.wanted}")])
+        label, keyword = ("button-instead", INSTEAD) if refusal.alone else ("button-next", NEXT)
+        return menu(steps, [(language.say(label), f"/new {keyword} {refusal.wanted}")])
     return menu(steps) if steps else None
 
 
@@ -246,7 +246,7 @@ def bad_secret(language: Language, refusal: GuessRefused, keyboard: Keyboard) ->
             return language.say(
                 "secret-unknown",
                 len(refusal.found),
-                places=_places(language, refusal),
+                places=_unknown_positions(language, refusal),
                 level=keyboard.level,
                 theme=keyboard.theme,
                 symbols=" ".join(keyboard.chars),

@@ -11,17 +11,17 @@ from codemojex.game.zones import offset
 from codemojex.play.daily.reminders import Reminder
 from codemojex.texts import times, zones
 from codemojex.texts.buttons import grid, menu
-from codemojex.texts.language import Language, Topic, blocks, rows
+from codemojex.texts.language import Language, TextsMixin, blocks, rows
 from codemojex.texts.markup import Html
 
 _HOURS = ("09:00", "13:00", "18:00", "20:00")
-_MOST_ALTERNATIVES = 6
+_MAX_ALTERNATIVES = 6
 
 Menu = tuple[Html, dict[str, Any]]
 """A message with its ``reply_markup``."""
 
 
-class ReminderTexts(Topic):
+class ReminderTexts(TextsMixin):
     """Messages about the daily reminder."""
 
     def daily_options(self) -> tuple[str, ...]:
@@ -40,22 +40,22 @@ class ReminderTexts(Topic):
         """Return the button that opens `reminder_menu`."""
         return self._say("button-reminder"), "/daily remind"
 
-    def reminder_menu(self, chosen: Reminder) -> Menu:
+    def reminder_menu(self, setting: Reminder) -> Menu:
         """Show the player's reminder, with buttons that change it."""
         usual = self._say("button-remind-usual"), "/daily remind usual"
         zone = self._say("button-zone"), "/daily zone"
         hours = [(hour, f"/daily remind {hour}") for hour in _HOURS]
-        if chosen.at is None:
-            return self._status(chosen), menu(hours, [usual, zone])
-        if chosen.usual:
-            return self._status(chosen), menu(hours, [zone, self._stop_button()])
+        if setting.at is None:
+            return self._status(setting), menu(hours, [usual, zone])
+        if setting.usual:
+            return self._status(setting), menu(hours, [zone, self._stop_button()])
         steps = [
-            (self._say("button-remind-earlier"), f"/daily remind {clock(chosen.minute - 60)}"),
-            (self._say("button-remind-later"), f"/daily remind {clock(chosen.minute + 60)}"),
+            (self._say("button-remind-earlier"), f"/daily remind {clock(setting.minute - 60)}"),
+            (self._say("button-remind-later"), f"/daily remind {clock(setting.minute + 60)}"),
         ]
-        return self._status(chosen), menu(steps, [usual, zone], [self._stop_button()])
+        return self._status(setting), menu(steps, [usual, zone], [self._stop_button()])
 
-    def zone_menu(self, chosen: Reminder, now: datetime, unknown: str = "") -> Menu:
+    def zone_menu(self, setting: Reminder, now: datetime, unknown: str = "") -> Menu:
         """Ask for the player's time zone, with a button for each time that clocks around the world show.
 
         Args:
@@ -65,48 +65,48 @@ class ReminderTexts(Topic):
         clocks = [
             (clock(minute_of(now, zone)), f"/daily zone {zone}") for _, zone in sorted(defaults.items())
         ]
-        head = self._say("zone-unknown", place=unknown[:32]) if unknown else self._status(chosen)
-        keep = self._say("button-zone-keep", zone=self._zone(chosen)), f"/daily zone {chosen.zone}"
+        head = self._say("zone-unknown", place=unknown[:32]) if unknown else self._status(setting)
+        keep = self._say("button-zone-keep", zone=self._zone(setting)), f"/daily zone {setting.zone}"
         return blocks(head, self._say("zone-ask")), menu(*grid(clocks), [keep])
 
-    def zone_confirmation(self, chosen: Reminder, now: datetime) -> Menu:
+    def zone_confirmation(self, setting: Reminder, now: datetime) -> Menu:
         """Confirm a time zone, and offer those that show the same time now but may differ in another season."""
         others = [
             (zones.name(self._language, zone), f"/daily zone {zone}")
             for zone in self.likely_zones()
-            if zone != chosen.zone and offset(zone, now) == offset(chosen.zone, now)
-        ][:_MOST_ALTERNATIVES]
-        head = self._say("zone-set", zone=self._zone(chosen), time=clock(minute_of(now, chosen.zone)))
-        text = blocks(rows(head, self._status(chosen)), self._say("zone-others") if others else "")
+            if zone != setting.zone and offset(zone, now) == offset(setting.zone, now)
+        ][:_MAX_ALTERNATIVES]
+        head = self._say("zone-set", zone=self._zone(setting), time=clock(minute_of(now, setting.zone)))
+        text = blocks(rows(head, self._status(setting)), self._say("zone-others") if others else "")
         return text, menu(*grid(others), [self.reminder_button()])
 
     def remind_ask(self, at: int) -> Html:
         """Offer a reminder at a Unix time. Only earlier releases write this notice."""
-        return self._say("remind-ask", time=self._language.moment(at))
+        return self._say("remind-ask", time=self._language.time_of_day(at))
 
-    def remind_answers(self) -> dict[str, Any]:
+    def remind_ask_buttons(self) -> dict[str, Any]:
         """Return the buttons of `remind_ask`."""
         return menu(
             [(self._say("button-remind-me"), "/daily remind usual")],
             [(self._say("button-remind-when"), "/daily remind"), self._stop_button()],
         )
 
-    def reminder_answers(self) -> dict[str, Any]:
+    def reminder_buttons(self) -> dict[str, Any]:
         """Return the buttons of a reminder."""
         return menu(
             [(self._say("button-daily"), "/daily")],
             [(self._say("button-remind-when"), "/daily remind"), self._stop_button()],
         )
 
-    def _status(self, chosen: Reminder) -> Html:
-        if chosen.at is None:
+    def _status(self, setting: Reminder) -> Html:
+        if setting.at is None:
             return self._say("remind-off")
-        if chosen.usual:
-            return self._say("remind-usual", time=self._language.moment(int(chosen.at.timestamp())))
-        return self._say("remind-on", time=clock(chosen.minute), zone=self._zone(chosen))
+        if setting.usual:
+            return self._say("remind-usual", time=self._language.time_of_day(int(setting.at.timestamp())))
+        return self._say("remind-on", time=clock(setting.minute), zone=self._zone(setting))
 
-    def _zone(self, chosen: Reminder) -> str:
-        return zones.name(self._language, chosen.zone)
+    def _zone(self, setting: Reminder) -> str:
+        return zones.name(self._language, setting.zone)
 
     def _stop_button(self) -> tuple[str, str]:
         return self._say("button-remind-stop"), "/daily remind off"
@@ -114,9 +114,9 @@ class ReminderTexts(Topic):
 
 def reminder(language: Language, data: Mapping[str, Any]) -> Html:
     """Remind a player of the open puzzle."""
-    said = [language.say("reminder", left=language.left(data["ends_at"], data["now"]))]
+    lines = [language.say("reminder", left=language.time_left(data["ends_at"], data["now"]))]
     if data["streak"]:
-        said.append(language.say("reminder-streak", data["streak"]))
+        lines.append(language.say("reminder-streak", data["streak"]))
     if data["last"]:
-        said.append(language.say("reminder-last"))
-    return rows(*said)
+        lines.append(language.say("reminder-last"))
+    return rows(*lines)

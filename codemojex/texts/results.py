@@ -14,9 +14,9 @@ from codemojex.texts import marks
 from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
 
-_CELLS = 10
-_FEW = 5  # with several players, the guesses left are shown only at or below this number
-_DOT = " · "
+_BAR_CELLS = 10
+_FEW_GUESSES_LEFT = 5  # with several players, the guesses left are shown only at or below this number
+_SEPARATOR = " · "
 
 
 def result(language: Language, data: Mapping[str, Any]) -> Html:
@@ -32,7 +32,7 @@ def late(language: Language, data: Mapping[str, Any]) -> Html:
     return language.say("result-late", symbols="".join(data["symbols"]))
 
 
-def bar(total: int, places: int, cells: int = _CELLS) -> str:
+def bar(total: int, places: int, cells: int = _BAR_CELLS) -> str:
     """Draw the points as a bar, which is full only for a correct guess."""
     full = total * cells // crack(places)
     return "▰" * full + "▱" * (cells - full)
@@ -40,40 +40,42 @@ def bar(total: int, places: int, cells: int = _CELLS) -> str:
 
 def _points(language: Language, data: Mapping[str, Any]) -> Html:
     total, places = data["total"], len(data["symbols"])
-    most = crack(places)
-    earned = {"total": total, "most": most, "percent": data["percent"]}
-    said = [language.say("result-classic", symbols="".join(data["symbols"]), **earned)]
-    if total < most and data["number"] > 1 and data["best"]:
+    maximum = crack(places)
+    values = {"total": total, "most": maximum, "percent": data["percent"]}
+    parts = [language.say("result-classic", symbols="".join(data["symbols"]), **values)]
+    if total < maximum and data["number"] > 1 and data["best"]:
         best = data["best"]
-        new = data.get("new_best")  # absent from notices written by earlier releases
-        said.append(language.say("result-best-now") if new else language.say("result-best", best=best))
+        is_new_best = data.get("new_best")  # absent from notices written by earlier releases
+        parts.append(
+            language.say("result-best-now") if is_new_best else language.say("result-best", best=best)
+        )
     if data["rank"] and data["of"] > 1:
-        said.append(language.say("rank", data["rank"], of=data["of"]))
-    below = [language.say("result-crack")] if total == most else _left(language, data)
-    return _told(said, bar(total, places), below)
+        parts.append(language.say("rank", data["rank"], of=data["of"]))
+    below = [language.say("result-crack")] if total == maximum else _guesses_left(language, data)
+    return _layout(parts, bar(total, places), below)
 
 
 def _marks(language: Language, data: Mapping[str, Any], exact: int, misplaced: int | None) -> Html:
     places = len(data["symbols"])
-    said = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
-    below = [language.say("result-crack")] if exact == places else _left(language, data)
-    return rows(said, *below)
+    text = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
+    below = [language.say("result-crack")] if exact == places else _guesses_left(language, data)
+    return rows(text, *below)
 
 
 def _blind(language: Language, data: Mapping[str, Any]) -> Html:
-    said = language.say("result-blind", symbols="".join(data["symbols"]))
-    return Html(_DOT.join([said, *_left(language, data)]))
+    text = language.say("result-blind", symbols="".join(data["symbols"]))
+    return Html(_SEPARATOR.join([text, *_guesses_left(language, data)]))
 
 
-def _left(language: Language, data: Mapping[str, Any]) -> list[Html]:
+def _guesses_left(language: Language, data: Mapping[str, Any]) -> list[Html]:
     """Say how many guesses are left: always to a solo player, and otherwise only when few remain."""
     left = data["limit"] - data["number"]
     if left <= 0:
         return [language.say("result-none-left")]
     alone = (data["of"] or 0) <= 1
-    return [language.say("result-left", left)] if alone or left <= _FEW else []
+    return [language.say("result-left", left)] if alone or left <= _FEW_GUESSES_LEFT else []
 
 
-def _told(said: list[Html], picture: str, below: list[Html]) -> Html:
+def _layout(parts: list[Html], picture: str, below: list[Html]) -> Html:
     # The bar gets its own line. Next to the number of guesses left, it would seem to depict that number.
-    return Html("\n".join([_DOT.join(said), picture, *([_DOT.join(below)] if below else [])]))
+    return Html("\n".join([_SEPARATOR.join(parts), picture, *([_SEPARATOR.join(below)] if below else [])]))

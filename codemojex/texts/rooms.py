@@ -8,16 +8,16 @@ from typing import Any
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.rooms import Room
 from codemojex.texts.buttons import menu, share_url
-from codemojex.texts.language import Language, Topic, rows
+from codemojex.texts.language import Language, TextsMixin, rows
 from codemojex.texts.markup import Html
 
-_SHOWN = 10  # the maximum number of names in a list
+_MAX_NAMES = 10  # the maximum number of names in a list
 _MAX_REMOVE_BUTTONS = 20
 _OFFERED_SIZES = range(2, 6)
-_START = "/invite start"
+_START_COMMAND = "/invite start"
 
 
-class RoomTexts(Topic):
+class RoomTexts(TextsMixin):
     """Invitations, and members joining and leaving."""
 
     def invite(self, code: str, link: str) -> Html:
@@ -25,7 +25,7 @@ class RoomTexts(Topic):
         return self._say("invite", code=code, link=link)
 
     def in_room(
-        self, here: Sequence[Member], busy: Collection[int], awaits: int | None, *, decides: bool
+        self, members: Sequence[Member], busy: Collection[int], awaits: int | None, *, decides: bool
     ) -> Html:
         """List the members of the reader's room, and say when a game starts.
 
@@ -34,31 +34,31 @@ class RoomTexts(Topic):
             awaits: the number of members at which a game starts automatically, if set.
             decides: the reader is the owner, and may set that number.
         """
-        names = [self._language.name(each.name, each.player_id) for each in here]
+        names = [self._language.name(each.name, each.player_id) for each in members]
         marked = [
             self._say("room-busy", name=name) if each.player_id in busy else name
-            for name, each in zip(names, here, strict=True)
+            for name, each in zip(names, members, strict=True)
         ]
-        said = [self._say("room-here", names=_listed(self._language, marked))]
+        lines = [self._say("room-here", names=_list_names(self._language, marked))]
         if awaits is not None:
-            said.append(self._say("room-awaits", awaits))
-        elif decides and _sizes(here):
-            said.append(self._say("room-auto-start"))
-        return rows(*said)
+            lines.append(self._say("room-awaits", awaits))
+        elif decides and _sizes(members):
+            lines.append(self._say("room-auto-start"))
+        return rows(*lines)
 
     def lobby_buttons(
-        self, link: str, here: Sequence[Member], awaits: int | None, *, owner: bool
+        self, link: str, members: Sequence[Member], awaits: int | None, *, owner: bool
     ) -> dict[str, Any]:
         """Return Send, Start and Leave, and for the owner the buttons that manage the room."""
         send = self._say("room-send"), share_url(self._say("room-invitation"), link)
-        first, leave = [send, (self._say("room-start"), _START)], (self._say("room-leave"), "/leave")
+        first, leave = [send, (self._say("room-start"), _START_COMMAND)], (self._say("room-leave"), "/leave")
         if not owner:
             return menu(first, [leave])
         sizes = [
             (self._say("setting-chosen", word=self._say("room-friends", size)), "/invite 0")
             if size == awaits
             else (self._say("room-friends", size), f"/invite {size}")
-            for size in _sizes(here)
+            for size in _sizes(members)
         ]
         removals = [
             [
@@ -67,7 +67,7 @@ class RoomTexts(Topic):
                     f"/invite out {each.player_id}",
                 )
             ]
-            for each in here[1 : 1 + _MAX_REMOVE_BUTTONS]
+            for each in members[1 : 1 + _MAX_REMOVE_BUTTONS]
         ]
         return menu(first, sizes, *removals, [(self._say("room-new-code"), "/invite new"), leave])
 
@@ -81,18 +81,18 @@ class RoomTexts(Topic):
         Args:
             playing: the room has an open game.
         """
-        said = [self._say("joined", code=room.code or room.title), _with(self._language, others)]
+        lines = [self._say("joined", code=room.code or room.title), _other_members(self._language, others)]
         if playing:
-            said.append(self._say("joined-playing"))
+            lines.append(self._say("joined-playing"))
         elif room.awaits is None:
-            said.append(self._say("joined-idle"))
+            lines.append(self._say("joined-idle"))
         else:
-            said.append(self._say("room-awaits", room.awaits))
-        return rows(*said)
+            lines.append(self._say("room-awaits", room.awaits))
+        return rows(*lines)
 
     def joined_buttons(self, *, playing: bool) -> dict[str, Any]:
         """Return Leave, and Start unless a game is open."""
-        start = [] if playing else [(self._say("room-start"), _START)]
+        start = [] if playing else [(self._say("room-start"), _START_COMMAND)]
         return menu([*start, (self._say("room-leave"), "/leave")])
 
     def left(self, room: Room | None) -> Html:
@@ -111,32 +111,32 @@ class RoomTexts(Topic):
         self, name: str | None, player_id: int, here: int = 0, awaits: int | None = None
     ) -> Html:
         """Announce a new member; the room now has ``here`` of the ``awaits`` members that start a game."""
-        said = self._say("member-joined", name=self._language.name(name, player_id))
+        text = self._say("member-joined", name=self._language.name(name, player_id))
         if awaits is None or here >= awaits:
-            return said
-        return Html(f"{said} {self._say('member-joined-of', here=here, awaits=awaits)}")
+            return text
+        return Html(f"{text} {self._say('member-joined-of', here=here, awaits=awaits)}")
 
     def member_joined_button(self, awaits: int | None) -> dict[str, Any] | None:
         """Return Start, unless the game starts automatically."""
-        return menu([(self._say("room-start"), _START)]) if awaits is None else None
+        return menu([(self._say("room-start"), _START_COMMAND)]) if awaits is None else None
 
     def member_left(self, name: str | None, player_id: int) -> Html:
         """Announce that a member has left."""
         return self._say("member-left", name=self._language.name(name, player_id))
 
 
-def _sizes(here: Sequence[Member]) -> list[int]:
-    return [size for size in _OFFERED_SIZES if size > len(here)]
+def _sizes(members: Sequence[Member]) -> list[int]:
+    return [size for size in _OFFERED_SIZES if size > len(members)]
 
 
-def _with(language: Language, others: Sequence[Member]) -> Html:
+def _other_members(language: Language, others: Sequence[Member]) -> Html:
     if not others:
         return language.say("joined-alone")
     names = [language.name(other.name, other.player_id) for other in others]
-    return language.say("joined-with", names=_listed(language, names))
+    return language.say("joined-with", names=_list_names(language, names))
 
 
-def _listed(language: Language, names: Sequence[Html]) -> Html:
+def _list_names(language: Language, names: Sequence[Html]) -> Html:
     """List the first names, and count the rest."""
-    shown, more = Html(", ".join(names[:_SHOWN])), len(names) - _SHOWN
+    shown, more = Html(", ".join(names[:_MAX_NAMES])), len(names) - _MAX_NAMES
     return language.say("joined-more", more, names=shown) if more > 0 else shown

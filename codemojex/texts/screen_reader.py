@@ -45,8 +45,8 @@ class ScreenReader:
 
     def text(self, text: str) -> Html:
         """Convert ``text`` to words. Return it unchanged if the result would be empty or too long for a message."""
-        said = Html(_PARTS.sub(self._part, text).strip())
-        return said if said and fits(said) else Html(text)
+        converted = Html(_PARTS.sub(self._convert_match, text).strip())
+        return converted if converted and fits(converted) else Html(text)
 
     def buttons(self, markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
         """Return a ``reply_markup`` with the emojis on its buttons replaced by names."""
@@ -62,38 +62,38 @@ class ScreenReader:
         label = plain(self._language.say(key) if key else self.text(button["text"]))
         return plain(self._language.say("aloud-used", name=label)) if button.get("style") == USED else label
 
-    def _part(self, found: regex.Match[str]) -> str:
-        if found["copied"]:
-            return found[0]
-        if found["guess"]:
-            return f"{self._counted(found['marks'])}: {self._named(found['guess'])}"
-        if found["alone"]:
-            return self._counted(found["alone"])
-        if found["free"]:
-            return self._after(found, self._language.say("aloud-free", len(found["free"])))
-        if found["symbols"]:
-            named = self._named(found["symbols"])
+    def _convert_match(self, match: regex.Match[str]) -> str:
+        if match["copied"]:
+            return match[0]
+        if match["guess"]:
+            return f"{self._marks_in_words(match['marks'])}: {self._symbol_names(match['guess'])}"
+        if match["alone"]:
+            return self._marks_in_words(match["alone"])
+        if match["free"]:
+            return self._separate(match, self._language.say("aloud-free", len(match["free"])))
+        if match["symbols"]:
+            named = self._symbol_names(match["symbols"])
             # In "🍎 apple" the name follows anyway, so drop the emoji.
-            if found["gap"] and found.string.startswith(named, found.end()):
+            if match["gap"] and match.string.startswith(named, match.end()):
                 return ""
-            return f"{self._after(found, named)}{found['gap']}"
+            return f"{self._separate(match, named)}{match['gap']}"
         return ""
 
-    def _after(self, found: regex.Match[str], words: str) -> str:
+    def _separate(self, match: regex.Match[str], words: str) -> str:
         """Prefix ``words`` with a comma if they would otherwise run into the preceding text."""
-        before = found.string[: found.start()][-1:]
+        before = match.string[: match.start()][-1:]
         return f", {words}" if before and not before.isspace() and before not in "(>“«" else words
 
-    def _named(self, symbols: str) -> str:
+    def _symbol_names(self, symbols: str) -> str:
         return ", ".join(self._names[char] for char in symbols if char in self._names)
 
-    def _counted(self, marks: str) -> str:
+    def _marks_in_words(self, marks: str) -> str:
         numbers = [int(char) for char in marks if char.isdigit()]
         exact, *misplaced = numbers or [marks.count(EXACT), 0]
         return in_words(self._language, "card", exact, misplaced[0] if misplaced else None)
 
 
 @lru_cache
-def aloud(language: Language) -> ScreenReader:
+def screen_reader_for(language: Language) -> ScreenReader:
     """Return the cached `ScreenReader` for ``language``."""
     return ScreenReader(language)

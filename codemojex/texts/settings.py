@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from codemojex.game.modes import Mode
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.texts import options
-from codemojex.texts.language import Language, Topic, blocks, languages, native_name, rows
+from codemojex.texts.language import Language, TextsMixin, blocks, languages, native_name, rows
 from codemojex.texts.markup import Html, as_html, plain
 
 
-class SettingTexts(Topic):
+class SettingTexts(TextsMixin):
     """The replies to /settings and /privacy."""
 
     def settings(self, *, group: bool) -> Html:
@@ -20,8 +20,8 @@ class SettingTexts(Topic):
 
     def settings_read(self, shown: Mapping[str, str]) -> Html:
         """List a group's settings for a member who cannot change them. ``shown`` maps each name to its value."""
-        set_ = [self._setting(name, word) for name, word in shown.items()]
-        return blocks(rows(self._say("settings-group"), *set_), self._say("settings-of-admins"))
+        lines = [self._setting(name, word) for name, word in shown.items()]
+        return blocks(rows(self._say("settings-group"), *lines), self._say("settings-of-admins"))
 
     def setting(self, name: str, clock: str) -> Html:
         """Describe one setting, above the buttons for its values. ``clock`` is the bot's current local time."""
@@ -34,8 +34,8 @@ class SettingTexts(Topic):
 
     def setting_word(self, name: str, word: str, *, chosen: bool = False) -> str:
         """Return the button label for one value of a setting, with a check mark if it is ``chosen``."""
-        said = _word(self._language, name, word)
-        return plain(self._say("setting-chosen", word=said) if chosen else said)
+        label = _value_label(self._language, name, word)
+        return plain(self._say("setting-chosen", word=label) if chosen else label)
 
     def mode_name(self, mode: Mode) -> str:
         """Return a mode's name, for a button."""
@@ -55,7 +55,7 @@ class SettingTexts(Topic):
 
     def _setting(self, name: str, word: str) -> Html:
         return self._say(
-            "setting-is", name=self._say(f"setting-{name}"), word=_word(self._language, name, word)
+            "setting-is", name=self._say(f"setting-{name}"), word=_value_label(self._language, name, word)
         )
 
     def privacy(self) -> Html:
@@ -94,13 +94,13 @@ class SettingTexts(Topic):
         return self._say("privacy-exported-more" if more else "privacy-exported-last", part=part)
 
 
-def _word(language: Language, name: str, word: str) -> Html:
+def _value_label(language: Language, name: str, word: str) -> Html:
     """Return the label for a setting's value. Numbers share one message; a value with no message is shown as is."""
     if name in ("level", "theme"):
         return as_html(options.name(language, word))
     if name == "language" and word in languages():
         return as_html(native_name(word))
     for key in (f"setting-{name}-{word}", f"{name}-{word}"):
-        if language.knows(key):
+        if language.has_message(key):
             return language.say(key)
     return language.say(f"setting-{name}-n", int(word)) if word.isdigit() else as_html(word)

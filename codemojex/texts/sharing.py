@@ -9,7 +9,7 @@ from codemojex.game.modes import Mode
 from codemojex.play.views.scorecards import Scorecard
 from codemojex.texts import marks, options
 from codemojex.texts.buttons import menu, share_url
-from codemojex.texts.daily import DailyTexts, noting_hints, number
+from codemojex.texts.daily import DailyTexts, number, with_hints
 from codemojex.texts.language import blocks, rows
 from codemojex.texts.markup import Html, plain
 
@@ -53,9 +53,9 @@ class SharingTexts(DailyTexts):
             ShareFormat.WORDS: self._say("share-words"),
         }
         others = [
-            (label, f"/share {look} {card.day or card.game_id}")
-            for look, label in labels.items()
-            if shown not in (look, ShareFormat.PICTURE)  # Telegram cannot edit a picture into a text
+            (label, f"/share {share_format} {card.day or card.game_id}")
+            for share_format, label in labels.items()
+            if shown not in (share_format, ShareFormat.PICTURE)  # Telegram cannot edit a picture into a text
         ]
         return menu([(self._say("share-send"), share_url(text, link))], others)
 
@@ -113,7 +113,7 @@ class SharingTexts(DailyTexts):
         score = (
             f"{card.used if card.cracked else 'X'}/{card.limit}" if card.limit else self._say("share-group")
         )
-        parts.append(noting_hints(self._language, score, card.hints))
+        parts.append(with_hints(self._language, score, card.hints))
         if card.streak:
             parts.append(self._say("share-streak", card.streak))
         return Html(" · ".join(parts))

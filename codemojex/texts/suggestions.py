@@ -19,8 +19,8 @@ from codemojex.game.refusals import (
 from codemojex.game.spelling import closest
 from codemojex.game.words import plainly
 from codemojex.texts import options
-from codemojex.texts.buttons import MOST_BYTES, menu
-from codemojex.texts.language import Topic, language, languages
+from codemojex.texts.buttons import MAX_CALLBACK_BYTES, menu
+from codemojex.texts.language import TextsMixin, language, languages
 from codemojex.texts.markup import Html, as_html, plain
 
 _PLAIN_COMMAND = regex.compile(r"/[a-z]+(?: (?:[\p{L}\p{N}\p{So}\ufe0f?_-]+|[0-9]+:[0-9]+))*")
@@ -30,14 +30,14 @@ Suggestion = tuple[Html, dict[str, Any]]
 """A question, and the ``reply_markup`` with the button that accepts it."""
 
 
-class SuggestionTexts(Topic):
+class SuggestionTexts(TextsMixin):
     """Suggestions for input that the bot almost understood."""
 
     def suggest_command(self, text: str, commands: Sequence[str]) -> Suggestion | None:
         """Suggest one of ``commands`` for a mistyped command, or for a message that only names one."""
         known, names = _command_words(tuple(commands)), {name: name for name in commands}
         if not text.startswith("/"):
-            name = known.get(" ".join(plainly(text[:MOST_BYTES]).strip(" .!?").split()))
+            name = known.get(" ".join(plainly(text[:MAX_CALLBACK_BYTES]).strip(" .!?").split()))
             return None if name is None else self._suggest([f"/{name}"])
         word, *arguments = text[1:].split() or [""]
         word = plainly(word.partition("@")[0])
@@ -67,7 +67,7 @@ class SuggestionTexts(Topic):
     def _suggest(self, words: Sequence[str], label: str | None = None) -> Suggestion | None:
         """Offer the command made of ``words``; None if it does not fit on a button or could carry a link."""
         command = " ".join(words)
-        if not _PLAIN_COMMAND.fullmatch(command) or len(command.encode()) > MOST_BYTES:
+        if not _PLAIN_COMMAND.fullmatch(command) or len(command.encode()) > MAX_CALLBACK_BYTES:
             return None
         # Outside a code span, tapping the command would send it without its arguments.
         shown = label or Html(f"<code>{as_html(command)}</code>")
@@ -79,9 +79,9 @@ def _command_words(commands: tuple[str, ...]) -> Mapping[str, str]:
     """Map each command's name, and its synonyms in every language, to that name."""
     synonyms = {
         plainly(synonym.strip()): name
-        for spoken in map(language, languages())
+        for lang in map(language, languages())
         for name in commands
-        if spoken.knows(key := f"command-{name}.synonyms")
-        for synonym in plain(spoken.say(key)).split(",")
+        if lang.has_message(key := f"command-{name}.synonyms")
+        for synonym in plain(lang.say(key)).split(",")
     }
     return synonyms | {name: name for name in commands}

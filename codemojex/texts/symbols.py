@@ -19,17 +19,17 @@ from codemojex.texts.markup import Html, as_html, plain
 @cache
 def vocabulary() -> Vocabulary:
     """Return the names of all emojis and the filler words, from all languages."""
-    spoken = [language(code) for code in languages()]
-    fillers = " ".join(plain(each.say("fillers")) for each in spoken)
-    others = dict(_other_names())
+    loaded = [language(code) for code in languages()]
+    fillers = " ".join(plain(each.say("fillers")) for each in loaded)
+    synonyms = dict(_synonyms())
     # An emoji's own name takes precedence over another emoji's synonym.
-    return Vocabulary(others | dict(_names()), frozenset(plainly(fillers).split()), others)
+    return Vocabulary(synonyms | dict(_names()), frozenset(plainly(fillers).split()), synonyms)
 
 
-def _other_names() -> Iterator[tuple[str, str]]:
+def _synonyms() -> Iterator[tuple[str, str]]:
     for code in languages():
-        for other in plain(language(code).say("other-names")).split(","):
-            char, _, name = other.strip().partition(" ")
+        for entry in plain(language(code).say("other-names")).split(","):
+            char, _, name = entry.strip().partition(" ")
             yield plainly(name), char
 
 
@@ -38,8 +38,8 @@ def _names() -> Iterator[tuple[str, str]]:
         yield from ((plainly(plain(language(code).say(key))), char) for char, key in KEYS.items())
 
 
-_A_ROW = 3
-_DOT = " · "
+_NAMES_PER_ROW = 3
+_SEPARATOR = " · "
 
 # Maps each emoji to the catalog key of its name, which is derived from its English name.
 KEYS: Mapping[str, str] = MappingProxyType(
@@ -61,10 +61,12 @@ def name(language: Language, char: str) -> Html:
 def names(language: Language, chars: tuple[str, ...]) -> tuple[Html, ...]:
     """Return rows of three emojis with their names. Cached, because every card of a game repeats them."""
     named = [f"{char} {name(language, char)}" for char in chars]
-    return tuple(Html(_DOT.join(named[i : i + _A_ROW])) for i in range(0, len(named), _A_ROW))
+    return tuple(
+        Html(_SEPARATOR.join(named[i : i + _NAMES_PER_ROW])) for i in range(0, len(named), _NAMES_PER_ROW)
+    )
 
 
-def listed(language: Language, keyboard: Keyboard) -> Html:
+def keyboard_listing(language: Language, keyboard: Keyboard) -> Html:
     """List a game's keyboard with the names of its emojis."""
     return rows(
         language.say("new-keyboard", len(keyboard.symbols), places=keyboard.places),
@@ -83,7 +85,7 @@ DRAFT = "🎯"
 """The prefix of a draft's line, in every language."""
 
 _EMPTY = "⬜"  # as wide as an emoji, and visible on both light and dark backgrounds
-_NOTHING = re.compile(rf"(?:^|\s){_EMPTY}+$")
+_EMPTY_DRAFT = re.compile(rf"(?:^|\s){_EMPTY}+$")
 Pins = Sequence[str | None]
 """The pinned symbol at each position of a guess, or None."""
 
@@ -99,16 +101,16 @@ def slots(draft: Sequence[str], pins: Pins) -> str:
 
 def composer_line(language: Language, draft: Sequence[str], pins: Pins) -> Html:
     """Render the draft, followed by a line that lists the pins if there are any."""
-    said = Html(f"{DRAFT} {language.say('composer', slots=slots(draft, pins))}")
-    return Html(f"{said}\n{places(language, pins)}") if any(pins) else said
+    line = Html(f"{DRAFT} {language.say('composer', slots=slots(draft, pins))}")
+    return Html(f"{line}\n{describe_pins(language, pins)}") if any(pins) else line
 
 
 def is_unbegun(line: str) -> bool:
     """Return whether ``line`` shows a draft with no chosen or pinned symbols."""
-    return _NOTHING.search(line) is not None
+    return _EMPTY_DRAFT.search(line) is not None
 
 
-def places(language: Language, pins: Pins) -> Html:
+def describe_pins(language: Language, pins: Pins) -> Html:
     """List the pins and their positions in words."""
     pinned = [
         language.say("composer-pin", symbol=symbol, position=position)

@@ -25,7 +25,7 @@ from codemojex.texts.posts import PostTexts
 from codemojex.texts.proof import ProofTexts
 from codemojex.texts.reminders import ReminderTexts
 from codemojex.texts.rooms import RoomTexts
-from codemojex.texts.screen_reader import aloud
+from codemojex.texts.screen_reader import screen_reader_for
 from codemojex.texts.settings import SettingTexts
 from codemojex.texts.sharing import SharingTexts
 from codemojex.texts.suggestions import SuggestionTexts
@@ -51,17 +51,17 @@ class Texts(
 ):
     """All messages in one language, as Telegram HTML within the limits of one message."""
 
-    def __init__(self, spoken: Language | None = None, *, in_words: bool = False) -> None:
-        super().__init__(language(DEFAULT) if spoken is None else spoken)
-        said = self._language
-        self._aloud = aloud(said) if in_words else None
+    def __init__(self, loaded_language: Language | None = None, *, in_words: bool = False) -> None:
+        super().__init__(language(DEFAULT) if loaded_language is None else loaded_language)
+        lang = self._language
+        self._screen_reader = screen_reader_for(lang) if in_words else None
         self._notices: Mapping[str, Callable[[Mapping[str, Any]], Html]] = {
             "text": lambda data: Html(data["text"]),
             "picture": lambda data: Html(data["text"]),
-            "result": lambda data: results.result(said, data),
-            "safe": lambda data: said.say("guess-safe", data["guesses"]),
-            "late": lambda data: results.late(said, data),
-            "ended": lambda data: endings.ended(said, data),
+            "result": lambda data: results.result(lang, data),
+            "safe": lambda data: lang.say("guess-safe", data["guesses"]),
+            "late": lambda data: results.late(lang, data),
+            "ended": lambda data: endings.ended(lang, data),
             "hint": lambda data: self.hint(
                 data["symbol"],
                 data["left"],
@@ -78,21 +78,21 @@ class Texts(
             "duel": self.duel,
             "rematch": self.rematch_offered,
             "rematch_sent": self.rematch_sent,
-            "daily_done": lambda data: daily.done(said, data),
-            "coach_helps": lambda data: coach.helps(said, data),
-            "coach_reviews": lambda data: coach.reviews(said, data),
-            "coach_waits": lambda _: said.say("coach-waits"),
-            "coach_fails": lambda _: said.say("coach-fails"),
+            "daily_done": lambda data: daily.done(lang, data),
+            "coach_helps": lambda data: coach.tip(lang, data),
+            "coach_reviews": lambda data: coach.review(lang, data),
+            "coach_waits": lambda _: lang.say("coach-waits"),
+            "coach_fails": lambda _: lang.say("coach-fails"),
             "remind_ask": lambda data: self.remind_ask(data["at"]),
-            "reminder": lambda data: reminders.reminder(said, data),
+            "reminder": lambda data: reminders.reminder(lang, data),
             "ranked": lambda data: self.ranked(data["rating"]),
             "document": lambda data: self.exported(data.get("part"), more=data.get("more", False)),
         }
         self._buttons: Mapping[str, Callable[[Mapping[str, Any]], dict[str, Any] | None]] = {
-            "daily_done": self.daily_next,
-            "coach_reviews": lambda _: self.coach_next(),
-            "remind_ask": lambda _: self.remind_answers(),
-            "reminder": lambda _: self.reminder_answers(),
+            "daily_done": self.daily_done_buttons,
+            "coach_reviews": lambda _: self.review_buttons(),
+            "remind_ask": lambda _: self.remind_ask_buttons(),
+            "reminder": lambda _: self.reminder_buttons(),
             "ranked": lambda _: self.ranked_buttons(),
             "vote": self.vote_button,
             "joined": lambda data: self.member_joined_button(data.get("awaits")),
@@ -102,7 +102,7 @@ class Texts(
     @property
     def in_words(self) -> bool:
         """Whether messages are adapted for a screen reader."""
-        return self._aloud is not None
+        return self._screen_reader is not None
 
     @property
     def code(self) -> str:
@@ -111,11 +111,11 @@ class Texts(
 
     def shown(self, text: str) -> str:
         """Adapt ``text``, with or without markup, for a screen reader if the reader uses one."""
-        return text if self._aloud is None else self._aloud.text(text)
+        return text if self._screen_reader is None else self._screen_reader.text(text)
 
     def shown_keys(self, markup: dict[str, Any] | None) -> dict[str, Any] | None:
         """Adapt a ``reply_markup`` for a screen reader if the reader uses one."""
-        return markup if self._aloud is None else self._aloud.buttons(markup)
+        return markup if self._screen_reader is None else self._screen_reader.buttons(markup)
 
     def notice(self, kind: str, data: Mapping[str, Any]) -> Html:
         """Render an outbox notice.
@@ -135,11 +135,11 @@ class Texts(
         """
         if kind == "ended":
             share = self.share_buttons(data.get("day") or game_id)
-            return endings.steps(self._language, data, share)
+            return endings.buttons(self._language, data, share)
         if kind in ("duel", "rematch"):
             return self.rematch_button(kind, data, game_id)
-        made = self._buttons.get(kind)
-        return None if made is None else made(data)
+        render = self._buttons.get(kind)
+        return None if render is None else render(data)
 
     def say(self, key: str, n: int | None = None, /, **values: object) -> Html:
         """Return a catalog entry with its values filled in and escaped; see `Language.say`."""
@@ -170,11 +170,11 @@ class Texts(
         return plain(refusals.bad_secret(self._language, refusal, keyboard))
 
     def _vote(self, data: Mapping[str, Any]) -> Html:
-        said = self.vote(data["votes"], data["needed"])
+        count = self.vote(data["votes"], data["needed"])
         if "name" not in data:
-            return said
-        who = self._say("vote-named", name=self.name(data["name"], data["player_id"]))
-        return Html(f"{who}\n{said}")
+            return count
+        voter = self._say("vote-named", name=self.name(data["name"], data["player_id"]))
+        return Html(f"{voter}\n{count}")
 
 
 def texts_in(code: str | None) -> Texts:

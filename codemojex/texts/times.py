@@ -10,43 +10,43 @@ from codemojex.game.calendar import read_clock
 from codemojex.texts.language import Language, language, languages
 from codemojex.texts.markup import plain
 
-_DAY = 24 * 60
-_LONGEST = 5  # words, as in "8 : 30 p. m."
+_MINUTES_PER_DAY = 24 * 60
+_MAX_TIME_WORDS = 5  # words, as in "8 : 30 p. m."
 
 
-class _Part(NamedTuple):
+class _DayPart(NamedTuple):
     """A part of the day: the hour that it stands for alone, and the hour in its middle."""
 
     default: int
     middle: int
 
 
-_PARTS = {
-    "morning": _Part(9, 6),
-    "noon": _Part(12, 12),
-    "afternoon": _Part(15, 14),
-    "evening": _Part(19, 18),
-    "night": _Part(22, 23),
-    "midnight": _Part(0, 0),
+_DAY_PARTS = {
+    "morning": _DayPart(9, 6),
+    "noon": _DayPart(12, 12),
+    "afternoon": _DayPart(15, 14),
+    "evening": _DayPart(19, 18),
+    "night": _DayPart(22, 23),
+    "midnight": _DayPart(0, 0),
 }
 _FILLER = "filler"
-KEYWORDS = ("remind", "usual", "off", "clock", "zone", _FILLER, *_PARTS)
+KEYWORDS = ("remind", "usual", "off", "clock", "zone", _FILLER, *_DAY_PARTS)
 
 
 def keywords(words: Sequence[str]) -> list[str]:
     """Translate known words to their English keywords, and drop fillers such as "at"."""
-    read = (_known().get(_fold(word), word.strip(",!")) for word in words)
-    return [word for word in read if word and word != _FILLER]
+    translated = (_known().get(_fold(word), word.strip(",!")) for word in words)
+    return [word for word in translated if word and word != _FILLER]
 
 
-def spelling(spoken: Language, keyword: str) -> str:
+def spelling(lang: Language, keyword: str) -> str:
     """Return the usual way to type a keyword in a language."""
-    return _spellings(spoken, keyword)[0]
+    return _spellings(lang, keyword)[0]
 
 
 def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
     """Return the minute of the day that `keywords` begin with, and the remaining words; None without a time."""
-    for length in range(min(len(words), _LONGEST), 0, -1):
+    for length in range(min(len(words), _MAX_TIME_WORDS), 0, -1):
         if (minute := _minute(words[:length])) is not None:
             return minute, words[length:]
     return None
@@ -54,7 +54,7 @@ def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
 
 def _minute(words: Sequence[str]) -> int | None:
     *digits, last = words
-    part = _PARTS.get(last)
+    part = _DAY_PARTS.get(last)
     if part is None:
         return read_clock(" ".join(words))
     if not digits:
@@ -62,8 +62,12 @@ def _minute(words: Sequence[str]) -> int | None:
     minute = read_clock(" ".join(digits))
     if minute is None or not 60 <= minute < 13 * 60:
         return minute
-    from_middle = (minute - part.middle * 60) % _DAY
-    return minute if min(from_middle, _DAY - from_middle) < _DAY // 4 else (minute + _DAY // 2) % _DAY
+    from_middle = (minute - part.middle * 60) % _MINUTES_PER_DAY
+    return (
+        minute
+        if min(from_middle, _MINUTES_PER_DAY - from_middle) < _MINUTES_PER_DAY // 4
+        else (minute + _MINUTES_PER_DAY // 2) % _MINUTES_PER_DAY
+    )
 
 
 @cache
@@ -76,8 +80,8 @@ def _known() -> Mapping[str, str]:
     }
 
 
-def _spellings(spoken: Language, keyword: str) -> list[str]:
-    return plain(spoken.say(f"daily-word-{keyword}")).split(", ")
+def _spellings(lang: Language, keyword: str) -> list[str]:
+    return plain(lang.say(f"daily-word-{keyword}")).split(", ")
 
 
 def _fold(word: str) -> str:

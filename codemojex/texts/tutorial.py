@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.game.modes import MARKS
-from codemojex.game.tutorial import Told, advice
+from codemojex.game.tutorial import ScoredGuess, advice
 from codemojex.play.views.cards import CardView
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html
@@ -18,7 +18,7 @@ def tip(language: Language, view: CardView) -> Html | None:
         return language.say("guide-begin", game.places)
     if game.mode.spec.reveals != MARKS:
         return None
-    answers = [Told(each.symbols, each.exact or 0, each.misplaced or 0) for each in view.guesses]
+    answers = [ScoredGuess(each.symbols, each.exact or 0, each.misplaced or 0) for each in view.guesses]
     found = advice(game.keyboard.chars, answers)
     if found is None:
         return None

@@ -13,25 +13,25 @@ from codemojex.game import zones
 from codemojex.texts.language import Language, language, languages
 from codemojex.texts.markup import plain
 
-_LONGEST_PLACE = 100
+_MAX_PLACE_LENGTH = 100
 
 
-def name(spoken: Language, zone: str) -> str:
+def name(lang: Language, zone: str) -> str:
     """Return the city that a zone is named after, or its offset."""
-    return _city(babel.Locale.parse(spoken.code), zone)
+    return _city(babel.Locale.parse(lang.code), zone)
 
 
 @cache
-def likely(spoken: Language) -> tuple[str, ...]:
+def likely(lang: Language) -> tuple[str, ...]:
     """Return the popular zones, starting with those of the country where the language is most used."""
-    home = babel.Locale.parse(get_global("likely_subtags").get(spoken.code, spoken.code)).territory
+    home = babel.Locale.parse(get_global("likely_subtags").get(lang.code, lang.code)).territory
     countries = get_global("zone_territories")
     return tuple(sorted(zones.POPULAR, key=lambda zone: countries.get(zone) != home))
 
 
 def find(text: str) -> str | None:
     """Return the zone for a tz name, city, country, abbreviation or offset in any language; None if unknown."""
-    if len(text) > _LONGEST_PLACE:  # normalizing a run of combining marks takes quadratic time
+    if len(text) > _MAX_PLACE_LENGTH:  # normalizing a run of combining marks takes quadratic time
         return None
     minutes = zones.read_offset(text)
     return _index().get(_fold(text)) if minutes is None else zones.fixed(minutes)

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from codemojex.game.candidates import Pegs, Total, everything
-from codemojex.game.coaching import Counted, Placed, Turn, consequence, review
+from codemojex.game.coaching import CountFact, Placed, Turn, consequence, review
 from tests.game.test_candidates import answer, played
 
 
@@ -45,10 +45,10 @@ def test_what_is_said_leaves_the_codes_that_the_answers_leave(given, seed):
     ("turns", "fact"),
     [
         # Two of four symbols are in the code, so of the two others both are.
-        ([Turn((0, 1, 2, 3), Pegs(1, 1))], Counted((4,), 1)),
+        ([Turn((0, 1, 2, 3), Pegs(1, 1))], CountFact((4,), 1)),
         # Three of four: of the two others, one.
-        ([Turn((0, 1, 2, 3), Pegs(1, 2))], Counted((4, 5), 1)),
-        ([Turn((0, 1, 2, 3), Pegs(0, 3)), Turn((4, 1, 2, 3), Pegs(0, 4))], Counted((0,), 0)),
+        ([Turn((0, 1, 2, 3), Pegs(1, 2))], CountFact((4, 5), 1)),
+        ([Turn((0, 1, 2, 3), Pegs(0, 3)), Turn((4, 1, 2, 3), Pegs(0, 4))], CountFact((0,), 0)),
     ],
 )
 def test_rather_what_no_answer_says_by_itself(turns, fact):

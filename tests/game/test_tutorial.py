@@ -9,14 +9,14 @@ from itertools import permutations
 import pytest
 
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.game.tutorial import LESSONS, Advice, Lesson, Told, advice
+from codemojex.game.tutorial import MAX_TIPS, Advice, Lesson, ScoredGuess, advice
 
 KEYS = "🍎🍌🍇🍓🍒🍍"
 
 
-def answer(secret: Sequence[str], guess: str) -> Told:
+def answer(secret: Sequence[str], guess: str) -> ScoredGuess:
     exact = sum(mine == theirs for mine, theirs in zip(secret, guess, strict=True))
-    return Told(guess, exact, sum(symbol in secret for symbol in guess) - exact)
+    return ScoredGuess(guess, exact, sum(symbol in secret for symbol in guess) - exact)
 
 
 @pytest.mark.parametrize(
@@ -33,7 +33,7 @@ def answer(secret: Sequence[str], guess: str) -> Told:
         (["🍎🍌🍇🍒", "🍍🍌🍇🍓"], Advice(Lesson.IN, "🍌")),
         (["🍎🍌🍇🍓"], None),
         ([], None),
-        (["🍎🍌🍒🍍"] * (LESSONS + 1), None),
+        (["🍎🍌🍒🍍"] * (MAX_TIPS + 1), None),
     ],
 )
 def test_tip_for_the_last_guess(guesses: list[str], tip: Advice | None) -> None:
@@ -71,7 +71,7 @@ def test_every_tip_holds_for_every_code_that_fits_the_results() -> None:
         codes = list(permutations(chars, places))
         for _ in range(games):
             secret, possible, answers = dice.choice(codes), codes, []
-            for guess in map("".join, dice.sample([code for code in codes if code != secret], LESSONS)):
+            for guess in map("".join, dice.sample([code for code in codes if code != secret], MAX_TIPS)):
                 answers.append(answer(secret, guess))
                 possible = [code for code in possible if answer(code, guess) == answers[-1]]
 

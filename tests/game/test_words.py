@@ -127,7 +127,7 @@ def test_a_word_of_the_keyboards_letters_is_asked_about(word: str, places: int, 
 )
 @pytest.mark.parametrize(("places", "level"), [(4, Level.EASY), (6, Level.EXPERT)])
 def test_talk_is_no_guess(text: str, places: int, level: Level) -> None:
-    assert hear(text, places, chars=keyboard("fruit", level).chars).sense is Sense.TALK
+    assert hear(text, places, chars=keyboard("fruit", level).chars).sense is Sense.CONVERSATION
 
 
 @pytest.mark.parametrize(
@@ -204,7 +204,7 @@ def test_of_two_with_one_name_the_one_on_the_keyboard_is_meant() -> None:
 )
 def test_emojis_alone_are_a_guess_here_as_on_the_fast_way(text: str) -> None:
     if looks_like_guess(text) and len(text) > 3:
-        assert hear(text).sense is not Sense.TALK
+        assert hear(text).sense is not Sense.CONVERSATION
 
 
 @given(st.text(max_size=300))

@@ -7,11 +7,11 @@ import pytest
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.texts import texts_in
 from codemojex.texts.language import language
-from codemojex.texts.screen_reader import aloud
+from codemojex.texts.screen_reader import screen_reader_for
 from tests.texts.said import everything
 from tests.texts.test_sentences import seen
 
-ENGLISH, RUSSIAN = aloud(language("en")), aloud(language("ru"))
+ENGLISH, RUSSIAN = screen_reader_for(language("en")), screen_reader_for(language("ru"))
 
 
 @pytest.mark.parametrize(
@@ -50,6 +50,6 @@ def test_buttons_have_names() -> None:
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_whatever_is_said_can_be_said_in_words(code: str) -> None:
     for message in everything(texts_in(code), "<3</a>"):
-        said = aloud(language(code)).text(message)
+        said = screen_reader_for(language(code)).text(message)
         assert seen(said).strip()
         assert not set(said) & set("▰▱⬜") or said == message

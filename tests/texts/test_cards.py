@@ -17,7 +17,7 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.views.cards import CardView
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED
-from codemojex.texts.markup import entities, fits, short
+from codemojex.texts.markup import count_entities, fits, short
 from tests.texts import makers
 from tests.texts.test_sentences import seen
 
@@ -182,7 +182,7 @@ def test_a_short_name_holds_no_link_and_turns_nothing(name: str) -> None:
     said, found = parse_html(short(name), lambda _: None)
 
     assert found == []
-    assert entities(short(name)) == 0
+    assert count_entities(short(name)) == 0
     assert len(short(name)) <= 36
     assert "\u202e" not in said
     assert said.count("\u2068") == said.count("\u2069") <= 1

@@ -46,7 +46,7 @@ def test_every_lesson_is_true() -> None:
         data = _review(SYMBOLS, [Turn(guess, result(guess, secret)) for guess in guesses], dice)
         spoken = Recorder()
 
-        text = coach.reviews(spoken, data)
+        text = coach.review(spoken, data)
 
         [(lesson, values)] = spoken.lessons
         assert text.startswith(language("en").say(f"coach-lesson-{lesson}", **values))

@@ -20,7 +20,7 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import PERSONAL, SHARED, Setting
 from codemojex.play.views.leaderboards import Period
 from codemojex.texts import Texts, texts_in
-from codemojex.texts.endings import _TOGETHER
+from codemojex.texts.endings import _MULTIPLAYER_REASONS
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.options import OPTIONS
@@ -39,7 +39,7 @@ SETTINGS = [*PERSONAL.items(), *SHARED.items()]
 def words_of(name: str, setting: Setting) -> list[str]:
     """The sentences for what a setting can be: a word has one in all languages, or speaks for itself."""
     keys = [key for word in setting.words for key in (f"setting-{name}-{word}", f"{name}-{word}")]
-    return [key for key in (*keys, f"setting-{name}-n") if ENGLISH.knows(key)]
+    return [key for key in (*keys, f"setting-{name}-n") if ENGLISH.has_message(key)]
 
 
 # Keys that the code puts together: by mode, by cause, by command and so on.
@@ -56,9 +56,9 @@ MADE = {
         f"ended-{cause}".replace("_", "-")
         for cause in set(EndReason) - {EndReason.CRACKED, EndReason.DAY_OVER, EndReason.REPLACED}
     ),
-    *(f"ended-{cause}-together".replace("_", "-") for cause in _TOGETHER),
+    *(f"ended-{cause}-together".replace("_", "-") for cause in _MULTIPLAYER_REASONS),
     *(f"command-{name}" for name in command_table().listed()),
-    *(key for name in command_table().listed() if ENGLISH.knows(key := f"command-{name}.synonyms")),
+    *(key for name in command_table().listed() if ENGLISH.has_message(key := f"command-{name}.synonyms")),
     *(f"theme-{theme}" for theme in THEMES),
     *(f"mode-{mode}{part}" for mode in Mode for part in ("", ".about")),
     *(f"setting-{name}" for name, _ in SETTINGS),
@@ -72,7 +72,11 @@ MADE = {
     *(f"step-{step}" for steps in (*STEPS.values(), ("new", "daily", "help")) for step in steps),
     *(f"guide-{lesson}" for lesson in Lesson),
     *(f"refused-not-coached-{where}" for where in ("daily", "link", "group")),
-    *(key for reason in (*STATUSES, *REFUSALS) if ENGLISH.knows(key := f"api-{reason}".replace("_", "-"))),
+    *(
+        key
+        for reason in (*STATUSES, *REFUSALS)
+        if ENGLISH.has_message(key := f"api-{reason}".replace("_", "-"))
+    ),
     *(key for key in variables("en") if key.startswith("app-")),  # see test_miniapp.py
     *("fillers", "other-names"),  # never said
 }

@@ -10,7 +10,17 @@ from hypothesis import strategies as st
 
 from codemojex.local.telegram.entities import parse_html
 from codemojex.texts.language import language
-from codemojex.texts.markup import MAX_CODE_POINTS, Html, as_html, cut, entities, fits, messages, plain, short
+from codemojex.texts.markup import (
+    MAX_CODE_POINTS,
+    Html,
+    as_html,
+    count_entities,
+    fits,
+    plain,
+    short,
+    split_messages,
+    truncate,
+)
 
 INVISIBLE = ["", " ", "\u200b", "\u3164", "\u2800", "\u200d\ufe0f", "\u202e", "\u0301", "\n\t", "\ue000"]
 
@@ -47,7 +57,7 @@ def test_a_long_name_is_cut_before_it_is_escaped() -> None:
 def test_a_cut_never_splits_an_emoji() -> None:
     family = "👨\u200d👩\u200d👧\u200d👦"
 
-    assert cut(family * 40).removesuffix("…") == family * 9
+    assert truncate(family * 40).removesuffix("…") == family * 9
 
 
 def test_a_tower_of_marks_is_cut_and_not_left_out() -> None:
@@ -94,7 +104,7 @@ def test_plain_text_is_what_the_markup_shows(text: str) -> None:
 def test_messages_are_cut_between_rows_and_lose_none() -> None:
     rows = [f"{n}. <b>{'x' * 40}</b>" for n in range(300)]
 
-    parts = messages(rows)
+    parts = split_messages(rows)
 
     assert len(parts) > 1
     assert all(fits(part) for part in parts)
@@ -104,7 +114,7 @@ def test_messages_are_cut_between_rows_and_lose_none() -> None:
 def test_rows_full_of_entities_are_cut_before_there_are_too_many() -> None:
     rows = ["<b>a</b> @bob /cmd #tag t.me/x"] * 60
 
-    assert all(entities(part) <= 100 for part in messages(rows))
+    assert all(count_entities(part) <= 100 for part in split_messages(rows))
 
 
 def test_a_message_may_be_exactly_as_long_as_the_limit() -> None:

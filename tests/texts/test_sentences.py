@@ -16,8 +16,8 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.boards import Standing
 from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
-from codemojex.texts.markup import messages
-from codemojex.texts.proof import by_hand
+from codemojex.texts.markup import split_messages
+from codemojex.texts.proof import verify_command
 from codemojex.texts.results import bar
 from tests.texts import makers
 
@@ -156,7 +156,7 @@ def test_an_open_game_is_not_verified() -> None:
 @pytest.mark.usefixtures("starts_processes")
 async def test_the_line_to_verify_by_hand_prints_the_commitment_in_a_shell() -> None:
     for shell in ("bash", "sh"):
-        line = by_hand(makers.SECRET, makers.NONCE)
+        line = verify_command(makers.SECRET, makers.NONCE)
 
         ran = await asyncio.create_subprocess_exec(
             shell, "-c", line, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.PIPE
@@ -169,7 +169,7 @@ async def test_the_line_to_verify_by_hand_prints_the_commitment_in_a_shell() -> 
 def test_verify_shows_the_line_as_it_has_to_be_typed() -> None:
     said = seen(TEXTS.verify(makers.game(closed=True)))
 
-    assert by_hand(makers.SECRET, makers.NONCE) in said
+    assert verify_command(makers.SECRET, makers.NONCE) in said
     assert makers.COMMITMENT in said
     assert "✅" in said
 
@@ -241,6 +241,8 @@ def test_the_menu_of_commands_is_plain_words_within_telegrams_limits() -> None:
 
 
 def test_a_result_and_the_end_merge_into_one_message() -> None:
-    parts = messages([TEXTS.notice("result", makers.result()), "", TEXTS.notice("ended", makers.ended())])
+    parts = split_messages(
+        [TEXTS.notice("result", makers.result()), "", TEXTS.notice("ended", makers.ended())]
+    )
 
     assert len(parts) == 1

@@ -26,7 +26,7 @@ class GameRunning(GameRefused):
     reason = "game_running"
 
     def __init__(self, opened_at: datetime, wanted: str | None = None, *, alone: bool = True) -> None:
-        super().__init__(f"since {opened_at.isoformat()}")
+        super().__init__(f"a game has been open since {opened_at.isoformat()}")
         self.opened_at = opened_at
         self.wanted = wanted
         self.alone = alone
@@ -93,7 +93,7 @@ class VoteCounted(GameRefused):
     reason = "vote_counted"
 
     def __init__(self, votes: int, needed: int) -> None:
-        super().__init__(f"{votes} of {needed}")
+        super().__init__(f"{votes} of {needed} votes")
         self.votes = votes
         self.needed = needed
 
@@ -128,7 +128,7 @@ class NotCoached(GameRefused):
     reason = "not_coached"
 
     def __init__(self, where: str) -> None:
-        super().__init__(f"in a {where}")
+        super().__init__(f"no coaching in a {where} game")
         self.where = where
 
 
@@ -305,7 +305,7 @@ class TooMuch(GameRefused):
     reason = "too_much"
 
     def __init__(self, tell: bool, wait_s: float = 0.0) -> None:
-        super().__init__("more than one person's pace allows")
+        super().__init__("rate limit exceeded")
         self.wait_s = wait_s
         self.tell = tell
 

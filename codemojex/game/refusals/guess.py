@@ -29,7 +29,7 @@ class NotSix(GuessRefused):
     reason = "not_six"  # a stable identifier from when every code had six symbols
 
     def __init__(self, count: int | None, places: int) -> None:
-        super().__init__(f"{count} of {places} symbols" if count is not None else "not looked at")
+        super().__init__(f"{count} of {places} symbols" if count is not None else "too long to parse")
         self.count = count
         self.places = places
 
@@ -70,7 +70,7 @@ class NotAName(GuessRefused):
     reason = "not_a_name"
 
     def __init__(self, words: Sequence[str], suggestion: Sequence[str] = ()) -> None:
-        super().__init__(f"{len(words)} words")
+        super().__init__(f"{len(words)} unknown words")
         self.suggestion = tuple(suggestion)
         self.words = tuple(word[:32] for word in words[:6])
 
@@ -85,7 +85,7 @@ class Unknown(GuessRefused):
     reason = "unknown"
 
     def __init__(self, found: tuple[tuple[int, str], ...]) -> None:
-        super().__init__(f"unknown at {', '.join(str(position) for position, _ in found)}")
+        super().__init__(f"unknown symbols at {', '.join(str(position) for position, _ in found)}")
         self.found = found
 
     @property
@@ -110,7 +110,7 @@ class Repeated(GuessRefused):
     reason = "repeated"
 
     def __init__(self, position: int, first: int, symbol: str) -> None:
-        super().__init__(f"{first} again at {position}")
+        super().__init__(f"position {position} repeats position {first}")
         self.position = position
         self.first = first
         self.symbol = symbol
@@ -164,7 +164,7 @@ class AlreadyTried(GuessRefused):
     def __init__(
         self, number: int, total: int | None = None, exact: int | None = None, misplaced: int | None = None
     ) -> None:
-        super().__init__(f"guess {number} was the same")
+        super().__init__(f"same as guess {number}")
         self.number = number
         self.total = total
         self.exact = exact
@@ -202,7 +202,7 @@ class TooFast(GuessRefused):
     reason = "too_fast"
 
     def __init__(self, per_second: float, tell: bool) -> None:
-        super().__init__(f"more than {per_second:g} a second")
+        super().__init__(f"more than {per_second:g} guesses per second")
         self.per_second = per_second
         self.tell = tell
 
