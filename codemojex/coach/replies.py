@@ -13,21 +13,21 @@ from codemojex.play.aids.coaching import OpenQuestion, Told
 from codemojex.play.outbox.outbox import Draft
 
 
-def answered(asked: OpenQuestion, seed: str) -> Draft:
+def compute_reply(request: OpenQuestion, seed: str) -> Draft:
     """Compute the reply to a coach request. This can take several seconds.
 
     Args:
         seed: makes help repeatable. A review depends only on the game, so the chat and the Mini App agree on it.
     """
-    question = asked.question
-    turns = [_turn(asked, told) for told in asked.told]
+    question = request.question
+    turns = [_to_turn(request, guess) for guess in request.told]
     if not turns:
         kind, data = "coach_waits", {}
     elif question.helps:
-        kind, data = "coach_helps", _help(asked.symbols, turns, random.Random(seed))
+        kind, data = "coach_helps", _help_data(request.symbols, turns, random.Random(seed))
     else:
-        dice = random.Random("".join(told.symbols for told in asked.told))
-        kind, data = "coach_reviews", _review(asked.symbols, turns, dice)
+        rng = random.Random("".join(guess.symbols for guess in request.told))
+        kind, data = "coach_reviews", _review(request.symbols, turns, rng)
     if question.edits is not None:
         data["edits"] = question.edits
     return Draft(
@@ -40,53 +40,53 @@ def answered(asked: OpenQuestion, seed: str) -> Draft:
     )
 
 
-def _turn(asked: OpenQuestion, told: Told) -> Turn:
-    kind = asked.mode.spec.coach
+def _to_turn(request: OpenQuestion, guess: Told) -> Turn:
+    kind = request.mode.spec.coach
     if kind is None:
-        raise ValueError(f"the coach is not available in {asked.mode} mode")
-    answer: Answer = Pegs(told.exact, told.misplaced) if kind is Pegs else Total(told.points)
-    return Turn(tuple(asked.symbols.index(symbol) for symbol in told.symbols), answer)
+        raise ValueError(f"the coach is not available in {request.mode} mode")
+    answer: Answer = Pegs(guess.exact, guess.misplaced) if kind is Pegs else Total(guess.points)
+    return Turn(tuple(request.symbols.index(symbol) for symbol in guess.symbols), answer)
 
 
-def _help(symbols: str, turns: Sequence[Turn], dice: random.Random) -> dict[str, Any]:
-    before = left = everything(len(symbols), len(turns[0].guess))
+def _help_data(symbols: str, turns: Sequence[Turn], rng: random.Random) -> dict[str, Any]:
+    before = remaining = everything(len(symbols), len(turns[0].guess))
     for turn in turns:
-        before, left = left, left.after(turn.guess, turn.answer)
-    fact = consequence(left, before, turns, dice)
-    return {"left": len(left), "fact": None if fact is None else _fact(symbols, fact)}
+        before, remaining = remaining, remaining.after(turn.guess, turn.answer)
+    fact = consequence(remaining, before, turns, rng)
+    return {"left": len(remaining), "fact": None if fact is None else _fact_data(symbols, fact)}
 
 
-def _fact(symbols: str, fact: Fact) -> dict[str, Any]:
+def _fact_data(symbols: str, fact: Fact) -> dict[str, Any]:
     if isinstance(fact, Placed):
         return {"symbol": symbols[fact.symbol], "place": fact.place + 1, "there": fact.there}
-    return {"symbols": _written(symbols, fact.symbols), "number": fact.number}
+    return {"symbols": _to_symbols(symbols, fact.symbols), "number": fact.number}
 
 
-def _review(symbols: str, turns: Sequence[Turn], dice: random.Random) -> dict[str, Any]:
-    verdicts = review(len(symbols), turns, dice)
-    return {"guesses": [_verdict(symbols, *each) for each in zip(turns, verdicts, strict=True)]}
+def _review(symbols: str, turns: Sequence[Turn], rng: random.Random) -> dict[str, Any]:
+    verdicts = review(len(symbols), turns, rng)
+    return {"guesses": [_verdict_data(symbols, *each) for each in zip(turns, verdicts, strict=True)]}
 
 
-def _verdict(symbols: str, turn: Turn, verdict: Verdict) -> dict[str, Any]:
+def _verdict_data(symbols: str, turn: Turn, verdict: Verdict) -> dict[str, Any]:
     return {
-        "symbols": _written(symbols, turn.guess),
+        "symbols": _to_symbols(symbols, turn.guess),
         "before": verdict.before,
         "after": verdict.after,
         "skill": verdict.skill,
         "luck": verdict.luck,
-        "cracked": turn.answer == _cracking(turn),
-        "best": None if verdict.best is None else _written(symbols, verdict.best),
-        "out": _written(symbols, verdict.ruled_out),
+        "cracked": turn.answer == _winning_feedback(turn),
+        "best": None if verdict.best is None else _to_symbols(symbols, verdict.best),
+        "out": _to_symbols(symbols, verdict.ruled_out),
         "misplaced": [[symbols[symbol], place + 1] for symbol, place in verdict.misplaced],
         "against": None if verdict.against is None else verdict.against + 1,
     }
 
 
-def _cracking(turn: Turn) -> Answer:
+def _winning_feedback(turn: Turn) -> Answer:
     """Return the feedback that a correct guess receives."""
     places = len(turn.guess)
     return Pegs(places, 0) if isinstance(turn.answer, Pegs) else Total(IN_PLACE * places)
 
 
-def _written(symbols: str, numbers: Iterable[int]) -> str:
-    return "".join(symbols[number] for number in numbers)
+def _to_symbols(symbols: str, indexes: Iterable[int]) -> str:
+    return "".join(symbols[index] for index in indexes)

@@ -19,8 +19,8 @@ from codemojex.store.engine import Store, StoreDown
 
 log = structlog.get_logger(__name__)
 
-_AT_ONCE = 500
-_EVERY_S = 5.0
+_BATCH_SIZE = 500
+_POLL_INTERVAL_S = 5.0
 
 
 class CoachRequests:
@@ -34,24 +34,24 @@ class CoachRequests:
         self._lanes = lanes
         self._store = store
         self._stop = asyncio.Event()
-        self._woken = asyncio.Event()
+        self._wakeup = asyncio.Event()
 
     def wake(self) -> None:
         """Signal that a new request has been committed."""
-        self._woken.set()
+        self._wakeup.set()
 
     def stop(self) -> None:
         """Ask `run` to return."""
         self._stop.set()
-        self._woken.set()
+        self._wakeup.set()
 
     async def run(self) -> None:
         """Enqueue requests until `stop` is called. The loop keeps running through outages."""
         failures = 0
         while not self._stop.is_set():
-            self._woken.clear()
+            self._wakeup.clear()
             try:
-                await self._send()
+                await self._enqueue_pending()
                 failures = 0
             except (StoreDown, emq.EmqError) as error:
                 failures += 1
@@ -62,9 +62,9 @@ class CoachRequests:
                         error=str(error),
                         times=failures,
                     )
-            await rest(self._woken, _EVERY_S)
+            await rest(self._wakeup, _POLL_INTERVAL_S)
 
-    async def _send(self) -> None:
+    async def _enqueue_pending(self) -> None:
         """Enqueue the first batch of unanswered requests. The rest follow once these are answered."""
-        if jobs := await self._store.read(partial(coaching.waiting, limit=_AT_ONCE)):
+        if jobs := await self._store.read(partial(coaching.waiting, limit=_BATCH_SIZE)):
             await self._lanes.enqueue_many(jobs)

@@ -15,7 +15,7 @@ import structlog
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.coach.replies import answered
+from codemojex.coach.replies import compute_reply
 from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import OpenQuestion
 from codemojex.play.outbox.outbox import Draft, NoticeRef
@@ -28,10 +28,10 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 
-_BEAT_MS = 5_000  # this queue is mostly empty
-_DOWN_MS = 5_000
+_HEARTBEAT_MS = 5_000  # this queue is mostly empty
+_OUTAGE_RETRY_MS = 5_000
 # A request that keeps crashing its worker gets an apology after this many attempts.
-_MOST_ATTEMPTS = 3
+_MAX_ATTEMPTS = 3
 
 
 class CoachWorker:
@@ -52,7 +52,7 @@ class CoachWorker:
         self._store = store
         self._announce = announce
         self._clock = clock
-        options = emq.WorkerOptions(concurrency=1, batch=1, beat_ms=_BEAT_MS)
+        options = emq.WorkerOptions(concurrency=1, batch=1, beat_ms=_HEARTBEAT_MS)
         self._worker = RestartableWorker(
             partial(emq.Worker, conn.queue(queue), self._answer, options=options)
         )
@@ -72,29 +72,29 @@ class CoachWorker:
 
     async def _answer(self, job: emq.HeldJob) -> emq.Outcome:
         with bound_contextvars(**named(job=[job.id])):
-            return await self._answer_or_wait(job)
+            return await self._answer_or_delay(job)
 
-    async def _answer_or_wait(self, job: emq.HeldJob) -> emq.Outcome:
+    async def _answer_or_delay(self, job: emq.HeldJob) -> emq.Outcome:
         try:
-            asked = await self._store.read(lambda tx: coaching.asked(tx, job.id))
-            if asked is not None:
-                draft = await self._count(asked, job)
-                told = await self._store.transact(
+            request = await self._store.read(lambda tx: coaching.asked(tx, job.id))
+            if request is not None:
+                draft = await self._compute_reply(request, job)
+                notices = await self._store.transact(
                     lambda tx: coaching.answer(tx, job.id, draft, mint, self._clock())
                 )
-                self._announce(told)
+                self._announce(notices)
         except StoreDown:
-            return emq.Later(_DOWN_MS)
+            return emq.Later(_OUTAGE_RETRY_MS)
         return emq.DONE
 
-    async def _count(self, asked: OpenQuestion, job: emq.HeldJob) -> Draft:
+    async def _compute_reply(self, request: OpenQuestion, job: emq.HeldJob) -> Draft:
         """Compute the reply. If that fails, return an apology, so that the player is not left waiting."""
-        if job.attempt <= _MOST_ATTEMPTS:
+        if job.attempt <= _MAX_ATTEMPTS:
             try:
-                return await asyncio.to_thread(answered, asked, job.id)
+                return await asyncio.to_thread(compute_reply, request, job.id)
             except Exception as error:
                 log.exception("coach request failed", event_key="coach.failed", error=type(error).__name__)
-        question = asked.question
+        question = request.question
         return Draft(
             question.player_id, "coach_fails", {}, question.thread_id, question.player_id, question.game_id
         )

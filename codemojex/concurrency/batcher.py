@@ -12,11 +12,11 @@ from typing import Generic, TypeVar
 T = TypeVar("T")
 R = TypeVar("R")
 
-_LAST_BATCH_S = 1.0
+_CLOSE_TIMEOUT_S = 1.0
 
 
 class Batcher(Generic[T, R]):
-    """Combines single calls into batches of at most ``most`` items, and runs one batch at a time, in order.
+    """Combines single calls into batches of at most ``max_size`` items, and runs one batch at a time, in order.
 
     Args:
         serve: returns one result for each item, in order. If it raises, it must have had no effect.
@@ -29,12 +29,12 @@ class Batcher(Generic[T, R]):
     def __init__(
         self,
         serve: Callable[[Sequence[T]], Awaitable[Sequence[R]]],
-        most: int,
+        max_size: int,
         is_outage: Callable[[Exception], bool] = lambda _: False,
         interval_s: float = 0.0,
     ) -> None:
         self._serve = serve
-        self._most = most
+        self._max_size = max_size
         self._is_outage = is_outage
         self._interval_s = interval_s
         self._started_at = -math.inf
@@ -51,31 +51,31 @@ class Batcher(Generic[T, R]):
 
         An outage is raised to every caller in the batch, and any other error only to the caller that caused it.
         """
-        answer: asyncio.Future[R] = asyncio.get_running_loop().create_future()
-        self._waiting.append((item, answer))
+        future: asyncio.Future[R] = asyncio.get_running_loop().create_future()
+        self._waiting.append((item, future))
         if self._serving is None or self._serving.done():
-            self._serving = asyncio.create_task(self._serve_all(), name="gathering")
-        return await answer
+            self._serving = asyncio.create_task(self._serve_all(), name="batcher")
+        return await future
 
     async def close(self) -> None:
         """Cancel the calls that are still waiting, and give the batch in flight a moment to finish."""
-        for _, answer in self._waiting:
-            answer.cancel()
+        for _, future in self._waiting:
+            future.cancel()
         self._waiting.clear()
         if self._serving is not None:
-            await asyncio.wait([self._serving], timeout=_LAST_BATCH_S)
+            await asyncio.wait([self._serving], timeout=_CLOSE_TIMEOUT_S)
             self._serving.cancel()
             await asyncio.gather(self._serving, return_exceptions=True)
 
     async def _serve_all(self) -> None:
         while self._waiting:
-            early_s = self._started_at + self._interval_s - time.monotonic()
-            if early_s > 0 and len(self._waiting) < self._most:
-                await asyncio.sleep(early_s)
+            remaining_s = self._started_at + self._interval_s - time.monotonic()
+            if remaining_s > 0 and len(self._waiting) < self._max_size:
+                await asyncio.sleep(remaining_s)
             self._started_at = time.monotonic()
-            batch = [self._waiting.popleft() for _ in range(min(self._most, len(self._waiting)))]
-            if wanted := [call for call in batch if not call[1].done()]:
-                await self._serve_batch(wanted)
+            batch = [self._waiting.popleft() for _ in range(min(self._max_size, len(self._waiting)))]
+            if live := [call for call in batch if not call[1].done()]:
+                await self._serve_batch(live)
 
     async def _serve_batch(self, batch: Sequence[tuple[T, asyncio.Future[R]]]) -> None:
         try:
@@ -85,14 +85,14 @@ class Batcher(Generic[T, R]):
                 for call in batch:
                     await self._serve_batch([call])
                 return
-            for _, answer in batch:
-                if not answer.done():
-                    answer.set_exception(error)
+            for _, future in batch:
+                if not future.done():
+                    future.set_exception(error)
         except BaseException:
-            for _, answer in batch:
-                answer.cancel()  # otherwise the caller would wait forever
+            for _, future in batch:
+                future.cancel()  # otherwise the caller would wait forever
             raise
         else:
-            for (_, answer), result in zip(batch, results, strict=True):
-                if not answer.done():
-                    answer.set_result(result)
+            for (_, future), result in zip(batch, results, strict=True):
+                if not future.done():
+                    future.set_result(result)

@@ -7,7 +7,7 @@ import contextlib
 import random
 from collections.abc import Callable
 
-_DOUBLINGS = 40
+_MAX_DOUBLINGS = 40
 
 
 async def rest(stop: asyncio.Event, seconds: float) -> None:
@@ -39,13 +39,13 @@ class Retry:
         self.failures = 0
         self._first_s = first_s
         self._longest_s = longest_s
-        self._dice = dice
+        self._rng = dice
 
     def next_s(self) -> float:
         """Record a failure and return the seconds to wait before the next attempt."""
-        longest = min(self._first_s * 2.0 ** min(self.failures, _DOUBLINGS), self._longest_s)
+        max_delay_s = min(self._first_s * 2.0 ** min(self.failures, _MAX_DOUBLINGS), self._longest_s)
         self.failures += 1
-        return longest * (0.5 + self._dice() / 2)
+        return max_delay_s * (0.5 + self._rng() / 2)
 
     async def pause(self, stop: asyncio.Event | None = None) -> None:
         """Record a failure and sleep for the delay, or until ``stop`` is set."""

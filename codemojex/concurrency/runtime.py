@@ -43,11 +43,11 @@ def skip_final_collection() -> None:
     atexit.register(gc.freeze)
 
 
-def run(make: Callable[[], Coroutine[Any, Any, T]]) -> T:
+def run(main: Callable[[], Coroutine[Any, Any, T]]) -> T:
     """Run a coroutine, on uvloop if it is installed, and return its result."""
     try:
         import uvloop
     except ImportError:
-        return asyncio.run(make())
+        return asyncio.run(main())
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        return runner.run(make())
+        return runner.run(main())

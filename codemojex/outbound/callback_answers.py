@@ -24,7 +24,7 @@ from codemojex.play.outbox.buttons import Answer, Offers, Removal
 log = structlog.get_logger(__name__)
 
 
-_WAITS = ("connect_timeout", "read_timeout", "write_timeout", "pool_timeout")
+_TIMEOUT_ARGS = ("connect_timeout", "read_timeout", "write_timeout", "pool_timeout")
 
 
 class CallbackAnswers:
@@ -36,39 +36,41 @@ class CallbackAnswers:
         sent, dropped, failed: counts of answers that were accepted, displaced by newer ones, or unsuccessful.
     """
 
-    def __init__(self, bot: Bot, *, bound: int = 2_000, parallel: int = 200, limit_s: float = 5.0) -> None:
+    def __init__(
+        self, bot: Bot, *, max_waiting: int = 2_000, parallel: int = 200, timeout_s: float = 5.0
+    ) -> None:
         self.sent = self.dropped = self.failed = 0
         self._bot = bot
         self._waiting: deque[Answer] = deque()
-        self._bound = bound
+        self._max_waiting = max_waiting
         self._parallel = parallel
-        self._limit_s = limit_s
-        self._stir, self._stopping = asyncio.Event(), asyncio.Event()
+        self._timeout_s = timeout_s
+        self._wakeup, self._stopping = asyncio.Event(), asyncio.Event()
         self._running: set[asyncio.Task[None]] = set()
 
     def answer(self, answers: Iterable[Answer]) -> None:
         """Queue answers for sending. Never waits and never fails."""
         self._waiting.extend(answers)
-        given_up = len(self._waiting) - self._bound
-        for _ in range(given_up):
+        excess = len(self._waiting) - self._max_waiting
+        for _ in range(excess):
             self._waiting.popleft()
-        if given_up > 0:
-            self.dropped += given_up
+        if excess > 0:
+            self.dropped += excess
             log.warning(
-                "dropped answers to button taps: Telegram is slow", event_key="tap.dropped", answers=given_up
+                "dropped answers to button taps: Telegram is slow", event_key="tap.dropped", answers=excess
             )
-        self._stir.set()
+        self._wakeup.set()
 
     async def run(self) -> None:
         """Send answers until `stop` is called, then give those in flight time to finish."""
         try:
             while not self._stopping.is_set():
-                self._stir.clear()
+                self._wakeup.clear()
                 self._start()
-                await self._stir.wait()
+                await self._wakeup.wait()
         finally:
             if self._running:
-                await asyncio.wait(set(self._running), timeout=self._limit_s)
+                await asyncio.wait(set(self._running), timeout=self._timeout_s)
             for task in self._running:
                 task.cancel()
             await asyncio.gather(*self._running, return_exceptions=True)
@@ -76,25 +78,25 @@ class CallbackAnswers:
     def stop(self) -> None:
         """Stop sending. Answers that have not been started are discarded."""
         self._stopping.set()
-        self._stir.set()
+        self._wakeup.set()
 
     def _start(self) -> None:
         while self._waiting and len(self._running) < self._parallel:
             task = asyncio.create_task(self._send(self._waiting.popleft()), name="answer to a tap")
             self._running.add(task)
-            task.add_done_callback(self._ended)
+            task.add_done_callback(self._on_done)
 
-    def _ended(self, task: asyncio.Task[None]) -> None:
+    def _on_done(self, task: asyncio.Task[None]) -> None:
         self._running.discard(task)
-        self._stir.set()
+        self._wakeup.set()
 
     async def _send(self, answer: Answer) -> None:
         method, form = _request(answer)
-        waits = dict.fromkeys(_WAITS, self._limit_s)
+        timeouts = dict.fromkeys(_TIMEOUT_ARGS, self._timeout_s)
         try:
-            async with asyncio.timeout(self._limit_s):
+            async with asyncio.timeout(self._timeout_s):
                 data = cast(RequestData, FormData(form))
-                await self._bot.request.post(f"{self._bot.base_url}/{method}", data, **waits)
+                await self._bot.request.post(f"{self._bot.base_url}/{method}", data, **timeouts)
         except (TelegramError, TimeoutError) as error:
             # The query has expired or Telegram is unavailable. The player can tap again.
             self.failed += 1
@@ -109,11 +111,11 @@ def _request(answer: Answer) -> tuple[str, dict[str, str]]:
         return "deleteMessage", {"chat_id": str(answer.chat_id), "message_id": str(answer.message_id)}
     if isinstance(answer, Offers):
         # The results are specific to the user and can change with their next guess.
-        kept = {"is_personal": "true", "cache_time": "1"}
+        caching = {"is_personal": "true", "cache_time": "1"}
         return "answerInlineQuery", {
             "inline_query_id": answer.id,
             "results": json.dumps(answer.results),
-            **kept,
+            **caching,
         }
     form = {"callback_query_id": answer.id}
     if answer.text is not None:

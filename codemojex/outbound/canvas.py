@@ -43,7 +43,8 @@ class Canvas:
         """Draw a five-pointed star around a point."""
         spokes = [(radius / 2 if n % 2 else radius, n * math.pi / 5) for n in range(10)]
         self.polygon(
-            [(x + far * math.sin(angle), y - far * math.cos(angle)) for far, angle in spokes], colour
+            [(x + distance * math.sin(angle), y - distance * math.cos(angle)) for distance, angle in spokes],
+            colour,
         )
 
     def text(self, x: float, y: float, text: str, size: float, colour: str, anchor: str = "ls") -> float:

@@ -27,15 +27,21 @@ from codemojex.outbound.messages import (
     Expired,
     Moved,
     NotArrived,
-    Outcome,
     Outgoing,
     Rejected,
+    SendOutcome,
     Sent,
     Unknown,
     Unsent,
     Vanished,
 )
-from codemojex.outbound.next_message import ChatSelection, Timeouts, draw, mark, message_groups
+from codemojex.outbound.next_message import (
+    ChatSelection,
+    Timeouts,
+    claim_notices,
+    message_groups,
+    render_requested,
+)
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, board_messages, cards, outbox
@@ -51,8 +57,8 @@ UNREACHABLE = "unreachable"
 # Maps a stored language code to the texts in that language.
 TextsByLanguage = Callable[[str], Texts]
 
-_BATCH = 500  # chats per transaction
-_CLOSING_S = 1.0
+_BATCH_SIZE = 500  # chats per transaction
+_CLOSE_TIMEOUT_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,15 +92,15 @@ class Outbox:
         self._clock = clock
         self._tz = options.tz
         self._app_links = options.app_links
-        self._patience = Timeouts(timedelta(seconds=options.abandoned_s), options.budgets)
+        self._timeouts = Timeouts(timedelta(seconds=options.abandoned_s), options.budgets)
         self._send_within_s = options.abandoned_s - options.send_limit_s
-        self._unsettled: dict[int, tuple[Outgoing, Outcome]] = {}  # by chat; see `settle_later`
-        self._claiming: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
-            self._claim_all, _BATCH, concerns_all
+        self._unsettled: dict[int, tuple[Outgoing, SendOutcome]] = {}  # by chat; see `settle_later`
+        self._claim_batcher: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
+            self._claim_all, _BATCH_SIZE, concerns_all
         )
-        self._refreshing: Batcher[int, None] = Batcher(self._refresh_all, _BATCH, concerns_all)
-        self._settling: Batcher[tuple[Outgoing, Outcome], None] = Batcher(
-            self._settle_all, _BATCH, concerns_all
+        self._refresh_batcher: Batcher[int, None] = Batcher(self._refresh_all, _BATCH_SIZE, concerns_all)
+        self._settle_batcher: Batcher[tuple[Outgoing, SendOutcome], None] = Batcher(
+            self._settle_all, _BATCH_SIZE, concerns_all
         )
 
     async def claim(self, chat_id: int, priority: Priority = Priority.BULK) -> ClaimedMessage:
@@ -105,32 +111,34 @@ class Outbox:
         Raises:
             StoreDown: the claim may have been committed. The chat's next claim, or `close`, undoes it.
         """
-        claimed = await self._claiming.ask((chat_id, priority))
+        claimed = await self._claim_batcher.ask((chat_id, priority))
         self._unsettled.pop(chat_id, None)  # the outcome is now the caller's responsibility
         return claimed
 
-    async def settle(self, message: Outgoing, outcome: Outcome) -> None:
+    async def settle(self, message: Outgoing, outcome: SendOutcome) -> None:
         """Record the outcome of sending a message. Safe to repeat.
 
         Raises:
             StoreDown: the outcome may not have been recorded.
         """
-        await self._settling.ask((message, outcome))
+        await self._settle_batcher.ask((message, outcome))
 
-    def settle_later(self, message: Outgoing, outcome: Outcome) -> None:
+    def settle_later(self, message: Outgoing, outcome: SendOutcome) -> None:
         """Record an outcome before the chat's next claim, or in `close`. Never waits."""
         self._unsettled[message.chat_id] = message, outcome
 
-    async def chats(self, limit: int, after: int | None, for_s: float | None = None) -> dict[int, Priority]:
+    async def chats(
+        self, limit: int, after: int | None, min_age_s: float | None = None
+    ) -> dict[int, Priority]:
         """Return up to ``limit`` chats with pending messages and ids above ``after``, each with its priority.
 
         Args:
-            for_s: only include chats with a message that has been pending for at least this many seconds.
+            min_age_s: only include chats with a message that has been pending for at least this many seconds.
 
         Raises:
             StoreDown: the database is unavailable.
         """
-        since = None if for_s is None else self._clock.now() - timedelta(seconds=for_s)
+        since = None if min_age_s is None else self._clock.now() - timedelta(seconds=min_age_s)
         return await self._store.read(lambda tx: outbox.chats_waiting(tx, limit, after, since))
 
     async def catch_up(self, update: CatchUp, notice_id: str) -> None:
@@ -144,66 +152,66 @@ class Outbox:
         """
         card_id, thread_id = update.card_id, update.move_to
         if thread_id is None:
-            await self._refreshing.ask(card_id)
+            await self._refresh_batcher.ask(card_id)
         else:
             await self._store.transact(
                 lambda tx: board_messages.repost_if_open(tx, notice_id, self._clock.now(), card_id, thread_id)
             )
 
-    async def in_doubt(self) -> bool:
+    async def any_in_doubt(self) -> bool:
         """Return whether any pending message was sent before and may have arrived.
 
         Raises:
             StoreDown: the database is unavailable.
         """
-        return await self._store.read(outbox.in_doubt)
+        return await self._store.read(outbox.any_in_doubt)
 
     async def close(self) -> None:
         """Finish the transactions in flight, and try briefly to record the remaining outcomes."""
-        await self._claiming.close()
-        await self._settling.close()
-        await self._refreshing.close()
+        await self._claim_batcher.close()
+        await self._settle_batcher.close()
+        await self._refresh_batcher.close()
         with suppress(StoreDown, TimeoutError):  # their claims expire, as after a crash
-            async with asyncio.timeout(_CLOSING_S):
+            async with asyncio.timeout(_CLOSE_TIMEOUT_S):
                 await self._settle_remaining(self._unsettled)
 
-    async def _claim_all(self, turns: Sequence[tuple[int, Priority]]) -> list[ClaimedMessage]:
-        chat_ids, lowest = [chat_id for chat_id, _ in turns], dict(turns)
+    async def _claim_all(self, requests: Sequence[tuple[int, Priority]]) -> list[ClaimedMessage]:
+        chat_ids, lowest_priority = [chat_id for chat_id, _ in requests], dict(requests)
 
         def claim(tx: Connection) -> list[ClaimedMessage]:
             send_by, now = self._send_by(), self._clock.now()
-            about = addressees.of(tx, chat_ids)
-            gone = sorted(id for id, chat in about.items() if not chat.reachable)
-            for chat_id in gone:
+            chats = addressees.for_chats(tx, chat_ids)
+            unreachable = sorted(id for id, chat in chats.items() if not chat.reachable)
+            for chat_id in unreachable:
                 outbox.drop_chat(tx, chat_id, UNREACHABLE, now)
             # Every notifier locks chats in the same order, to avoid deadlocks.
-            there = sorted(set(about) - set(gone))
+            reachable = sorted(set(chats) - set(unreachable))
             selections: dict[int, ChatSelection] = {}
             deferred: dict[int, Priority | None] = {}
-            for chat_id, found in message_groups(tx, there).items():
-                chat = about[chat_id]
+            for chat_id, groups in message_groups(tx, reachable).items():
+                chat = chats[chat_id]
                 texts = self._texts_for(chat.language)
                 selections[chat_id] = selection = ChatSelection(
-                    tx, texts, now, self._patience, chat, self._app_links
+                    tx, texts, now, self._timeouts, chat, self._app_links
                 )
-                due = [group for group in found if group.priority <= lowest[chat_id]]
-                deferred[chat_id] = found[len(due)].priority if len(due) < len(found) else None
+                due = [group for group in groups if group.priority <= lowest_priority[chat_id]]
+                deferred[chat_id] = groups[len(due)].priority if len(due) < len(groups) else None
                 selection.choose(due)
-            draw(tx, list(selections.values()), now)
+            render_requested(tx, list(selections.values()), now)
             # Claim after all reads, which on a slow database would use up much of the time allowed for sending.
-            late, marked_at = self._send_by(), self._clock.now()
-            unmarked = [notice for selection in selections.values() for notice in selection.unmarked]
-            mark(tx, unmarked, marked_at)
-            taken = dict.fromkeys(gone, ClaimedMessage(None))
+            late_send_by, marked_at = self._send_by(), self._clock.now()
+            unclaimed = [notice for selection in selections.values() for notice in selection.unclaimed]
+            claim_notices(tx, unclaimed, marked_at)
+            results = dict.fromkeys(unreachable, ClaimedMessage(None))
             for chat_id, selection in selections.items():
-                by, at = (late, marked_at) if selection.unmarked else (send_by, now)
-                message = selection.message and _finished(selection.message, selection.texts, at)
+                deadline, claimed_at = (late_send_by, marked_at) if selection.unclaimed else (send_by, now)
+                message = selection.message and _finalize(selection.message, selection.texts, claimed_at)
                 if message is not None:
                     self.settle_later(message, NOT_STARTED)  # until `claim` returns it
-                taken[chat_id] = ClaimedMessage(
-                    message, selection.more, selection.wait_s, by, deferred[chat_id]
+                results[chat_id] = ClaimedMessage(
+                    message, selection.more, selection.wait_s, deadline, deferred[chat_id]
                 )
-            return [taken[chat_id] for chat_id in chat_ids]
+            return [results[chat_id] for chat_id in chat_ids]
 
         await self._settle_remaining(chat_ids)
         return await self._store.transact(claim)
@@ -231,19 +239,19 @@ class Outbox:
         """Return the monotonic deadline for sending a message that is claimed now."""
         return self._clock.monotonic() + self._send_within_s
 
-    async def _settle_all(self, settled: Sequence[tuple[Outgoing, Outcome]]) -> list[None]:
-        await self._store.transact(lambda tx: settle(tx, settled, self._clock.now(), self._tz))
-        return [None] * len(settled)
+    async def _settle_all(self, outcomes: Sequence[tuple[Outgoing, SendOutcome]]) -> list[None]:
+        await self._store.transact(lambda tx: settle(tx, outcomes, self._clock.now(), self._tz))
+        return [None] * len(outcomes)
 
 
-def _finished(message: Outgoing, texts: Texts, taken_at: datetime) -> Outgoing:
+def _finalize(message: Outgoing, texts: Texts, claimed_at: datetime) -> Outgoing:
     """Return a message with its claim time set and its text adapted to the reader; see `Texts.shown`."""
     text, markup = texts.shown(message.text), texts.shown_keys(message.markup)
-    return message._replace(text=Html(text), markup=markup, taken_at=taken_at)
+    return message._replace(text=Html(text), markup=markup, claimed_at=claimed_at)
 
 
 def settle(
-    tx: Connection, settled: Sequence[tuple[Outgoing, Outcome]], now: datetime, tz: str = "UTC"
+    tx: Connection, outcomes: Sequence[tuple[Outgoing, SendOutcome]], now: datetime, tz: str = "UTC"
 ) -> None:
     """Record the outcomes of sending messages. Idempotent.
 
@@ -251,68 +259,72 @@ def settle(
         tz: DAILY_TZ.
     """
     arrived, others = [], []
-    for message, outcome in settled:
+    for message, outcome in outcomes:
         if isinstance(outcome, Sent):
             arrived.append((message, outcome.message_id))
         else:
             others.append((message, outcome))
     # Record failures first. They may wait for a transaction that is writing a refresh, and that transaction may need a
     # guess that marking a delivery would lock. The other order could deadlock.
-    for message, outcome in sorted(others, key=_order):
-        _not_sent(tx, message, outcome, now, tz)
-    _sent(tx, arrived, now)
+    for message, outcome in sorted(others, key=_settle_order):
+        _record_undelivered(tx, message, outcome, now, tz)
+    _record_delivered(tx, arrived, now)
 
 
-def _order(settled: tuple[Outgoing, Outcome]) -> tuple[bool, int]:
-    message, outcome = settled
+def _settle_order(pair: tuple[Outgoing, SendOutcome]) -> tuple[bool, int]:
+    message, outcome = pair
     return not isinstance(outcome, Unsent | Expired | Delayed | Moved | Vanished), message.chat_id
 
 
-def _sent(tx: Connection, arrived: Sequence[tuple[Outgoing, int | None]], now: datetime) -> None:
+def _record_delivered(tx: Connection, arrived: Sequence[tuple[Outgoing, int | None]], now: datetime) -> None:
     """Record that these messages were delivered, each with its message id if that is known."""
-    marked = outbox.sent_all(tx, {id: number for message, number in arrived for id in message.ids}, now)
+    marked = outbox.mark_all_delivered(
+        tx, {id: message_id for message, message_id in arrived for id in message.ids}, now
+    )
     shown = [
-        cards.Shown(message.card_id, message.chat_id, number, message.thread_id)
-        for message, number in sorted(arrived, key=lambda each: each[0].chat_id)
+        cards.Delivery(message.card_id, message.chat_id, message_id, message.thread_id)
+        for message, message_id in sorted(arrived, key=lambda each: each[0].chat_id)
         # A card in a private chat has no cooldown, so its edits need not be recorded.
         if message.card_id is not None and (message.chat_id < 0 or message.edits is None)
         # If this outcome was recorded before, another process may have moved the card since.
         if not marked.isdisjoint(message.ids)
     ]
-    cards.shown(tx, shown, now)
+    cards.mark_shown(tx, shown, now)
 
 
-def _not_sent(tx: Connection, message: Outgoing, outcome: NotArrived, now: datetime, tz: str) -> None:
+def _record_undelivered(
+    tx: Connection, message: Outgoing, outcome: NotArrived, now: datetime, tz: str
+) -> None:
     match outcome:
         case Unsent() | Expired() | Delayed():
-            _give_back(tx, message)
+            _release_claim(tx, message)
         case Unknown(counts_as_send=True) if message.attempt >= outbox.MOST_SENDS:
             outbox.sent(tx, message.ids, None, now, outbox.ANSWER_LOST)
         case Unknown():
             # A response from something other than Telegram is unlikely to mean delivery, so it does not use up the last
             # attempt.
-            doubtful = min(message.attempt, outbox.MOST_SENDS - 1)
-            outbox.release(tx, message.ids, message.attempt, message.taken_at, doubtful)
+            sends = min(message.attempt, outbox.MOST_SENDS - 1)
+            outbox.release(tx, message.ids, message.attempt, message.claimed_at, sends)
         case Rejected(reason=reason):
-            outbox.failed(tx, message.ids, reason, now, refused=True)
+            outbox.drop(tx, message.ids, reason, now, refused=True)
         case Blocked(reason=reason):
-            outbox.failed(tx, message.ids, reason, now, refused=True)
-            outbox.drop_chat(tx, message.chat_id, reason, now, written_by=message.taken_at)
-            addressees.note_unreachable(tx, message.chat_id, message.taken_at, now)
+            outbox.drop(tx, message.ids, reason, now, refused=True)
+            outbox.drop_chat(tx, message.chat_id, reason, now, written_by=message.claimed_at)
+            addressees.note_unreachable(tx, message.chat_id, message.claimed_at, now)
         case Moved(chat_id=new):
-            _give_back(tx, message)
+            _release_claim(tx, message)
             migration.move_chat(tx, message.chat_id, new, now, mint, tz)
         case Vanished(reason=reason) if message.card_id is None or message.edits is None:
             # The player has deleted the menu or the topic is closed, so the message would not be read.
-            outbox.failed(tx, message.ids, reason, now, refused=True)
+            outbox.drop(tx, message.ids, reason, now, refused=True)
         case Vanished():
-            _give_back(tx, message)
+            _release_claim(tx, message)
             if message.card_id is not None and message.edits is not None:
-                cards.vanished(tx, message.card_id, message.edits)
+                cards.mark_vanished(tx, message.card_id, message.edits)
 
 
-def _give_back(tx: Connection, message: Outgoing) -> None:
+def _release_claim(tx: Connection, message: Outgoing) -> None:
     """Undo the claim on a message that was certainly not sent, without counting the attempt."""
     if message.card_id is not None:
-        cards.give_back(tx, message.ids, message.attempt, message.taken_at)
-    outbox.release(tx, message.ids, message.attempt, message.taken_at, message.attempt - 1)
+        cards.release(tx, message.ids, message.attempt, message.claimed_at)
+    outbox.release(tx, message.ids, message.attempt, message.claimed_at, message.attempt - 1)

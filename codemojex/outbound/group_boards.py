@@ -66,7 +66,7 @@ class GroupBoard:
             return self._board(pending, thread_id)
         if not causes:
             return self._board(pending)
-        quiet = self._has("quiet")
+        quiet = self._is_enabled("quiet")
         if self.view.game.open:
             wait_s = self._wait_to_move_s(requested=bool(requests), quiet=quiet)
             if wait_s <= 0 and all(notice.thread_id == thread_id for notice in unseen):
@@ -94,8 +94,8 @@ class GroupBoard:
         posted_at = board_messages.posted_at(self.tx, self.card)
         if posted_at is None:
             return 0.0
-        rest_s = self.budgets.board_lag_s if requested or quiet else self.budgets.board_move_s
-        return rest_s - abs(self.now - posted_at).total_seconds()  # the clock may have been set back
+        interval_s = self.budgets.board_lag_s if requested or quiet else self.budgets.board_move_s
+        return interval_s - abs(self.now - posted_at).total_seconds()  # the clock may have been set back
 
     def _reply_or_edit(self, pending: Sequence[Notice], unseen: Sequence[Notice]) -> Outgoing:
         """Serve whichever has waited longer: the typed guesses, or the players who use the board's buttons."""
@@ -111,7 +111,7 @@ class GroupBoard:
             thread_id=results[0].thread_id,
             reply_to=results[-1].reply_to,
             silent=len(results) > 1,
-            housekeeping=Housekeeping(removes=self._removed(results), catch_up=catch_up),
+            housekeeping=Housekeeping(removes=self._guesses_to_delete(results), catch_up=catch_up),
         )
 
     def _board(
@@ -119,21 +119,23 @@ class GroupBoard:
     ) -> Outgoing:
         """Return the board as an edit, or as a new message in the thread ``new_in``."""
         results = [notice for notice in shown if notice.card_id is None]
-        most = PAGE if self.view.game.open else MAX_FEED
+        page_size = PAGE if self.view.game.open else MAX_FEED
         page = render_cards.page(shown)
-        found = feed(self.tx, self.view.game, guesses_of(results), most, page)
-        view = self.view._replace(guesses=found.lines, page=page, pages=max(1, -(-found.total // most)))
-        face = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
-        reacts = len(results) == 1 and not self._has("quiet") and not self._has("clean")
-        chores = self._housekeeping(new=new_in is not None, last=any(map(cards.is_final, shown)))
-        return self._message(shown, face.text)._replace(
+        guesses = feed(self.tx, self.view.game, guesses_of(results), page_size, page)
+        view = self.view._replace(
+            guesses=guesses.lines, page=page, pages=max(1, -(-guesses.total // page_size))
+        )
+        rendered = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
+        reacts = len(results) == 1 and not self._is_enabled("quiet") and not self._is_enabled("clean")
+        housekeeping = self._housekeeping(new=new_in is not None, last=any(map(cards.is_final, shown)))
+        return self._message(shown, rendered.text)._replace(
             thread_id=self.card.topic if new_in is None else new_in,
-            markup=face.keys,
+            markup=rendered.keys,
             card_id=self.card.id,
             edits=self.card.message_id if new_in is None else None,
             silent=self.card.message_id is not None,
             reaction=reaction(results[0]) if reacts else None,
-            housekeeping=replace(chores, removes=self._removed(results), catch_up=catch_up),
+            housekeeping=replace(housekeeping, removes=self._guesses_to_delete(results), catch_up=catch_up),
         )
 
     def _housekeeping(self, *, new: bool, last: bool) -> Housekeeping:
@@ -161,12 +163,12 @@ class GroupBoard:
         ids, attempt = tuple(notice.id for notice in notices), notices[0].sends + 1
         return Outgoing(self.card.chat_id, 0, ids, attempt, self.now, text, guess_ids=guesses_of(notices))
 
-    def _removed(self, results: Sequence[Notice]) -> tuple[int, ...]:
+    def _guesses_to_delete(self, results: Sequence[Notice]) -> tuple[int, ...]:
         """Return the guess messages to delete, if the group has chosen that."""
-        typed = (notice.reply_to for notice in results if _is_typed(notice) and self._has("clean"))
+        typed = (notice.reply_to for notice in results if _is_typed(notice) and self._is_enabled("clean"))
         return tuple(id for id in typed if id is not None)
 
-    def _has(self, setting: str) -> bool:
+    def _is_enabled(self, setting: str) -> bool:
         return preferences.is_chosen(self.chat, setting, "on")
 
 

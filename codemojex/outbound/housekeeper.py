@@ -19,7 +19,7 @@ from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
 
 from codemojex.net.bot_api import trouble, wait_s
 from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
-from codemojex.outbound.outage import retry
+from codemojex.outbound.outage import send_backoff
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from emq import mint
@@ -29,9 +29,9 @@ log = structlog.get_logger(__name__)
 OLD_BOARD_KEPT_S = 300.0
 """A reply to a deleted message arrives as a plain one, which privacy mode hides. Players need time to finish theirs."""
 
-_ATTEMPTS = 4
+_MAX_ATTEMPTS = 4
 _RETRY_S = 5.0
-_REACTIONS_AT_ONCE = 64
+_MAX_CONCURRENT_REACTIONS = 64
 
 _Call = Callable[..., Awaitable[object]]
 
@@ -40,7 +40,7 @@ class Housekeeper:
     """Makes the optional calls. Its methods never wait and never fail.
 
     Args:
-        limit_s: the timeout of one call.
+        timeout_s: the timeout of one call.
         reserve: waits until a chat's budget allows one more message, and counts it.
         catch_up: queues an update of a chat's board. A retry passes the same notice id.
     """
@@ -49,11 +49,11 @@ class Housekeeper:
         self,
         bot: Bot,
         clock: Clock,
-        limit_s: float,
+        timeout_s: float,
         reserve: Callable[[int], Awaitable[None]],
         catch_up: Callable[[int, CatchUp, str], Awaitable[None]],
     ) -> None:
-        self._bot, self._clock, self._limit_s = bot, clock, limit_s
+        self._bot, self._clock, self._timeout_s = bot, clock, timeout_s
         self._reserve, self._catch_up = reserve, catch_up
         self._tasks: set[asyncio.Task[None]] = set()
         self._cancellable: dict[Hashable, asyncio.Task[None]] = {}
@@ -62,7 +62,7 @@ class Housekeeper:
 
     def react(self, chat_id: int, reaction: Reaction) -> bool:
         """Add a reaction, without retrying. Return False if it is skipped."""
-        if self._reacting >= _REACTIONS_AT_ONCE or chat_id in self._no_reactions:
+        if self._reacting >= _MAX_CONCURRENT_REACTIONS or chat_id in self._no_reactions:
             return False
         self._reacting += 1
         self._start(self._react(chat_id, reaction))
@@ -70,28 +70,28 @@ class Housekeeper:
 
     def follow(self, message: Outgoing, message_id: int) -> None:
         """Start the housekeeping of a message that was just sent or edited."""
-        chores, chat_id, bot = message.housekeeping, message.chat_id, self._bot
-        if chores is None:
+        housekeeping, chat_id, bot = message.housekeeping, message.chat_id, self._bot
+        if housekeeping is None:
             return
         self._cancel(("refresh", message.card_id))
         if message.edits is None:
             self._cancel(("move", message.card_id))
-        if chores.pins:
+        if housekeeping.pins:
             pin = partial(bot.pin_chat_message, chat_id, message_id, disable_notification=True)
-            self._start(self._call("pin", chat_id, pin, counts=True), ("pin", chat_id, message_id))
-        if chores.unpins is not None:
-            self._cancel(("pin", chat_id, chores.unpins))
-            unpin = partial(bot.unpin_chat_message, chat_id, message_id=chores.unpins)
+            self._start(self._call("pin", chat_id, pin, counts_as_message=True), ("pin", chat_id, message_id))
+        if housekeeping.unpins is not None:
+            self._cancel(("pin", chat_id, housekeeping.unpins))
+            unpin = partial(bot.unpin_chat_message, chat_id, message_id=housekeeping.unpins)
             self._start(self._call("unpin", chat_id, unpin))
-        if chores.shrinks is not None:
-            old, text = chores.shrinks
+        if housekeeping.shrinks is not None:
+            old, text = housekeeping.shrinks
             shrink = partial(bot.edit_message_text, text, chat_id, old, parse_mode=ParseMode.HTML)
-            self._start(self._call("shrink", chat_id, shrink, counts=True))
-        if chores.removes:
-            self._start(self._delete(chat_id, chores.removes, 0.0))
-        if chores.removes_later:
-            self._start(self._delete(chat_id, chores.removes_later, OLD_BOARD_KEPT_S))
-        if (update := chores.catch_up) is not None:
+            self._start(self._call("shrink", chat_id, shrink, counts_as_message=True))
+        if housekeeping.removes:
+            self._start(self._delete(chat_id, housekeeping.removes, 0.0))
+        if housekeeping.removes_later:
+            self._start(self._delete(chat_id, housekeeping.removes_later, OLD_BOARD_KEPT_S))
+        if (update := housekeeping.catch_up) is not None:
             kind = "refresh" if update.move_to is None else "move"
             self._start(self._update_board(chat_id, update), (kind, update.card_id))
 
@@ -138,7 +138,7 @@ class Housekeeper:
 
     async def _update_board(self, chat_id: int, update: CatchUp) -> None:
         await self._sleep(update.after_s)
-        notice_id, backoff = mint("JOB"), retry(random.random)
+        notice_id, backoff = mint("JOB"), send_backoff(random.random)
         while True:
             try:
                 return await self._catch_up(chat_id, update, notice_id)
@@ -147,14 +147,14 @@ class Housekeeper:
                 _log_failure("refresh", chat_id, error, retry_s)
             await self._sleep(retry_s)
 
-    async def _call(self, name: str, chat_id: int, call: _Call, *, counts: bool = False) -> None:
+    async def _call(self, name: str, chat_id: int, call: _Call, *, counts_as_message: bool = False) -> None:
         """Make an idempotent call, and retry it after a temporary failure.
 
         Args:
-            counts: Telegram counts it as a message of the chat.
+            counts_as_message: Telegram counts it as a message of the chat.
         """
-        for _ in range(_ATTEMPTS):
-            if counts:
+        for _ in range(_MAX_ATTEMPTS):
+            if counts_as_message:
                 await self._idle(self._reserve(chat_id))
             retry_s = await self._attempt(name, chat_id, call)
             if retry_s is None:
@@ -164,8 +164,8 @@ class Housekeeper:
     async def _attempt(self, name: str, chat_id: int, call: _Call) -> float | None:
         """Make a call once. Return the seconds after which a retry may succeed, or None if there is no point."""
         try:
-            async with asyncio.timeout(self._limit_s):
-                await call(read_timeout=self._limit_s)
+            async with asyncio.timeout(self._timeout_s):
+                await call(read_timeout=self._timeout_s)
         except (TelegramError, TimeoutError) as error:
             temporary = isinstance(error, NetworkError | TimeoutError) and not isinstance(error, BadRequest)
             retry_s = wait_s(error) if isinstance(error, RetryAfter) else _RETRY_S if temporary else None

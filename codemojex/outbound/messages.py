@@ -79,13 +79,13 @@ class Outgoing(NamedTuple):
     Attributes:
         ids: the ids of the notices.
         attempt: the number of times they have been sent, including this attempt.
-        taken_at: when it was claimed, as stored in its notices. Together with ``attempt``, it identifies the claim.
+        claimed_at: when it was claimed, as stored in its notices. Together with ``attempt``, it identifies the claim.
         reply_to: the id of the message to reply to, if any.
         guess_ids: the guesses whose results it delivers.
         card_id: the card it shows.
         edits: the id of the message to edit, such as a card's current message; None to send a new one.
         replaces: the id of a message to delete before this one is sent.
-        only_there: send it only to its topic, and drop it if that topic is closed or deleted.
+        topic_only: send it only to its topic, and drop it if that topic is closed or deleted.
         document, picture: a file to send, with ``text`` as its caption.
         reaction: an optional reaction to add after delivery.
         housekeeping: the follow-up actions after delivery.
@@ -97,7 +97,7 @@ class Outgoing(NamedTuple):
     thread_id: int
     ids: tuple[str, ...]
     attempt: int
-    taken_at: datetime
+    claimed_at: datetime
     text: Html
     markup: dict[str, Any] | None = None
     reply_to: int | None = None
@@ -105,7 +105,7 @@ class Outgoing(NamedTuple):
     card_id: int | None = None
     edits: int | None = None
     replaces: int | None = None
-    only_there: bool = False
+    topic_only: bool = False
     document: Document | None = None
     picture: ResultCard | None = None
     reaction: Reaction | None = None
@@ -124,7 +124,7 @@ class Outgoing(NamedTuple):
         return self.reply_to or (-self.thread_id if self.thread_id < 0 else None)
 
     @property
-    def named(self) -> dict[str, str]:
+    def log_fields(self) -> dict[str, str]:
         """The log fields that identify this message's notices and guesses."""
         return named(notice=self.ids, guess=self.guess_ids)
 
@@ -216,14 +216,14 @@ class Vanished:
 
 
 NotArrived = Unsent | Expired | Delayed | Unknown | Rejected | Blocked | Moved | Vanished
-Outcome = Sent | NotArrived
+SendOutcome = Sent | NotArrived
 
 NOT_STARTED = Unsent(None, unreachable=False, reason="the request was not started")
 
 
-_GAP = "\n\n"
-_ANSWER, _DOCUMENT, _PICTURE = "text", "document", "picture"
-_FILES = frozenset({_DOCUMENT, _PICTURE})
+_SEPARATOR = "\n\n"
+_TEXT, _DOCUMENT, _PICTURE = "text", "document", "picture"
+_FILE_KINDS = frozenset({_DOCUMENT, _PICTURE})
 
 Markup = dict[str, Any] | None
 
@@ -241,7 +241,7 @@ class NextMessage:
     unreadable: tuple[str, ...]
 
 
-def compose(waiting: Sequence[Notice], texts: Texts, now: datetime) -> NextMessage:
+def compose(pending: Sequence[Notice], texts: Texts, now: datetime) -> NextMessage:
     """Merge a chat's oldest pending notices into one message that fits Telegram's limits.
 
     Notices are merged if they have the same topic and the same number of earlier sends, so that a resent message
@@ -251,23 +251,23 @@ def compose(waiting: Sequence[Notice], texts: Texts, now: datetime) -> NextMessa
     message: Outgoing | None = None
     first: Notice | None = None
     unreadable: list[str] = []
-    answers: set[str] = set()
-    for notice in waiting:
-        alone = render(notice, texts, now)
-        if alone is None:
+    seen_texts: set[str] = set()
+    for notice in pending:
+        single = render(notice, texts, now)
+        if single is None:
             unreadable.append(notice.id)
             continue
-        text = alone.text
+        text = single.text
         if message is None or first is None:
-            message, first = alone, notice
+            message, first = single, notice
         else:
-            longer = _merged(message, first, notice, None if text in answers else text, alone.markup)
-            if longer is None:
+            merged = _merge(message, first, notice, None if text in seen_texts else text, single.markup)
+            if merged is None:
                 break
-            message = longer
-        if notice.kind == _ANSWER:
-            answers.add(text)
-        if message.markup is not None or first.kind in _FILES or message.edits is not None:
+            message = merged
+        if notice.kind == _TEXT:
+            seen_texts.add(text)
+        if message.markup is not None or first.kind in _FILE_KINDS or message.edits is not None:
             break
     return NextMessage(message, tuple(unreadable))
 
@@ -298,7 +298,7 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
         thread_id=notice.thread_id,
         ids=(notice.id,),
         attempt=notice.sends + 1,
-        taken_at=now,
+        claimed_at=now,
         text=texts.notice(notice.kind, notice.data),
         markup=notice.data.get("markup") or texts.buttons(notice.kind, notice.data, notice.game_id),
         reply_to=guess if guess is not None and guess > 0 else None,
@@ -319,9 +319,9 @@ def _is_win(notice: Notice) -> bool:
     return notice.chat_id > 0 and bool(won)
 
 
-def guesses_of(told: Sequence[Notice]) -> tuple[str, ...]:
+def guesses_of(notices: Sequence[Notice]) -> tuple[str, ...]:
     """Return the ids of the guesses whose results these notices deliver."""
-    return tuple(notice.guess_id for notice in told if notice.guess_id is not None)
+    return tuple(notice.guess_id for notice in notices if notice.guess_id is not None)
 
 
 def _document(notice: Notice) -> Document | None:
@@ -332,7 +332,7 @@ def _document(notice: Notice) -> Document | None:
     return Document(notice.data["name"], content)
 
 
-def _merged(
+def _merge(
     message: Outgoing, first: Notice, notice: Notice, text: Html | None, markup: Markup
 ) -> Outgoing | None:
     """Return ``message`` with ``notice`` appended, or None if the notice must wait for the next message.
@@ -340,15 +340,15 @@ def _merged(
     Args:
         text: the notice's text, or None if the message already contains it.
     """
-    longer = message.text if text is None else Html(f"{message.text}{_GAP}{text}")
-    alike = (notice.thread_id, notice.sends) == (first.thread_id, first.sends)
-    apart = notice.kind in _FILES or notice.data.get("edits") is not None
-    if not alike or apart or not fits(longer):
+    merged = message.text if text is None else Html(f"{message.text}{_SEPARATOR}{text}")
+    compatible = (notice.thread_id, notice.sends) == (first.thread_id, first.sends)
+    standalone = notice.kind in _FILE_KINDS or notice.data.get("edits") is not None
+    if not compatible or standalone or not fits(merged):
         return None
     return message._replace(
         ids=(*message.ids, notice.id),
         guess_ids=message.guess_ids + guesses_of([notice]),
-        text=longer,
+        text=merged,
         markup=markup,
         reply_to=None,
         celebrates=message.celebrates or _is_win(notice),

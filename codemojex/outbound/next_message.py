@@ -22,7 +22,7 @@ from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Outgoing, compose
 from codemojex.play.outbox import board_messages, cards, outbox, unreadable
 from codemojex.play.outbox.addressees import Addressee
-from codemojex.play.outbox.cards import Card, CardKind, Waiting
+from codemojex.play.outbox.cards import Card, CardKind, PendingNotice
 from codemojex.play.outbox.outbox import ANSWER_LOST, Notice
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.views.cards import CardView
@@ -32,10 +32,10 @@ from codemojex.texts import Texts
 
 log = structlog.get_logger(__name__)
 
-HEAD = 50  # the maximum number of a group's notices to consider for one message
+MAX_GROUP_SIZE = 50  # the maximum number of a group's notices to consider for one message
 
-_AT_ONCE = 2_000  # notices per query
-_LOOK_AGAIN = timedelta(seconds=1)
+_READ_BATCH_SIZE = 2_000  # notices per query
+_RECHECK_AFTER = timedelta(seconds=1)
 _RELEASE = release_number(emq.__version__)
 
 
@@ -52,7 +52,7 @@ class MessageGroup(NamedTuple):
     @property
     def full(self) -> bool:
         """Whether the group reached the size limit, and so may have more notices in the database."""
-        return len(self.notices) == HEAD
+        return len(self.notices) == MAX_GROUP_SIZE
 
     @property
     def priority(self) -> Priority:
@@ -62,32 +62,38 @@ class MessageGroup(NamedTuple):
 
 def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[MessageGroup]]:
     """Return each chat's non-empty groups, ordered by priority and then by age."""
-    whole = cards.waiting_each(tx, chat_ids, _AT_ONCE)
-    found = {id: _parted(whole[id]) if id in whole else _heads(tx, id) for id in chat_ids}
+    pending = cards.waiting_each(tx, chat_ids, _READ_BATCH_SIZE)
+    groups = {id: _group_by_card(pending[id]) if id in pending else _read_groups(tx, id) for id in chat_ids}
     return {
         id: sorted(
             (group for group in each if group.notices),
             key=lambda group: (group.priority, group.notices[0].id),
         )
-        for id, each in found.items()
+        for id, each in groups.items()
     }
 
 
-def _parted(waiting: Sequence[Waiting]) -> list[MessageGroup]:
+def _group_by_card(pending: Sequence[PendingNotice]) -> list[MessageGroup]:
     """Group a chat's pending notices by card, keeping the oldest of each group."""
     groups: dict[int | None, MessageGroup] = {}
-    for notice, card in waiting:
+    for notice, card in pending:
         group = groups.setdefault(None if card is None else card.id, MessageGroup([], card))
         if not group.full:
             group.notices.append(notice)
     return list(groups.values())
 
 
-def _heads(tx: Connection, chat_id: int) -> list[MessageGroup]:
+def _read_groups(tx: Connection, chat_id: int) -> list[MessageGroup]:
     """Read each group with its own query, for a chat whose backlog did not fit in the batch query."""
-    there = cards.waited_for(tx, chat_id)
-    groups = [MessageGroup(outbox.waiting(tx, chat_id, HEAD, cards.shown_by(card)), card) for card in there]
-    return [*groups, MessageGroup(outbox.waiting(tx, chat_id, HEAD, cards.apart_from(there)))]
+    chat_cards = cards.with_pending_notices(tx, chat_id)
+    groups = [
+        MessageGroup(outbox.waiting(tx, chat_id, MAX_GROUP_SIZE, cards.shown_by(card)), card)
+        for card in chat_cards
+    ]
+    return [
+        *groups,
+        MessageGroup(outbox.waiting(tx, chat_id, MAX_GROUP_SIZE, cards.not_shown_by(chat_cards))),
+    ]
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,21 +101,21 @@ class Timeouts:
     """The delays that keep a chat's messages from being sent at once.
 
     Attributes:
-        abandoned: the age at which a claim without an outcome expires.
+        claim_timeout: the age at which a claim without an outcome expires.
         budgets: how long a board is left alone after it was shown or moved.
     """
 
-    abandoned: timedelta
+    claim_timeout: timedelta
     budgets: Budgets
 
     def in_flight(self, notice: Notice, now: datetime) -> bool:
         """Return whether the sender that claimed a notice may still be sending it."""
         # A claim in the distant future was made before the clock was set back.
-        return notice.sending_at is not None and abs(now - notice.sending_at) < self.abandoned
+        return notice.sending_at is not None and abs(now - notice.sending_at) < self.claim_timeout
 
-    def rest(self, card: Card) -> timedelta:
+    def cooldown(self, card: Card) -> timedelta:
         """Return the minimum time between updates of a card. A player's own card has none."""
-        return timedelta(seconds=0 if card.kind is CardKind.COMPOSER else self.budgets.board_rest_s)
+        return timedelta(seconds=0 if card.kind is CardKind.COMPOSER else self.budgets.board_cooldown_s)
 
 
 class CardRequest(NamedTuple):
@@ -117,13 +123,13 @@ class CardRequest(NamedTuple):
 
     Attributes:
         refreshes, results: those notices, all with the same number of earlier sends.
-        waiting: the total number of the card's pending notices.
+        pending_count: the total number of the card's pending notices.
     """
 
     card: Card
     refreshes: Sequence[Notice]
     results: Sequence[Notice]
-    waiting: int
+    pending_count: int
     full: bool
 
 
@@ -133,9 +139,9 @@ class ChatSelection:
 
     Attributes:
         chat: the recipient and its settings.
-        wanted: the card to render next. `draw` renders the cards of many chats together.
+        requested: the card to render next. `render_requested` renders the cards of many chats together.
         message: None when there is nothing to send now.
-        unmarked: the notices of ``message`` that are not claimed yet. `mark` claims those of many chats together.
+        unclaimed: the notices of ``message`` that `claim_notices` has yet to claim, along with other chats' notices.
         more: whether another message may be ready immediately.
         waits: the delays after which deferred messages may be ready.
     """
@@ -143,15 +149,15 @@ class ChatSelection:
     tx: Connection
     texts: Texts
     now: datetime
-    patience: Timeouts
+    timeouts: Timeouts
     chat: Addressee = field(default_factory=Addressee)
     app_links: AppLinks | None = None
-    wanted: CardRequest | None = None
+    requested: CardRequest | None = None
     message: Outgoing | None = None
-    unmarked: list[Notice] = field(default_factory=list)
+    unclaimed: list[Notice] = field(default_factory=list)
     more: bool = False
     waits: list[timedelta] = field(default_factory=list)
-    _left: list[MessageGroup] = field(default_factory=list)
+    _remaining: list[MessageGroup] = field(default_factory=list)
     _ending: frozenset[int | None] = frozenset()  # games whose ending has not been delivered yet
 
     @property
@@ -159,93 +165,93 @@ class ChatSelection:
         """The seconds after which to check the chat again without a wake-up, if at all."""
         return min(self.waits).total_seconds() if self.waits else None
 
-    def choose(self, found: Sequence[MessageGroup]) -> None:
+    def choose(self, groups: Sequence[MessageGroup]) -> None:
         """Select the first group that can be sent now. A card is only requested here, and rendered by `show`."""
-        self._left = list(found)
+        self._remaining = list(groups)
         self._ending = frozenset(
-            notice.game_id for group in found for notice in group.notices if notice.kind == "ended"
+            notice.game_id for group in groups for notice in group.notices if notice.kind == "ended"
         )
-        self._go_on()
+        self._select_next()
 
     def show(self, card: Card, views: Mapping[int, CardView]) -> None:
         """Render the requested card, whose notices are now claimed. If it has nothing to show, try the next group."""
-        wanted, self.wanted = self.wanted, None
-        if wanted is not None:
-            self._show(wanted, card, views)
-        self._go_on()
+        request, self.requested = self.requested, None
+        if request is not None:
+            self._show(request, card, views)
+        self._select_next()
 
-    def _go_on(self) -> None:
-        while self._left and self.wanted is None:
+    def _select_next(self) -> None:
+        while self._remaining and self.requested is None:
             if self.message is not None:
                 self.more = True
                 return
-            group = self._left.pop(0)
-            self._close(group)
+            group = self._remaining.pop(0)
+            self._close_exhausted(group)
             if group.card is None:
                 self._choose_notices(group)
             else:
                 self._choose_card(group, group.card)
 
-    def _close(self, group: MessageGroup) -> None:
+    def _close_exhausted(self, group: MessageGroup) -> None:
         """Mark notices as delivered if their last allowed attempt got no response."""
-        spent = [
+        exhausted = [
             notice.id
             for notice in group.notices
-            if notice.spent and not self.patience.in_flight(notice, self.now)
+            if notice.spent and not self.timeouts.in_flight(notice, self.now)
         ]
-        if spent:
-            outbox.sent(self.tx, spent, None, self.now, ANSWER_LOST)
+        if exhausted:
+            outbox.sent(self.tx, exhausted, None, self.now, ANSWER_LOST)
 
     def _choose_notices(self, group: MessageGroup) -> None:
         head: list[Notice] = []
         for notice in group.notices:
-            if self.patience.in_flight(notice, self.now):
+            if self.timeouts.in_flight(notice, self.now):
                 break
             if not notice.spent:
-                head.append(self._beside_its_board(notice))
+                head.append(self._address_to_board_thread(notice))
         composed = compose(head, self.texts, self.now)
         unreadable.skip(self.tx, composed.unreadable, _RELEASE)
         self.message = composed.message
         if composed.message is None:
-            self._await_other(group)
+            self._defer_if_in_flight(group)
             self.more |= group.full
         else:
             ids = set(composed.message.ids)
-            self.unmarked = [notice for notice in head if notice.id in ids]
+            self.unclaimed = [notice for notice in head if notice.id in ids]
             done = len(composed.message.ids) + len(composed.unreadable)
             self.more |= group.full or done < len(group.notices)
 
-    def _beside_its_board(self, notice: Notice) -> Notice:
+    def _address_to_board_thread(self, notice: Notice) -> Notice:
         """Address the end of a group's game to the comment thread that its board is in, if any."""
         if notice.kind != "ended" or notice.chat_id > 0 or notice.thread_id or notice.game_id is None:
             return notice
         return notice._replace(thread_id=board_messages.thread_of(self.tx, notice.chat_id, notice.game_id))
 
     def _choose_card(self, group: MessageGroup, card: Card) -> None:
-        if self._await_other(group) or self._await_rest(card):
+        if self._defer_if_in_flight(group) or self._defer_if_cooling_down(card):
             return
-        waiting = [notice for notice in group.notices if not notice.spent]
-        if waiting:
+        pending = [notice for notice in group.notices if not notice.spent]
+        if pending:
             # Notices that may already have arrived are resent separately from new ones.
-            alike = [notice for notice in waiting if notice.sends == waiting[0].sends]
-            refreshes = [notice for notice in alike if notice.card_id is not None]
-            results = [notice for notice in alike if notice.card_id is None]
-            self.wanted = CardRequest(card, refreshes, results, len(waiting), group.full)
+            batch = [notice for notice in pending if notice.sends == pending[0].sends]
+            refreshes = [notice for notice in batch if notice.card_id is not None]
+            results = [notice for notice in batch if notice.card_id is None]
+            self.requested = CardRequest(card, refreshes, results, len(pending), group.full)
         elif group.full:
-            self.waits.append(self.patience.rest(card))
+            self.waits.append(self.timeouts.cooldown(card))
 
-    def _show(self, wanted: CardRequest, card: Card, views: Mapping[int, CardView]) -> None:
-        self._draw(wanted, card, views)
+    def _show(self, request: CardRequest, card: Card, views: Mapping[int, CardView]) -> None:
+        self._draw(request, card, views)
         shown = 0 if self.message is None else len(self.message.ids)
-        if wanted.full or 0 < shown < wanted.waiting:
-            self.waits.append(self.patience.rest(card))
+        if request.full or 0 < shown < request.pending_count:
+            self.waits.append(self.timeouts.cooldown(card))
 
-    def _draw(self, wanted: CardRequest, card: Card, views: Mapping[int, CardView]) -> None:
-        ids = [notice.id for notice in wanted.refreshes]
-        waiting = [*wanted.refreshes, *wanted.results]
+    def _draw(self, request: CardRequest, card: Card, views: Mapping[int, CardView]) -> None:
+        ids = [notice.id for notice in request.refreshes]
+        pending = [*request.refreshes, *request.results]
         try:
-            message = self._render(card, waiting, views[card.id])
-        except render_cards.UNSHOWABLE as error:
+            message = self._render(card, pending, views[card.id])
+        except render_cards.RENDER_ERRORS as error:
             # Send the card's results as plain messages, so that a broken card does not hold them back.
             log.error(
                 "cannot render a game card",
@@ -253,58 +259,60 @@ class ChatSelection:
                 card=card.id,
                 error=type(error).__name__,
             )
-            results, sends = [notice.id for notice in wanted.results], waiting[0].sends
-            cards.give_back(self.tx, ids, sends + 1, self.now)
+            results, sends = [notice.id for notice in request.results], pending[0].sends
+            cards.release(self.tx, ids, sends + 1, self.now)
             unreadable.skip(self.tx, ids, _RELEASE)
             outbox.release(self.tx, results, sends + 1, self.now, sends)
-            self._choose_notices(MessageGroup(list(wanted.results)))
+            self._choose_notices(MessageGroup(list(request.results)))
             return
         if message is None:
             cards.withdraw(self.tx, ids)
             return
         self.message = message
-        if left := [notice.id for notice in waiting if notice.id not in message.ids]:
-            sends = waiting[0].sends
-            cards.give_back(self.tx, left, sends + 1, self.now)
-            outbox.release(self.tx, left, sends + 1, self.now, sends)
+        if omitted := [notice.id for notice in pending if notice.id not in message.ids]:
+            sends = pending[0].sends
+            cards.release(self.tx, omitted, sends + 1, self.now)
+            outbox.release(self.tx, omitted, sends + 1, self.now, sends)
 
-    def _render(self, card: Card, waiting: Sequence[Notice], view: CardView) -> Outgoing | None:
-        if not render_cards.is_needed(self.tx, card, waiting, view):
+    def _render(self, card: Card, pending: Sequence[Notice], view: CardView) -> Outgoing | None:
+        if not render_cards.is_needed(self.tx, card, pending, view):
             return None
         if self.app_links is not None:
             view = view._replace(app_link=self.app_links.for_card(card))
         ending = view.game.id in self._ending
         if card.kind is CardKind.BOARD:
-            budgets = self.patience.budgets
+            budgets = self.timeouts.budgets
             board = GroupBoard(self.tx, card, view, self.chat, self.texts, self.now, budgets, ending)
-            return board.next_message(waiting)
+            return board.next_message(pending)
         # A card never moves below the message that announces the end of its game.
-        view = view._replace(far=view.far and (view.game.open or ending), page=render_cards.page(waiting))
-        return render_cards.show(self.tx, card, waiting, view, self.texts, self.now)
+        view = view._replace(far=view.far and (view.game.open or ending), page=render_cards.page(pending))
+        return render_cards.render(self.tx, card, pending, view, self.texts, self.now)
 
-    def _await_other(self, group: MessageGroup) -> bool:
+    def _defer_if_in_flight(self, group: MessageGroup) -> bool:
         """If another process is sending one of these notices, schedule a recheck and return True.
 
         That process does not know about notices that were written after its claim.
         """
         for notice in group.notices:
-            if notice.sending_at is not None and self.patience.in_flight(notice, self.now):
-                abandoned_in = self.patience.abandoned - (self.now - notice.sending_at)
-                self.waits.append(min(_LOOK_AGAIN, abandoned_in))
+            if notice.sending_at is not None and self.timeouts.in_flight(notice, self.now):
+                expires_in = self.timeouts.claim_timeout - (self.now - notice.sending_at)
+                self.waits.append(min(_RECHECK_AFTER, expires_in))
                 return True
         return False
 
-    def _await_rest(self, card: Card) -> bool:
+    def _defer_if_cooling_down(self, card: Card) -> bool:
         """If the card is in its cooldown, schedule a recheck for the end of it and return True."""
-        rest = self.patience.rest(card)
-        if card.shown_at is None or abs(self.now - card.shown_at) >= rest:  # the clock may have been set back
+        cooldown = self.timeouts.cooldown(card)
+        if (
+            card.shown_at is None or abs(self.now - card.shown_at) >= cooldown
+        ):  # the clock may have been set back
             return False
         # Never wait longer than the cooldown, even if the last sender's clock is ahead.
-        self.waits.append(min(rest, card.shown_at + rest - self.now))
+        self.waits.append(min(cooldown, card.shown_at + cooldown - self.now))
         return True
 
 
-def draw(tx: Connection, selections: Sequence[ChatSelection], now: datetime) -> None:
+def render_requested(tx: Connection, selections: Sequence[ChatSelection], now: datetime) -> None:
     """Claim and render the requested cards, until no selection requests another.
 
     Notices are claimed before any card is read. The claim waits for the transaction that requested the refresh, so the
@@ -313,22 +321,22 @@ def draw(tx: Connection, selections: Sequence[ChatSelection], now: datetime) -> 
     Raises:
         TryAgain: another sender was faster.
     """
-    while wanting := {each.wanted.card.id: each for each in selections if each.wanted is not None}:
-        wanted = [each.wanted for each in wanting.values() if each.wanted is not None]
-        mark(tx, [notice for each in wanted for notice in (*each.refreshes, *each.results)], now)
-        shown = {each.card.id: each.card for each in wanted}
+    while by_card := {each.requested.card.id: each for each in selections if each.requested is not None}:
+        requests = [each.requested for each in by_card.values() if each.requested is not None]
+        claim_notices(tx, [notice for each in requests for notice in (*each.refreshes, *each.results)], now)
+        shown = {each.card.id: each.card for each in requests}
         # Claiming its notices is enough for a player's own card. Other cards also need their cooldown started.
-        resting = [card for card in shown.values() if card.kind is not CardKind.COMPOSER]
-        claimed = cards.claim(tx, resting, now) if resting else {}
-        if len(claimed) != len(resting):
+        with_cooldown = [card for card in shown.values() if card.kind is not CardKind.COMPOSER]
+        claimed = cards.claim(tx, with_cooldown, now) if with_cooldown else {}
+        if len(claimed) != len(with_cooldown):
             raise TryAgain("another sender was faster")
         shown |= claimed
-        views = render_cards.read(tx, shown.values())
-        for card_id, selection in wanting.items():
+        views = render_cards.read_views(tx, shown.values())
+        for card_id, selection in by_card.items():
             selection.show(shown[card_id], views)
 
 
-def mark(tx: Connection, seen: Sequence[Notice], now: datetime) -> None:
+def claim_notices(tx: Connection, seen: Sequence[Notice], now: datetime) -> None:
     """Claim all of these notices for sending, or none of them.
 
     Raises:

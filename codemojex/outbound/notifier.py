@@ -27,9 +27,9 @@ from codemojex.outbound.messages import (
     Delayed,
     Expired,
     Moved,
-    Outcome,
     Outgoing,
     Rejected,
+    SendOutcome,
     Sent,
     Unknown,
     Unsent,
@@ -38,7 +38,7 @@ from codemojex.outbound.messages import (
 from codemojex.outbound.options import NotifierOptions
 from codemojex.outbound.outage import Outage
 from codemojex.outbound.schedule import ChatSchedule
-from codemojex.outbound.send import Sender, TokenRefused, TurnResult
+from codemojex.outbound.send import Sender, SendResult, TokenRefused
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown, StoreLocked
@@ -58,7 +58,7 @@ class NoticeCounts:
         unknown: sends whose response was lost.
         unsent: sends that certainly did not arrive, including flood waits.
         flood_waits: 429 responses.
-        overslept: messages that were not sent because their claim had expired.
+        expired: messages that were not sent because their claim had expired.
         rejected: messages that Telegram rejected permanently.
         blocked: chats that turned out to be unreachable.
         moved: groups that had moved to a new chat id.
@@ -73,18 +73,18 @@ class NoticeCounts:
     unknown: int = 0
     unsent: int = 0
     flood_waits: int = 0
-    overslept: int = 0
+    expired: int = 0
     rejected: int = 0
     blocked: int = 0
     moved: int = 0
     vanished: int = 0
     reactions: int = 0
 
-    def note(self, chat_id: int, told: TurnResult) -> None:
+    def record(self, chat_id: int, result: SendResult) -> None:
         """Count and log the result of one send."""
-        message = told.message
+        message = result.message
         self.repeated += message is not None and message.attempt > 1
-        match told.outcome:
+        match result.outcome:
             case Sent() if message is not None:
                 self.messages += 1
                 self.notices += len(message.ids)
@@ -95,12 +95,12 @@ class NoticeCounts:
                 self.unsent += 1
                 self.flood_waits += wait_s is not None
             case Expired():
-                self.overslept += 1
-                if self.overslept.bit_count() == 1:  # these come in bursts, so log only the 1st, 2nd, 4th …
+                self.expired += 1
+                if self.expired.bit_count() == 1:  # these come in bursts, so log only the 1st, 2nd, 4th …
                     log.warning(
                         "a message's claim expired before it was sent; retrying",
                         event_key="send.claim_expired",
-                        so_far=self.overslept,
+                        so_far=self.expired,
                     )
             case Unknown(reason=reason):
                 self.unknown += 1
@@ -165,9 +165,9 @@ class Notifier:
         self.counts = NoticeCounts()
         self._options = options = options or NotifierOptions()
         self._clock = clock = clock or Clock()
-        self._schedule = ChatSchedule(options.budgets, options.held, dice=options.dice)
-        self._telegram = Outage("Telegram", options.dice)
-        self._database = Outage("database", options.dice)
+        self._schedule = ChatSchedule(options.budgets, options.max_chats, rng=options.rng)
+        self._telegram = Outage("Telegram", options.rng)
+        self._database = Outage("database", options.rng)
         self._outbox = Outbox(store, texts_for, clock, options)
         self.throttle = Throttle(self._schedule.overall, clock, shared)
         self._sender = Sender(
@@ -176,12 +176,12 @@ class Notifier:
         self.sending, self.answering = self._sender.sending, self._sender.answering
         self._housekeeper = Housekeeper(bot, clock, options.send_limit_s, self._reserve, self._catch_up)
         self._shared = shared
-        self._turns: set[asyncio.Task[None]] = set()
-        self._trial: asyncio.Task[None] | None = None  # the turn that tests whether an outage is over
-        self._stir, self._stopping = asyncio.Event(), asyncio.Event()
-        self._refill_at = float("-inf")
-        self._seen_to: int | None = None
-        self._first_look = True
+        self._sends: set[asyncio.Task[None]] = set()
+        self._probe_task: asyncio.Task[None] | None = None  # the turn that tests whether an outage is over
+        self._wakeup, self._stopping = asyncio.Event(), asyncio.Event()
+        self._poll_at = float("-inf")
+        self._poll_cursor: int | None = None
+        self._first_poll = True
         self._fatal: TokenRefused | None = None
 
     def wake(self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY) -> None:
@@ -191,13 +191,13 @@ class Notifier:
         """
         delay_s = self._options.budgets.draft_delay_s if priority is Priority.DRAFT else 0.0
         self._schedule.wake(chat_ids, priority, self._clock.monotonic() + delay_s if delay_s else None)
-        self._stir.set()
+        self._wakeup.set()
 
     def reread(self) -> None:
         """Poll the database now for chats that were never woken. Never waits."""
         self._schedule.overflowed = True
-        self._refill_at = float("-inf")
-        self._stir.set()
+        self._poll_at = float("-inf")
+        self._wakeup.set()
 
     def waiting(self) -> int:
         """Return the number of chats that this notifier knows to have, or possibly have, pending messages."""
@@ -205,7 +205,7 @@ class Notifier:
 
     def in_flight(self) -> int:
         """Return the number of sends, reactions and clean-ups that have started and not finished."""
-        return len(self._turns) + self._housekeeper.in_flight()
+        return len(self._sends) + self._housekeeper.in_flight()
 
     def away_s(self) -> float:
         """Return the seconds for which Telegram has been unavailable, or 0 if it is up or nothing is pending."""
@@ -220,92 +220,90 @@ class Notifier:
         """
         try:
             while not self._stopping.is_set() and self._fatal is None:
-                self._stir.clear()
-                await self._refill()
-                self._start_turns()
-                await self._clock.wait(self._stir, self._rest_s())
+                self._wakeup.clear()
+                await self._poll()
+                self._start_sends()
+                await self._clock.wait(self._wakeup, self._idle_s())
         finally:
-            await self._finish()
+            await self._shut_down()
         if self._fatal is not None:
             raise self._fatal
 
     def stop(self) -> None:
         """Stop starting sends. `run` returns once those in flight are settled, or after the grace period."""
         self._stopping.set()
-        self._stir.set()
+        self._wakeup.set()
 
-    async def _refill(self) -> None:
+    async def _poll(self) -> None:
         """Poll for chats that were never woken: at startup, periodically, and when there is room after an overflow."""
         now = self._clock.monotonic()
-        roomy = self._schedule.overflowed and self._schedule.waiting() <= self._options.held // 2
-        if now < self._database.over_at or (now < self._refill_at and not roomy):
+        has_room = self._schedule.overflowed and self._schedule.waiting() <= self._options.max_chats // 2
+        if now < self._database.retry_at or (now < self._poll_at and not has_room):
             return
-        self._refill_at = now + self._options.refill_s
+        self._poll_at = now + self._options.refill_s
         # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
-        for_s = None if self._first_look or self._schedule.overflowed else self._options.refill_s
+        min_age_s = None if self._first_poll or self._schedule.overflowed else self._options.refill_s
         # Cleared before the read: a chat woken during it either fits or sets it again.
         self._schedule.overflowed = False
         try:
-            if self._first_look and await self._outbox.in_doubt():
+            if self._first_poll and await self._outbox.any_in_doubt():
                 self._telegram.doubt()  # a crashed sender left messages that have only one attempt left
-            self._first_look = False
-            found = await self._outbox.chats(self._options.held, self._seen_to, for_s)
+            self._first_poll = False
+            chats = await self._outbox.chats(self._options.max_chats, self._poll_cursor, min_age_s)
         except StoreDown as error:
             self._schedule.overflowed = True
             self._database.failed(now, str(error))
-            self._refill_at = self._database.over_at
+            self._poll_at = self._database.retry_at
         else:
-            self._database.answered()
-            for chat_id, priority in found.items():
+            self._database.succeeded()
+            for chat_id, priority in chats.items():
                 self._schedule.wake([chat_id], priority)
             # After a full page there are more chats to read. After the last of several pages, chats with lower ids may
             # have been missed in the meantime. In both cases, poll again when there is room.
-            full = len(found) == self._options.held
-            self._schedule.overflowed |= full or self._seen_to is not None
-            self._seen_to = max(found) if full else None
+            full = len(chats) == self._options.max_chats
+            self._schedule.overflowed |= full or self._poll_cursor is not None
+            self._poll_cursor = max(chats) if full else None
 
-    def _start_turns(self) -> None:
+    def _start_sends(self) -> None:
         now = self._clock.monotonic()
         while self._has_room(now):
             chat_id = self._schedule.next(now)
             if chat_id is None:
                 return
-            turn = asyncio.create_task(self._turn(chat_id), name=f"notices: chat {chat_id}")
-            self._turns.add(turn)
-            turn.add_done_callback(self._turned)
-            self._trial = turn if self._telegram.on or self._database.on else None
+            task = asyncio.create_task(self._serve_chat(chat_id), name=f"notices: chat {chat_id}")
+            self._sends.add(task)
+            task.add_done_callback(self._on_send_done)
+            self._probe_task = task if self._telegram.active or self._database.active else None
 
     def _has_room(self, now: float) -> bool:
         """Return whether a turn may start. None does during an outage; then one at a time tests for its end."""
-        if now < self._out_until() or len(self._turns) >= self._options.parallel:
+        if now < self._paused_until() or len(self._sends) >= self._options.parallel:
             return False
-        return not (self._telegram.on or self._database.on) or self._trial not in self._turns
+        return not (self._telegram.active or self._database.active) or self._probe_task not in self._sends
 
-    def _out_until(self) -> float:
-        return max(self._telegram.over_at, self._database.over_at)
+    def _paused_until(self) -> float:
+        return max(self._telegram.retry_at, self._database.retry_at)
 
-    def _rest_s(self) -> float:
+    def _idle_s(self) -> float:
         """Return the seconds until the loop has work to do, unless it is woken earlier."""
-        now, at = self._clock.monotonic(), max(self._refill_at, self._database.over_at)
+        now, at = self._clock.monotonic(), max(self._poll_at, self._database.retry_at)
         next_at = self._schedule.next_at()
-        if next_at is not None and (now < self._out_until() or self._has_room(now)):
-            at = min(at, max(next_at, self._out_until()))
+        if next_at is not None and (now < self._paused_until() or self._has_room(now)):
+            at = min(at, max(next_at, self._paused_until()))
         return max(0.0, at - now)
 
-    def _turned(self, turn: asyncio.Task[None]) -> None:
-        self._turns.discard(turn)
-        self._stir.set()
+    def _on_send_done(self, task: asyncio.Task[None]) -> None:
+        self._sends.discard(task)
+        self._wakeup.set()
 
-    async def _turn(self, chat_id: int) -> None:
+    async def _serve_chat(self, chat_id: int) -> None:
         """Send one message to a chat, and return the chat to the schedule whatever the outcome."""
-        told, began = TurnResult(None, None, more=True, wait_s=None), self._clock.monotonic()
+        result, started_at = SendResult(None, None, more=True, wait_s=None), self._clock.monotonic()
         try:
-            told = await self._sender.send_next(chat_id, self._schedule.priority(chat_id))
-            if told.message is not None and (traced() or not isinstance(told.outcome, Sent)):
-                bind_contextvars(
-                    **told.message.named
-                )  # the context ends with this task
-            self._learn(chat_id, told)
+            result = await self._sender.send_next(chat_id, self._schedule.priority(chat_id))
+            if result.message is not None and (traced() or not isinstance(result.outcome, Sent)):
+                bind_contextvars(**result.message.log_fields)  # the context ends with this task
+            self._apply_result(chat_id, result)
         except StoreLocked as error:
             log.warning(
                 "a chat's messages are delayed by a database lock",
@@ -329,18 +327,18 @@ class Notifier:
             self._schedule.back_off(chat_id, self._clock.monotonic())
         finally:
             now = self._clock.monotonic()
-            again_at = None if told.wait_s is None else began + told.wait_s
-            more = told.more or isinstance(told.outcome, Unsent | Expired | Delayed | Unknown | Vanished)
-            spent = not isinstance(told.outcome, Expired | Delayed | None)
+            recheck_at = None if result.wait_s is None else started_at + result.wait_s
+            more = result.more or isinstance(result.outcome, Unsent | Expired | Delayed | Unknown | Vanished)
+            spent = not isinstance(result.outcome, Expired | Delayed | None)
             self._schedule.done(
-                chat_id, now, spent=spent, more=more, again_at=again_at, deferred=told.deferred
+                chat_id, now, spent=spent, more=more, recheck_at=recheck_at, deferred=result.deferred
             )
 
-    def _learn(self, chat_id: int, told: TurnResult) -> None:
+    def _apply_result(self, chat_id: int, result: SendResult) -> None:
         """Update the chat's schedule and the outage state of Telegram and the database from a send's result."""
         now = self._clock.monotonic()
-        self._database.answered()
-        match told.outcome:
+        self._database.succeeded()
+        match result.outcome:
             case None:
                 return
             case Expired():
@@ -354,33 +352,33 @@ class Notifier:
                 self._schedule.hold(chat_id, now + REPEAT_AFTER_S)
                 self._telegram.doubt()
             case answer:
-                self._telegram.answered()
-                self._heed(chat_id, answer, now)
-        self.counts.note(chat_id, told)
-        if isinstance(told.outcome, Sent) and told.message is not None:
-            self._react(told.message, now)
-            if told.outcome.message_id is not None:
-                self._housekeeper.follow(told.message, told.outcome.message_id)
+                self._telegram.succeeded()
+                self._apply_response(chat_id, answer, now)
+        self.counts.record(chat_id, result)
+        if isinstance(result.outcome, Sent) and result.message is not None:
+            self._react(result.message, now)
+            if result.outcome.message_id is not None:
+                self._housekeeper.follow(result.message, result.outcome.message_id)
 
-    def _heed(self, chat_id: int, answer: Outcome, now: float) -> None:
+    def _apply_response(self, chat_id: int, answer: SendOutcome, now: float) -> None:
         """Update the chat's schedule and the throttle from a response that came from Telegram."""
         match answer:
             case Unsent(wait_s=float(wait_s)):
-                self._flooded(chat_id, wait_s)
+                self._hold_for_flood_wait(chat_id, wait_s)
                 self.throttle.refused(chat_id, wait_s)
             case Unsent():
                 self._schedule.back_off(chat_id, now)
             case Moved(chat_id=new):
                 self._schedule.move(chat_id, new, now)
             case Sent():
-                self._schedule.well(chat_id)
+                self._schedule.reset_backoff(chat_id)
                 self.throttle.accepted(chat_id)
             case _:
-                self._schedule.well(chat_id)
+                self._schedule.reset_backoff(chat_id)
 
     def _react(self, message: Outgoing, now: float) -> None:
         """Add a reaction to a guess, unless that would delay a message."""
-        if message.reaction is not None and self._schedule.spare(message.chat_id, now):
+        if message.reaction is not None and self._schedule.try_spend_spare(message.chat_id, now):
             self.counts.reactions += self._housekeeper.react(message.chat_id, message.reaction)
 
     async def _reserve(self, chat_id: int) -> None:
@@ -395,19 +393,19 @@ class Notifier:
         await self._outbox.catch_up(update, notice_id)
         self.wake([chat_id])
 
-    def _flooded(self, chat_id: int, wait_s: float) -> None:
+    def _hold_for_flood_wait(self, chat_id: int, wait_s: float) -> None:
         self._schedule.hold(chat_id, self._clock.monotonic() + wait_s)
         if self._shared is not None:
             self._shared.hold(chat_id, wait_s)
 
-    async def _finish(self) -> None:
+    async def _shut_down(self) -> None:
         """Wait up to the grace period for the sends in flight, cancel the rest, and close the components."""
-        if self._turns:
-            await asyncio.wait(set(self._turns), timeout=self._options.grace_s)
-        left = set(self._turns)
-        for turn in left:
-            turn.cancel()
-        await asyncio.gather(*left, return_exceptions=True)
+        if self._sends:
+            await asyncio.wait(set(self._sends), timeout=self._options.grace_s)
+        unfinished = set(self._sends)
+        for task in unfinished:
+            task.cancel()
+        await asyncio.gather(*unfinished, return_exceptions=True)
         await self._housekeeper.close()
         await self.throttle.close()
         await self._outbox.close()

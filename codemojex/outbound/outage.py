@@ -15,9 +15,9 @@ log = structlog.get_logger(__name__)
 _FIRST_WAIT_S, _LONGEST_WAIT_S = 1.0, 60.0
 
 
-def retry(dice: Callable[[], float]) -> Retry:
+def send_backoff(rng: Callable[[], float]) -> Retry:
     """Return the backoff for sending, which starts at one second and grows to one minute."""
-    return Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S, dice)
+    return Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S, rng)
 
 
 class Outage:
@@ -27,22 +27,22 @@ class Outage:
 
     Args:
         server: the server's name in the log.
-        dice: returns a random number from 0 to 1, for backoff jitter.
+        rng: returns a random number from 0 to 1, for backoff jitter.
 
     Attributes:
         since: when the outage began, or None if there is none.
-        over_at: when to try again.
+        retry_at: when to try again.
     """
 
-    def __init__(self, server: str, dice: Callable[[], float] = random.random) -> None:
+    def __init__(self, server: str, rng: Callable[[], float] = random.random) -> None:
         self.since: float | None = None
-        self.over_at = float("-inf")
+        self.retry_at = float("-inf")
         self._server = server
-        self._retry = retry(dice)
+        self._retry = send_backoff(rng)
         self._doubted = False
 
     @property
-    def on(self) -> bool:
+    def active(self) -> bool:
         """True from the first failure or doubt to the next success."""
         return self._doubted or self._retry.failures > 0
 
@@ -52,7 +52,7 @@ class Outage:
 
     def failed(self, now: float, reason: str) -> None:
         """Record a failure and back off further. Failures of calls that were already in flight are ignored."""
-        if now < self.over_at:
+        if now < self.retry_at:
             return
         if not self._retry.failures:
             self.since = now
@@ -62,12 +62,12 @@ class Outage:
                 server=self._server,
                 reason=reason,
             )
-        self.over_at = now + self._retry.next_s()
+        self.retry_at = now + self._retry.next_s()
 
-    def answered(self) -> None:
+    def succeeded(self) -> None:
         """Record a success, which ends the outage."""
         if self._retry.failures:
             log.info("sending resumed", event_key="send.server_recovered", server=self._server)
         self._doubted = False
         self._retry.succeeded()
-        self.since, self.over_at = None, float("-inf")
+        self.since, self.retry_at = None, float("-inf")

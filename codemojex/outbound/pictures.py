@@ -22,11 +22,11 @@ if TYPE_CHECKING:
 log = structlog.get_logger(__name__)
 
 _WIDTH, _HEIGHT, _MARGIN = 1080, 900, 64
-_CHART_TOP, _CHART_BOTTOM, _MOST_COLUMNS = 350, 810, 14
+_CHART_TOP, _CHART_BOTTOM, _MAX_COLUMNS = 350, 810, 14
 _WIN_SKY, _LOSS_SKY = ("#4b36c9", "#171046"), ("#3a4266", "#14172b")
 _WHITE, _SOFT, _DARK, _GLASS = "#ffffff", "#c9c5f5", "#1b1640", "#ffffff1c"
 _GREEN, _ORANGE, _GOLD, _FIRE = "#2fd27a", "#ff9f2e", "#ffd75e", "#ff6a3d"
-_MOST_KEPT = 5_000
+_MAX_FILE_IDS = 5_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,12 +63,12 @@ class Uploads:
     def __init__(self) -> None:
         self._ids: OrderedDict[ResultCard, str] = OrderedDict()
 
-    async def show(self, card: ResultCard, limit_s: float) -> bytes | str | None:
+    async def file_id_or_png(self, card: ResultCard, timeout_s: float) -> bytes | str | None:
         """Return the picture's file id if it is known, else the picture, or None if it cannot be drawn in time."""
         if (known := self._ids.get(card)) is not None:
             return known
         try:
-            async with asyncio.timeout(limit_s):
+            async with asyncio.timeout(timeout_s):
                 return await asyncio.to_thread(draw, card)
         except (
             Exception
@@ -83,7 +83,7 @@ class Uploads:
     def keep(self, card: ResultCard, file_id: str) -> None:
         """Remember the file id of an uploaded picture."""
         self._ids[card] = file_id
-        while len(self._ids) > _MOST_KEPT:
+        while len(self._ids) > _MAX_FILE_IDS:
             self._ids.popitem(last=False)
 
 
@@ -97,13 +97,13 @@ def draw(card: ResultCard) -> bytes:
     from codemojex.outbound.canvas import Canvas
 
     canvas = Canvas(_WIDTH, _HEIGHT, _WIN_SKY if card.cracked else _LOSS_SKY)
-    _header(canvas, card)
-    _badges(canvas, card)
-    _chart(canvas, card)
+    _draw_header(canvas, card)
+    _draw_badges(canvas, card)
+    _draw_chart(canvas, card)
     return canvas.png()
 
 
-def _header(canvas: Canvas, card: ResultCard) -> None:
+def _draw_header(canvas: Canvas, card: ResultCard) -> None:
     """Draw the game's name, the hidden code and the score."""
     canvas.disc(_MARGIN + 19, 84, 19, _GREEN)
     canvas.diamond(_MARGIN + 64, 84, 22, _ORANGE)
@@ -123,10 +123,10 @@ def _header(canvas: Canvas, card: ResultCard) -> None:
         canvas.box(end + shift - 38, y + 30, 76, 54, 26, colour)
 
 
-def _badges(canvas: Canvas, card: ResultCard) -> None:
+def _draw_badges(canvas: Canvas, card: ResultCard) -> None:
     """Draw the streak and the number of hints, from the right edge."""
     right = _WIDTH - _MARGIN
-    for count, icon in ((card.streak, _flame), (card.hints, _bulb)):
+    for count, icon in ((card.streak, _draw_flame), (card.hints, _draw_bulb)):
         if count:
             width = 122 + 35 * len(str(count))
             canvas.box(right - width, 200, width, 96, 48, _GLASS)
@@ -135,7 +135,7 @@ def _badges(canvas: Canvas, card: ResultCard) -> None:
             right -= width + 16
 
 
-def _flame(canvas: Canvas, x: float, y: float) -> None:
+def _draw_flame(canvas: Canvas, x: float, y: float) -> None:
     canvas.disc(x, y + 9, 23, _FIRE)
     canvas.polygon(
         [(x - 23, y + 6), (x - 17, y - 20), (x - 8, y - 11), (x + 4, y - 35), (x + 22, y + 2)], _FIRE
@@ -144,26 +144,26 @@ def _flame(canvas: Canvas, x: float, y: float) -> None:
     canvas.polygon([(x - 10, y + 12), (x + 1, y - 6), (x + 10, y + 12)], _GOLD)
 
 
-def _bulb(canvas: Canvas, x: float, y: float) -> None:
+def _draw_bulb(canvas: Canvas, x: float, y: float) -> None:
     canvas.disc(x, y - 10, 22, _GOLD)
     canvas.polygon([(x - 18, y + 2), (x + 18, y + 2), (x + 9, y + 19), (x - 9, y + 19)], _GOLD)
     canvas.box(x - 9, y + 22, 18, 10, 4, _SOFT)
 
 
-def _chart(canvas: Canvas, card: ResultCard) -> None:
+def _draw_chart(canvas: Canvas, card: ResultCard) -> None:
     """Draw a column for each guess, and an empty one for each guess that was left."""
-    columns = max(len(card.rows), min(card.limit or 6, _MOST_COLUMNS))
+    columns = max(len(card.rows), min(card.limit or 6, _MAX_COLUMNS))
     gap, height = 12, _CHART_BOTTOM - _CHART_TOP
     width = (_WIDTH - 2 * _MARGIN + gap) / columns - gap
     for column in range(columns):
         left = _MARGIN + column * (width + gap)
         canvas.box(left, _CHART_TOP, width, height, 18, _GLASS)
         if column < len(card.rows):
-            _column(canvas, left, width, card.rows[column], card.places)
+            _draw_column(canvas, left, width, card.rows[column], card.places)
             canvas.text(left + width / 2, _CHART_BOTTOM + 38, str(card.skipped + column + 1), 30, _SOFT, "mm")
 
 
-def _column(canvas: Canvas, left: float, width: float, row: tuple[int, int], places: int) -> None:
+def _draw_column(canvas: Canvas, left: float, width: float, row: tuple[int, int], places: int) -> None:
     exact, misplaced = row
     unit, middle = (_CHART_BOTTOM - _CHART_TOP) / places, left + width / 2
     green, orange = _CHART_BOTTOM - exact * unit, _CHART_BOTTOM - (exact + misplaced) * unit

@@ -9,7 +9,7 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.outbound.messages import Outgoing, guesses_of
-from codemojex.play.outbox import cards as cards_
+from codemojex.play.outbox import cards as card_queries
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.outbox.outbox import Notice
 from codemojex.play.views.cards import CardView, card_views
@@ -19,17 +19,17 @@ from codemojex.texts import Texts
 log = structlog.get_logger(__name__)
 
 # The errors that rendering raises for a row that this version cannot interpret.
-UNSHOWABLE = (LookupError, TypeError, ValueError, AttributeError)
+RENDER_ERRORS = (LookupError, TypeError, ValueError, AttributeError)
 
 
-def read(tx: Connection, cards: Collection[Card]) -> dict[int, CardView]:
+def read_views(tx: Connection, cards: Collection[Card]) -> dict[int, CardView]:
     """Return the view of each card by id, omitting cards that cannot be read."""
     try:
         return card_views(tx, cards)
-    except UNSHOWABLE as error:
+    except RENDER_ERRORS as error:
         if len(cards) > 1:
-            alone = [read(tx, [card]) for card in cards]
-            return {id: view for each in alone for id, view in each.items()}
+            singles = [read_views(tx, [card]) for card in cards]
+            return {id: view for each in singles for id, view in each.items()}
         log.error(
             "cannot read a game card",
             event_key="card.read_failed",
@@ -39,75 +39,75 @@ def read(tx: Connection, cards: Collection[Card]) -> dict[int, CardView]:
         return {}
 
 
-def show(
-    tx: Connection, card: Card, waiting: Sequence[Notice], view: CardView, texts: Texts, now: datetime
+def render(
+    tx: Connection, card: Card, pending: Sequence[Notice], view: CardView, texts: Texts, now: datetime
 ) -> Outgoing | None:
     """Return the message that updates a player's own card or a daily post. `group_boards` handles a group's board.
 
     It edits the card's message, unless that is out of sight or in another topic.
 
     Args:
-        waiting: refreshes of the card and at most 50 results, all with the same number of earlier sends.
+        pending: refreshes of the card and at most 50 results, all with the same number of earlier sends.
         view: read after the refreshes were marked as being sent.
     """
     if card.kind is CardKind.POST:
-        return _post(tx, card, waiting, view, texts, now)
-    refreshes = [notice for notice in waiting if notice.card_id is not None]
-    results = [notice for notice in waiting if notice.card_id is None]
+        return _post(tx, card, pending, view, texts, now)
+    refreshes = [notice for notice in pending if notice.card_id is not None]
+    results = [notice for notice in pending if notice.card_id is None]
     topic = (results or refreshes)[-1].thread_id  # where the player has guessed or asked for the card
-    tells = bool(results) or any(map(cards_.is_final, refreshes))
+    has_news = bool(results) or any(map(card_queries.is_final, refreshes))
     # Only a result or a request moves the card; a tap would move it from under the player's finger.
-    requested = view.game.open and any(map(cards_.asks_to_repost, refreshes))
-    anew = requested or (tells and (view.far or topic != view.topic))
-    anew |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
-    face = texts.card(view, now, spoken=texts.in_words)
+    requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
+    repost = requested or (has_news and (view.far or topic != view.topic))
+    repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
+    rendered = texts.card(view, now, spoken=texts.in_words)
     return Outgoing(
         chat_id=card.chat_id,
-        thread_id=topic if anew or card.message_id is None else view.topic,
+        thread_id=topic if repost or card.message_id is None else view.topic,
         ids=tuple(notice.id for notice in [*refreshes, *results]),
-        attempt=waiting[0].sends + 1,
-        taken_at=now,
-        text=face.text,
-        markup=face.keys,
+        attempt=pending[0].sends + 1,
+        claimed_at=now,
+        text=rendered.text,
+        markup=rendered.keys,
         guess_ids=guesses_of(results),
         card_id=card.id,
-        edits=None if anew else card.message_id,
+        edits=None if repost else card.message_id,
         # The old message is deleted first, so that a crash leaves no stale buttons.
-        replaces=card.message_id if anew else None,
-        silent=anew and card.message_id is not None,
+        replaces=card.message_id if repost else None,
+        silent=repost and card.message_id is not None,
     )
 
 
-def is_needed(tx: Connection, card: Card, waiting: Sequence[Notice], view: CardView) -> bool:
+def is_needed(tx: Connection, card: Card, pending: Sequence[Notice], view: CardView) -> bool:
     """Return False for a deleted card of a finished game that has no results to show."""
-    results = any(notice.card_id is None for notice in waiting)
-    return card.kind is CardKind.POST or view.playing or results or not cards_.is_gone(tx, card)
+    results = any(notice.card_id is None for notice in pending)
+    return card.kind is CardKind.POST or view.playing or results or not card_queries.is_gone(tx, card)
 
 
-def page(waiting: Sequence[Notice]) -> int:
+def page(pending: Sequence[Notice]) -> int:
     """Return the page that a player turned to. A new result turns back to the first."""
-    if any(notice.card_id is None for notice in waiting):
+    if any(notice.card_id is None for notice in pending):
         return 1
-    asked = [notice.data["page"] for notice in waiting if "page" in notice.data]
-    return max(1, int(asked[-1])) if asked else 1
+    pages = [notice.data["page"] for notice in pending if "page" in notice.data]
+    return max(1, int(pages[-1])) if pages else 1
 
 
 def _post(
-    tx: Connection, card: Card, waiting: Sequence[Notice], view: CardView, texts: Texts, now: datetime
+    tx: Connection, card: Card, pending: Sequence[Notice], view: CardView, texts: Texts, now: datetime
 ) -> Outgoing | None:
     """Return the message that updates a group's daily post. It never moves, and is not resent once its day is over."""
     if card.message_id is None and not view.game.open:
         return None
-    face = texts.post(post_view(tx, card, view.game, view.day or ""))
+    rendered = texts.post(post_view(tx, card, view.game, view.day or ""))
     return Outgoing(
         chat_id=card.chat_id,
         thread_id=card.thread_id,
-        ids=tuple(notice.id for notice in waiting),
-        attempt=waiting[0].sends + 1,
-        taken_at=now,
-        text=face.text,
-        markup=face.keys,
+        ids=tuple(notice.id for notice in pending),
+        attempt=pending[0].sends + 1,
+        claimed_at=now,
+        text=rendered.text,
+        markup=rendered.keys,
         card_id=card.id,
         edits=card.message_id,
-        only_there=True,
+        topic_only=True,
     )

@@ -15,8 +15,8 @@ from dataclasses import dataclass, field
 
 from codemojex.concurrency.retry import Retry
 from codemojex.outbound.limits.bot_budget import BotBudget
-from codemojex.outbound.limits.rate_limits import Budgets, Pace
-from codemojex.outbound.outage import retry
+from codemojex.outbound.limits.rate_limits import Budgets, TokenBucket
+from codemojex.outbound.outage import send_backoff
 from codemojex.play.outbox.priority import Priority
 
 _PRUNE_EVERY = 1_024
@@ -27,7 +27,7 @@ _PRIORITIES = tuple(Priority)
 class _Chat:
     """The state of a chat between its turns."""
 
-    pace: Pace
+    bucket: TokenBucket
     retry: Retry
     not_before: float = -math.inf
     no_draft_before: float = -math.inf
@@ -35,11 +35,11 @@ class _Chat:
 
     def ready_at(self, priority: Priority = Priority.REPLY) -> float:
         # Other messages leave room in the budget for one reply.
-        at = max(self.pace.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
+        at = max(self.bucket.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
         return max(at, self.no_draft_before) if priority is Priority.DRAFT else at
 
-    def forgotten_at(self) -> float:
-        return max(self.pace.forgotten_at(), self.not_before, self.no_draft_before)
+    def idle_at(self) -> float:
+        return max(self.bucket.idle_at(), self.not_before, self.no_draft_before)
 
 
 @dataclass(slots=True)
@@ -50,24 +50,24 @@ class ChatSchedule:
 
     Attributes:
         budgets: the rate limits.
-        bound: the maximum number of chats in memory. The last quarter is reserved for replies.
-        dice: returns a random number from 0 to 1, for backoff jitter.
+        max_chats: the maximum number of chats in memory. The last quarter is reserved for replies.
+        rng: returns a random number from 0 to 1, for backoff jitter.
         overflowed: set when a chat did not fit and must be found in the database. The caller clears it.
         overall: the bot-wide budget.
     """
 
     budgets: Budgets
-    bound: int = 10_000
-    dice: Callable[[], float] = random.random
+    max_chats: int = 10_000
+    rng: Callable[[], float] = random.random
     overflowed: bool = False
     overall: BotBudget = field(init=False)
     _queued: dict[int, Priority] = field(default_factory=dict)  # each is in a lane or in `_later`
     _lanes: dict[Priority, OrderedDict[int, None]] = field(init=False)
     _later: dict[int, float] = field(default_factory=dict)
-    _revisits: set[int] = field(default_factory=set)  # chats in `_later` that any wake-up makes due at once
+    _rechecks: set[int] = field(default_factory=set)  # chats in `_later` that any wake-up makes due at once
     _times: list[tuple[float, int]] = field(default_factory=list)
     _busy: dict[int, Priority] = field(default_factory=dict)
-    _again: dict[int, Priority] = field(default_factory=dict)
+    _woken_while_busy: dict[int, Priority] = field(default_factory=dict)
     _chats: dict[int, _Chat] = field(default_factory=dict)
     _prune_at: int = _PRUNE_EVERY
 
@@ -83,13 +83,13 @@ class ChatSchedule:
         Args:
             not_before: delays the turn of a chat that was idle.
         """
-        room = self.bound if priority is Priority.REPLY else self.bound - self.bound // 4
+        room = self.max_chats if priority is Priority.REPLY else self.max_chats - self.max_chats // 4
         for chat_id in chat_ids:
             queued = self._queued.get(chat_id)
             if chat_id in self._busy:
-                self._again[chat_id] = min(priority, self._again.get(chat_id, priority))
+                self._woken_while_busy[chat_id] = min(priority, self._woken_while_busy.get(chat_id, priority))
             elif queued is not None:
-                if priority < queued or chat_id in self._revisits:
+                if priority < queued or chat_id in self._rechecks:
                     self._queue(chat_id, min(priority, queued))
             elif self.waiting() >= room:
                 self.overflowed = True
@@ -102,7 +102,7 @@ class ChatSchedule:
 
     def next(self, now: float) -> int | None:
         """Start the next turn, count its message and return its chat. Return None if no chat may be written to."""
-        self._bring_due(now)
+        self._promote_due(now)
         for priority in _PRIORITIES:
             lane = self._lanes[priority]
             while lane and self.overall.ready_at(priority) <= now:
@@ -113,7 +113,7 @@ class ChatSchedule:
                     continue
                 del lane[chat_id], self._queued[chat_id]
                 chat.keeps_place = False
-                chat.pace.spend(now)
+                chat.bucket.spend(now)
                 self.overall.spend(priority, now)
                 self._busy[chat_id] = priority
                 return chat_id
@@ -137,7 +137,7 @@ class ChatSchedule:
         *,
         spent: bool,
         more: bool,
-        again_at: float | None = None,
+        recheck_at: float | None = None,
         deferred: Priority | None = None,
     ) -> None:
         """End a chat's turn.
@@ -145,20 +145,20 @@ class ChatSchedule:
         Args:
             spent: whether a request went to Telegram. If not, the budgets are refunded.
             more: whether the chat has more messages of the turn's priority.
-            again_at: when to check the chat again without a wake, if ever.
+            recheck_at: when to check the chat again without a wake, if ever.
             deferred: the priority of a less urgent message that is pending.
         """
         priority, chat = self._busy.pop(chat_id), self._chat(chat_id)
         if spent:
             chat.no_draft_before = now + self.budgets.draft_interval_s
         else:
-            chat.pace.refund()
+            chat.bucket.refund()
             self.overall.refund(priority)
-        woken = self._again.pop(chat_id, None)
+        woken = self._woken_while_busy.pop(chat_id, None)
         pending = [each for each in (priority if more else None, woken, deferred) if each is not None]
-        if again_at is not None and not more and woken is None:
-            self._queue(chat_id, Priority.REPLY, again_at)
-            self._revisits.add(chat_id)
+        if recheck_at is not None and not more and woken is None:
+            self._queue(chat_id, Priority.REPLY, recheck_at)
+            self._rechecks.add(chat_id)
         elif pending:
             self._queue(chat_id, min(pending))
         self._prune(now)
@@ -174,7 +174,7 @@ class ChatSchedule:
         chat = self._chat(chat_id)
         self.hold(chat_id, now + chat.retry.next_s())
 
-    def well(self, chat_id: int) -> None:
+    def reset_backoff(self, chat_id: int) -> None:
         """Reset a chat's backoff, because Telegram responded to a send."""
         self._chat(chat_id).retry.succeeded()
 
@@ -183,23 +183,23 @@ class ChatSchedule:
 
         A chat that keeps moving without accepting a message is delayed longer each time.
         """
-        was, becomes = self._chat(old), self._chat(new)
-        becomes.pace.join(was.pace)
-        becomes.not_before = max(becomes.not_before, was.not_before)
-        becomes.retry.failures = max(becomes.retry.failures, was.retry.failures)
-        if becomes.retry.failures:
+        source, target = self._chat(old), self._chat(new)
+        target.bucket.merge(source.bucket)
+        target.not_before = max(target.not_before, source.not_before)
+        target.retry.failures = max(target.retry.failures, source.retry.failures)
+        if target.retry.failures:
             self.back_off(new, now)
         else:
-            becomes.retry.failures = 1
+            target.retry.failures = 1
         self.wake([new])
 
-    def spare(self, chat_id: int, now: float) -> bool:
+    def try_spend_spare(self, chat_id: int, now: float) -> bool:
         """Count an optional request and return True, if the chat is quiet and no reply is waiting in any chat."""
         chat = self._chat(chat_id)
-        quiet = chat.ready_at() <= now and chat.pace.used(now) <= 1.0
+        quiet = chat.ready_at() <= now and chat.bucket.used(now) <= 1.0
         if not quiet or self._lanes[Priority.REPLY] or self.overall.ready_at(Priority.REPLY) > now:
             return False
-        chat.pace.spend(now)
+        chat.bucket.spend(now)
         self.overall.spend(Priority.REPLY, now)
         return True
 
@@ -207,22 +207,22 @@ class ChatSchedule:
         """Count a request outside any turn against a chat's budget, and return when it may be made."""
         chat = self._chat(chat_id)
         at = max(now, chat.ready_at())
-        chat.pace.spend(at)
+        chat.bucket.spend(at)
         self.overall.spend(Priority.REPLY, now)
         return at
 
     def _chat(self, chat_id: int) -> _Chat:
-        found = self._chats.get(chat_id)
-        if found is None:
-            found = self._chats[chat_id] = _Chat(Pace(self.budgets.of(chat_id)), retry(self.dice))
-        return found
+        chat = self._chats.get(chat_id)
+        if chat is None:
+            chat = self._chats[chat_id] = _Chat(TokenBucket(self.budgets.of(chat_id)), send_backoff(self.rng))
+        return chat
 
     def _queue(self, chat_id: int, priority: Priority, not_before: float | None = None) -> None:
         """Move a chat to a lane, now or at ``not_before``."""
         if chat_id in self._queued:
             self._lanes[self._queued[chat_id]].pop(chat_id, None)
             self._later.pop(chat_id, None)
-            self._revisits.discard(chat_id)
+            self._rechecks.discard(chat_id)
         self._queued[chat_id] = priority
         if not_before is None:
             self._lanes[priority][chat_id] = None
@@ -232,7 +232,7 @@ class ChatSchedule:
             self._later[chat_id] = not_before
             heapq.heappush(self._times, (not_before, chat_id))
 
-    def _bring_due(self, now: float) -> None:
+    def _promote_due(self, now: float) -> None:
         while self._times and self._times[0][0] <= now:
             at, chat_id = heapq.heappop(self._times)
             if self._later.get(chat_id) == at:  # not brought forward meanwhile
@@ -242,9 +242,9 @@ class ChatSchedule:
         """Discard the state of idle chats once enough of them have accumulated."""
         if len(self._chats) < self._prune_at:
             return
-        for chat_id in [id for id, chat in self._chats.items() if self._forgettable(id, chat, now)]:
+        for chat_id in [id for id, chat in self._chats.items() if self._is_idle(id, chat, now)]:
             del self._chats[chat_id]
         self._prune_at = 2 * len(self._chats) + _PRUNE_EVERY
 
-    def _forgettable(self, chat_id: int, chat: _Chat, now: float) -> bool:
-        return chat_id not in self._busy and not chat.retry.failures and chat.forgotten_at() <= now
+    def _is_idle(self, chat_id: int, chat: _Chat, now: float) -> bool:
+        return chat_id not in self._busy and not chat.retry.failures and chat.idle_at() <= now

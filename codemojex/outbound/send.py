@@ -44,9 +44,9 @@ from codemojex.outbound.messages import (
     Expired,
     Moved,
     NotArrived,
-    Outcome,
     Outgoing,
     Rejected,
+    SendOutcome,
     Sent,
     Unknown,
     Unsent,
@@ -78,37 +78,37 @@ class FormData:
 
 
 async def request(
-    bot: Bot, message: Outgoing, limit_s: float, *, markup: bool = True, uploads: Uploads | None = None
+    bot: Bot, message: Outgoing, timeout_s: float, *, markup: bool = True, uploads: Uploads | None = None
 ) -> int | None:
     """Send or edit a message, and return its message id.
 
     Args:
-        limit_s: the timeout.
+        timeout_s: the timeout.
         markup: False sends plain text, without formatting or links.
         uploads: the pictures that were already uploaded to Telegram.
 
     Raises:
         telegram.error.TelegramError: the request failed.
     """
-    said = message.text if markup else plain(message.text)
+    text = message.text if markup else plain(message.text)
     if message.document is not None:
-        return await _send_document(bot, message, message.document, said, limit_s, markup=markup)
+        return await _send_document(bot, message, message.document, text, timeout_s, markup=markup)
     if message.picture is not None:
         uploads = uploads or Uploads()
-        if (photo := await uploads.show(message.picture, limit_s / 2)) is not None:
-            how = _around(message, limit_s, markup=markup)
-            sent = await bot.send_photo(message.chat_id, photo, caption=said or None, **how)
+        if (photo := await uploads.file_id_or_png(message.picture, timeout_s / 2)) is not None:
+            options = _file_options(message, timeout_s, markup=markup)
+            sent = await bot.send_photo(message.chat_id, photo, caption=text or None, **options)
             if sent.photo:
                 uploads.keep(message.picture, sent.photo[-1].file_id)
             return sent.message_id
-    form = {"chat_id": str(message.chat_id), "text": said, "link_preview_options": _NO_PREVIEW}
+    form = {"chat_id": str(message.chat_id), "text": text, "link_preview_options": _NO_PREVIEW}
     if markup:
         form["parse_mode"] = ParseMode.HTML
     if message.markup:
         form["reply_markup"] = orjson.dumps(message.markup).decode()
     if message.edits is None:
         method = "sendMessage"
-        form |= _place(message)
+        form |= _thread_and_reply(message)
         if message.celebrates:
             form["message_effect_id"] = _CONFETTI
         if message.silent:
@@ -116,47 +116,52 @@ async def request(
     else:
         method, form["message_id"] = "editMessageText", str(message.edits)
     data = cast(RequestData, FormData(form))
-    result = await bot.request.post(f"{bot.base_url}/{method}", data, **_waits(limit_s))
+    result = await bot.request.post(f"{bot.base_url}/{method}", data, **_timeouts(timeout_s))
     # For some edits, Telegram returns True instead of the message.
-    number = result.get("message_id") if isinstance(result, dict) else None
-    return number if isinstance(number, int) else message.edits
+    message_id = result.get("message_id") if isinstance(result, dict) else None
+    return message_id if isinstance(message_id, int) else message.edits
 
 
 async def _send_document(
-    bot: Bot, message: Outgoing, document: Document, said: str, limit_s: float, *, markup: bool
+    bot: Bot, message: Outgoing, document: Document, text: str, timeout_s: float, *, markup: bool
 ) -> int:
     file = InputFile(document.content, filename=document.name)
-    how = _around(message, limit_s, markup=markup)
-    return (await bot.send_document(message.chat_id, file, caption=said or None, **how)).message_id
+    options = _file_options(message, timeout_s, markup=markup)
+    return (await bot.send_document(message.chat_id, file, caption=text or None, **options)).message_id
 
 
-def _around(message: Outgoing, limit_s: float, *, markup: bool) -> dict[str, Any]:
+def _file_options(message: Outgoing, timeout_s: float, *, markup: bool) -> dict[str, Any]:
     """Return the arguments for sending a file, apart from the file and its caption."""
-    how = _waits(limit_s) | {"parse_mode": ParseMode.HTML if markup else None}
+    options = _timeouts(timeout_s) | {"parse_mode": ParseMode.HTML if markup else None}
     if message.markup:
-        how["api_kwargs"] = {"reply_markup": message.markup}
+        options["api_kwargs"] = {"reply_markup": message.markup}
     reply = message.quoted
-    return how | {
+    return options | {
         "message_thread_id": message.topic,
         "reply_parameters": ReplyParameters(reply, allow_sending_without_reply=True) if reply else None,
     }
 
 
-def _waits(limit_s: float) -> dict[str, Any]:
+def _timeouts(timeout_s: float) -> dict[str, Any]:
     # Give up on connecting well before the overall timeout, because a failure to connect proves that nothing was sent.
-    early, late = limit_s / 4, limit_s
-    return {"connect_timeout": early, "pool_timeout": early, "read_timeout": late, "write_timeout": late}
+    connect_s, response_s = timeout_s / 4, timeout_s
+    return {
+        "connect_timeout": connect_s,
+        "pool_timeout": connect_s,
+        "read_timeout": response_s,
+        "write_timeout": response_s,
+    }
 
 
-def _place(message: Outgoing) -> dict[str, str]:
-    found = {"message_thread_id": str(message.topic)} if message.topic else {}
+def _thread_and_reply(message: Outgoing) -> dict[str, str]:
+    form = {"message_thread_id": str(message.topic)} if message.topic else {}
     if message.quoted:
         reply = {"message_id": message.quoted, "allow_sending_without_reply": True}
-        found["reply_parameters"] = json.dumps(reply)
-    return found
+        form["reply_parameters"] = json.dumps(reply)
+    return form
 
 
-async def take_away(bot: Bot, message: Outgoing, limit_s: float) -> NotArrived | None:
+async def delete_replaced(bot: Bot, message: Outgoing, timeout_s: float) -> NotArrived | None:
     """Delete the message that ``message`` replaces, or at least remove its buttons.
 
     This happens before the new message is sent, so that a crash in between leaves no stale buttons. Repeating it is
@@ -171,9 +176,9 @@ async def take_away(bot: Bot, message: Outgoing, limit_s: float) -> NotArrived |
     old = {"chat_id": str(message.chat_id), "message_id": str(message.replaces)}
     for method in ("deleteMessage", "editMessageReplyMarkup"):  # messages over two days old cannot be deleted
         try:
-            async with asyncio.timeout(limit_s):
+            async with asyncio.timeout(timeout_s):
                 data = cast(RequestData, FormData(old))
-                await bot.request.post(f"{bot.base_url}/{method}", data, **_waits(limit_s))
+                await bot.request.post(f"{bot.base_url}/{method}", data, **_timeouts(timeout_s))
                 return None
         except BadRequest as error:
             if "not found" in error.message.lower():
@@ -181,7 +186,7 @@ async def take_away(bot: Bot, message: Outgoing, limit_s: float) -> NotArrived |
         except TimeoutError:
             return Unsent(None, unreachable=True, reason="no answer in time")
         except TelegramError as error:
-            outcome = _understood(error)
+            outcome = _classify_error(error)
             if isinstance(outcome, Unknown):
                 return Unsent(None, unreachable=outcome.silent, reason=outcome.reason)
             return outcome
@@ -203,56 +208,58 @@ class TokenRefused(InvalidToken):
 
     def __init__(self) -> None:
         super().__init__(
-            "Telegram refuses the bot's token. Set TELEGRAM_TOKEN to the one @BotFather shows for this bot "
-            "(it may have been revoked), check TELEGRAM_API_URL, and start again; what waits is kept."
+            "Telegram rejected the bot's token. Set TELEGRAM_TOKEN to the one @BotFather shows for this bot "
+            "(it may have been revoked), check TELEGRAM_API_URL, and restart. Pending messages are kept."
         )
 
 
-async def deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads | None = None) -> Outcome:
+async def deliver(
+    bot: Bot, message: Outgoing, timeout_s: float, uploads: Uploads | None = None
+) -> SendOutcome:
     """Send ``message`` and return the outcome. If Telegram cannot parse its markup, it is sent as plain text.
 
     A message for a closed or deleted topic goes to the chat itself. Where media is forbidden, a picture's text is sent.
     If Telegram rejects the Mini App's URL, the message is sent without that button.
 
     Args:
-        limit_s: the total timeout, from connecting to the response. After it, the outcome is `Unknown`.
+        timeout_s: the total timeout, from connecting to the response. After it, the outcome is `Unknown`.
 
     Raises:
         TokenRefused: 401 or 404.
     """
     try:
-        async with asyncio.timeout(limit_s):
-            return await _deliver(bot, message, limit_s, uploads)
+        async with asyncio.timeout(timeout_s):
+            return await _deliver(bot, message, timeout_s, uploads)
     except TimeoutError:
         return Unknown(silent=True, reason="no answer in time")
 
 
-async def _deliver(bot: Bot, message: Outgoing, limit_s: float, uploads: Uploads | None) -> Outcome:
+async def _deliver(bot: Bot, message: Outgoing, timeout_s: float, uploads: Uploads | None) -> SendOutcome:
     markup = True
     while True:
         try:
-            return Sent(await request(bot, message, limit_s, markup=markup, uploads=uploads))
+            return Sent(await request(bot, message, timeout_s, markup=markup, uploads=uploads))
         except BadRequest as error:
-            said = error.message.lower()
-            if markup and "can't parse entities" in said:
+            description = error.message.lower()
+            if markup and "can't parse entities" in description:
                 markup = False
-            elif "button" in said and (rest := _without_app_buttons(message.markup)) is not None:
+            elif "button" in description and (remaining := _without_app_buttons(message.markup)) is not None:
                 log.warning(
                     "Telegram rejected the Mini App's button",
                     event_key="miniapp.button_rejected",
                     error=error.message,
                 )
-                message = message._replace(markup=rest)
+                message = message._replace(markup=remaining)
             elif message.celebrates:  # the error for a rejected effect is undocumented, so retry after any
                 message = message._replace(celebrates=False)
-            elif message.picture is not None and any(words in said for words in _NO_MEDIA):
+            elif message.picture is not None and any(phrase in description for phrase in _NO_MEDIA):
                 message = message._replace(picture=None)
-            elif _goes_elsewhere(message) and any(words in said for words in _NO_TOPIC):
+            elif _may_leave_topic(message) and any(phrase in description for phrase in _NO_TOPIC):
                 message = message._replace(thread_id=0, reply_to=None)
             else:
-                return _refused(error, message)
+                return _classify_bad_request(error, message)
         except TelegramError as error:
-            outcome = _understood(error)
+            outcome = _classify_error(error)
             if isinstance(outcome, Unknown) and outcome.server_error and message.edits is not None:
                 return Unsent(None, unreachable=False, reason=outcome.reason)  # repeating an edit is harmless
             return outcome
@@ -265,24 +272,26 @@ def _without_app_buttons(markup: Mapping[str, Any] | None) -> dict[str, Any] | N
     return None if kept == rows else {"inline_keyboard": [row for row in kept if row]}
 
 
-def _goes_elsewhere(message: Outgoing) -> bool:
+def _may_leave_topic(message: Outgoing) -> bool:
     """Return whether a message may be sent to the chat itself if its topic is unavailable."""
-    return message.topic is not None and message.edits is None and not message.only_there
+    return message.topic is not None and message.edits is None and not message.topic_only
 
 
-def _refused(error: BadRequest, message: Outgoing) -> Outcome:
-    said = error.message.lower()
-    if "message is not modified" in said:
+def _classify_bad_request(error: BadRequest, message: Outgoing) -> SendOutcome:
+    description = error.message.lower()
+    if "message is not modified" in description:
         return Sent(message.edits)
-    if (message.edits is not None or message.only_there) and any(words in said for words in _VANISHED):
+    if (message.edits is not None or message.topic_only) and any(
+        phrase in description for phrase in _VANISHED
+    ):
         return Vanished(error.message)
     # For a user who has never started the bot, Telegram answers either this or 403 "bot can't initiate conversation".
-    if message.chat_id > 0 and "chat not found" in said:
+    if message.chat_id > 0 and "chat not found" in description:
         return Blocked(error.message)
     return Rejected(error.message)
 
 
-def _understood(error: TelegramError) -> NotArrived:
+def _classify_error(error: TelegramError) -> NotArrived:
     if isinstance(error, InvalidToken):
         raise TokenRefused from None  # the original error may contain the token
     if isinstance(error, ChatMigrated):
@@ -306,20 +315,20 @@ def _is_server_error(error: TelegramError) -> bool:
     return isinstance(error, GatewayError) or (type(error) is NetworkError and error.__cause__ is None)
 
 
-async def probe(bot: Bot, limit_s: float, chat_id: int = 0) -> str | None:
+async def probe(bot: Bot, timeout_s: float, chat_id: int = 0) -> str | None:
     """Send an empty message, which Telegram rejects. Return None if it does, or else the reason for the failure.
 
     Raises:
         TokenRefused: 401 or 404.
     """
-    match await deliver(bot, Outgoing(chat_id, 0, (), 1, datetime.min, Html("")), limit_s):
+    match await deliver(bot, Outgoing(chat_id, 0, (), 1, datetime.min, Html("")), timeout_s):
         case Unknown(reason=reason) | Unsent(unreachable=True, reason=reason):
             return reason
     return None
 
 
 @dataclass(frozen=True, slots=True)
-class TurnResult:
+class SendResult:
     """The result of trying to send a chat's next message.
 
     Attributes:
@@ -331,7 +340,7 @@ class TurnResult:
     """
 
     message: Outgoing | None
-    outcome: Outcome | None
+    outcome: SendOutcome | None
     more: bool
     wait_s: float | None
     deferred: Priority | None = None
@@ -366,42 +375,42 @@ class Sender:
         self._uploads = Uploads()
         self._failing: set[int] = set()  # chats whose last send got a server error
 
-    async def send_next(self, chat_id: int, priority: Priority) -> TurnResult:
+    async def send_next(self, chat_id: int, priority: Priority) -> SendResult:
         """Send a chat's next message of at least this priority, if it has one and Telegram is reachable.
 
         Raises:
             StoreDown: nothing was sent, and no attempt is used up.
             TokenRefused: nothing was sent, and the claim is released.
         """
-        probed = self._telegram.on or chat_id in self._failing
+        probed = self._telegram.active or chat_id in self._failing
         # Before the claim, so that a crash during an outage leaves no message in doubt.
         if (failure := await self._probe(chat_id)) is not None:
-            return TurnResult(None, failure, more=True, wait_s=None)
-        taken = await self._outbox.claim(chat_id, priority)
-        message = taken.message
+            return SendResult(None, failure, more=True, wait_s=None)
+        claimed = await self._outbox.claim(chat_id, priority)
+        message = claimed.message
         if message is None:
-            return TurnResult(None, None, taken.more, taken.wait_s, taken.deferred)
+            return SendResult(None, None, claimed.more, claimed.wait_s, claimed.deferred)
         try:
-            obstacle = await self._prepare(message, priority, taken.send_by, probed=probed)
+            early_outcome = await self._prepare(message, priority, claimed.send_by, probed=probed)
         except BaseException:
             self._outbox.settle_later(message, NOT_STARTED)
             raise
         try:
-            outcome = obstacle or await self._deliver(message)
+            outcome = early_outcome or await self._deliver(message)
         except TokenRefused:
             await self._settle(message, Unsent(None, unreachable=False, reason="token refused"))
             raise
         if isinstance(outcome, Unknown) and outcome.server_error:
             self._failing.add(chat_id)
         await self._settle(message, outcome)
-        return TurnResult(message, outcome, taken.more, taken.wait_s, taken.deferred)
+        return SendResult(message, outcome, claimed.more, claimed.wait_s, claimed.deferred)
 
     async def _probe(self, chat_id: int) -> Unsent | None:
         """After a failure, check that Telegram answers again: at all, and then for this chat."""
-        if self._telegram.on:
+        if self._telegram.active:
             if (failure := await self._check_reachable()) is not None:
                 return failure
-            self._telegram.answered()
+            self._telegram.succeeded()
         if chat_id in self._failing:
             if (reason := await probe(self._bot, self._send_limit_s, chat_id)) is not None:
                 return Unsent(None, unreachable=False, reason=reason)
@@ -424,35 +433,35 @@ class Sender:
         if delayed is not None:
             return delayed
         if message.replaces is not None:
-            unsent = await take_away(self._bot, message, self._send_limit_s)
+            unsent = await delete_replaced(self._bot, message, self._send_limit_s)
             if unsent is not None:
                 return unsent
         return Expired() if self._clock.monotonic() > send_by else None
 
-    async def _deliver(self, message: Outgoing) -> Outcome:
-        began = time.monotonic()
+    async def _deliver(self, message: Outgoing) -> SendOutcome:
+        started_at = time.monotonic()
         outcome = await deliver(self._bot, message, self._send_limit_s, self._uploads)
-        self.sending.add(time.monotonic() - began)
+        self.sending.add(time.monotonic() - started_at)
         if isinstance(outcome, Sent):
             now = time.time()
             for id in message.guess_ids:
                 self.answering.add(now - parse(id).unix_ms / 1_000)
         return outcome
 
-    async def _settle(self, message: Outgoing, outcome: Outcome) -> None:
+    async def _settle(self, message: Outgoing, outcome: SendOutcome) -> None:
         """Record the outcome, however long the database takes: only this process knows it."""
         try:
             while not await self._try_to_settle(message, outcome):
-                await self._clock.wait(asyncio.Event(), self._database.over_at - self._clock.monotonic())
+                await self._clock.wait(asyncio.Event(), self._database.retry_at - self._clock.monotonic())
         except asyncio.CancelledError:
             self._outbox.settle_later(message, outcome)
             raise
 
-    async def _try_to_settle(self, message: Outgoing, outcome: Outcome) -> bool:
+    async def _try_to_settle(self, message: Outgoing, outcome: SendOutcome) -> bool:
         try:
             await self._outbox.settle(message, outcome)
         except StoreDown as error:
             self._database.failed(self._clock.monotonic(), str(error))
             return False
-        self._database.answered()
+        self._database.succeeded()
         return True

@@ -23,9 +23,9 @@ from codemojex.scoring.worker import RestartableWorker
 
 log = structlog.get_logger(__name__)
 
-_CHAT = "CHT"
-_BOUND = 10_000
-_FLUSH = 1_000
+_CHAT_NAMESPACE = "CHT"
+_MAX_BUFFERED = 10_000
+_BURST_SIZE = 1_000
 _FIRST_WAIT_S = 0.1
 _LONGEST_WAIT_S = 5.0
 
@@ -49,7 +49,11 @@ async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
     try:
         verdicts = await lanes.enqueue_many(
             [
-                (lane_or_none(_CHAT, ref.chat_id), ref.id, notice_payload(ref.chat_id, ref.priority))
+                (
+                    lane_or_none(_CHAT_NAMESPACE, ref.chat_id),
+                    ref.id,
+                    notice_payload(ref.chat_id, ref.priority),
+                )
                 for ref in refs
             ]
         )
@@ -73,7 +77,7 @@ class Waker:
         self._lanes = lanes
         # The latest notice of each chat: its job cannot have been claimed before that notice was committed.
         self._waiting: dict[int, NoticeRef] = {}
-        self._stir = asyncio.Event()
+        self._wakeup = asyncio.Event()
         self._stopping = asyncio.Event()
 
     def announce(self, refs: Iterable[NoticeRef]) -> None:
@@ -82,16 +86,16 @@ class Waker:
             earlier = self._waiting.get(ref.chat_id)
             if earlier is not None:
                 self._waiting[ref.chat_id] = replace(ref, priority=min(ref.priority, earlier.priority))
-            elif len(self._waiting) < _BOUND:
+            elif len(self._waiting) < _MAX_BUFFERED:
                 self._waiting[ref.chat_id] = ref
-        self._stir.set()
+        self._wakeup.set()
 
     async def run(self) -> None:
         """Enqueue wake-ups until `stop` is called, then try once to enqueue the remaining ones."""
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
         while not self._stopping.is_set():
-            await self._stir.wait()
-            self._stir.clear()
+            await self._wakeup.wait()
+            self._wakeup.clear()
             while self._waiting and not self._stopping.is_set():
                 if await self._flush():
                     retry.succeeded()
@@ -103,23 +107,23 @@ class Waker:
     def stop(self) -> None:
         """Ask `run` to flush the buffer and return."""
         self._stopping.set()
-        self._stir.set()
+        self._wakeup.set()
 
     async def _flush(self) -> bool:
         """Enqueue one burst and return whether that succeeded. If not, buffer it again, keeping any newer notices."""
-        burst = [self._waiting.pop(chat_id) for chat_id in list(self._waiting)[:_FLUSH]]
-        landed = await announce(self._lanes, burst)
-        if not landed:
+        burst = [self._waiting.pop(chat_id) for chat_id in list(self._waiting)[:_BURST_SIZE]]
+        enqueued = await announce(self._lanes, burst)
+        if not enqueued:
             for ref in burst:
                 later = self._waiting.get(ref.chat_id, ref)
                 self._waiting[ref.chat_id] = replace(later, priority=min(ref.priority, later.priority))
-        return landed
+        return enqueued
 
 
-_BATCH = 200
+_BATCH_SIZE = 200
 # The heartbeat can be slow: a wake token wakes the worker at once, and these jobs are never scheduled for later. If the
 # scoring worker runs in the notifier's process, this queue is always empty.
-_BEAT_MS = 5_000
+_HEARTBEAT_MS = 5_000
 
 
 class NoticeIntake:
@@ -133,7 +137,7 @@ class NoticeIntake:
         self, conn: emq.Connector, queue: str, wake: Callable[[Sequence[int], Priority], None]
     ) -> None:
         self._wake = wake
-        options = emq.WorkerOptions(batch=_BATCH, beat_ms=_BEAT_MS)
+        options = emq.WorkerOptions(batch=_BATCH_SIZE, beat_ms=_HEARTBEAT_MS)
         self._worker = RestartableWorker(
             partial(emq.Worker, conn.queue(queue), batch=self._wake_chats, options=options)
         )

@@ -24,7 +24,7 @@ import structlog
 
 import emq
 from codemojex.concurrency.retry import Retry, rest
-from codemojex.play.admission import enqueued as enqueued_
+from codemojex.play.admission import enqueued as enqueued_queries
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.scoring.guess_lanes import in_queue
 from codemojex.store.clock import machine_time
@@ -75,12 +75,12 @@ class _Buffer:
     """Buffered ids: waiting (by shard), being sent, or enqueued but not yet marked in the database."""
 
     waiting: dict[int, deque[GuessJob]] = field(default_factory=dict)
-    landed: list[str] = field(default_factory=list)
+    enqueued: list[str] = field(default_factory=list)
     ids: set[str] = field(default_factory=set)
     overflowed: bool = True  # an earlier run may have left rows, so read the database first
 
 
-_LATELY_S = 30.0
+_RECENT_REFUSAL_S = 30.0
 
 
 class Bursts:
@@ -106,7 +106,7 @@ class Bursts:
         self._shard_of = shard_of
         self._buffer = _Buffer()
         self._arrived = asyncio.Event()
-        self._landed = asyncio.Event()
+        self._enqueued = asyncio.Event()
         self._stop = asyncio.Event()
         self._failing_since: dict[int, float] = {}
         self._refused_at = float("-inf")
@@ -121,7 +121,7 @@ class Bursts:
         if self._buffer.overflowed or len(self._buffer.ids) + len(fresh) > self._limits.held:
             self._buffer.overflowed = True
         else:
-            self._hold(fresh)
+            self._append(fresh)
         self._arrived.set()
 
     def reread(self) -> None:
@@ -142,7 +142,7 @@ class Bursts:
 
     def is_troubled(self) -> bool:
         """Return whether enqueueing is failing or the queue recently refused guesses, so that some may be delayed."""
-        return bool(self._failing_since) or time.monotonic() - self._refused_at < _LATELY_S
+        return bool(self._failing_since) or time.monotonic() - self._refused_at < _RECENT_REFUSAL_S
 
     async def run(self) -> None:
         """Flush guesses until `stop` is called, then flush the remaining guesses and return.
@@ -151,7 +151,7 @@ class Bursts:
         """
         self._buffer = _Buffer()
         self._arrived.set()
-        marking = self._start(self._mark_landed())
+        marking = self._start(self._mark_enqueued())
         flushing: dict[int, asyncio.Task[None]] = {}
         try:
             while not (self._stop.is_set() and not self._buffer.waiting):
@@ -164,7 +164,7 @@ class Bursts:
                 for shard in self._buffer.waiting:
                     if shard not in flushing or flushing[shard].done():
                         flushing[shard] = self._start(self._flush(shard))
-            while self._buffer.landed and not marking.done():
+            while self._buffer.enqueued and not marking.done():
                 await asyncio.wait([marking], timeout=0.02)
         finally:
             for task in (marking, *flushing.values()):
@@ -182,7 +182,7 @@ class Bursts:
         self._stop.set()
         self._arrived.set()
 
-    def _hold(self, items: Sequence[GuessJob]) -> None:
+    def _append(self, items: Sequence[GuessJob]) -> None:
         for item in items:
             self._buffer.waiting.setdefault(self._shard_of(item), deque()).append(item)
         self._buffer.ids.update(item.id for item in items)
@@ -194,9 +194,9 @@ class Bursts:
             room = limits.held - len(buffer.ids)
             # Cleared before the read: a guess committed during it is added by its own caller.
             buffer.overflowed = False
-            asked = room + len(buffer.ids)
+            limit = room + len(buffer.ids)
             try:
-                rows = await self._store.read(partial(enqueued_.unqueued, limit=asked))
+                rows = await self._store.read(partial(enqueued_queries.unqueued, limit=limit))
             except StoreDown as error:
                 buffer.overflowed = True
                 log.warning(
@@ -208,61 +208,61 @@ class Bursts:
                 self._arrived.set()  # nothing else would trigger the retry
                 return
             fresh = [row for row in rows if row.id not in buffer.ids]
-            buffer.overflowed = buffer.overflowed or len(fresh) > room or len(rows) >= asked
-            self._hold(fresh[:room])
+            buffer.overflowed = buffer.overflowed or len(fresh) > room or len(rows) >= limit
+            self._append(fresh[:room])
 
     async def _flush(self, shard: int) -> None:
         """Send a shard's guesses in bursts until none are waiting."""
         waiting = self._buffer.waiting[shard]
         while waiting:
             size = min(len(waiting), self._limits.flush)
-            await self._land([waiting.popleft() for _ in range(size)], shard)
+            await self._enqueue_burst([waiting.popleft() for _ in range(size)], shard)
             self._arrived.set()  # there is room for more rows
         del self._buffer.waiting[shard]
 
-    async def _land(self, burst: list[GuessJob], shard: int) -> None:
+    async def _enqueue_burst(self, burst: list[GuessJob], shard: int) -> None:
         """Send one burst until each of its guesses has a final verdict."""
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
-        said = False
+        logged = False
         while burst:
             try:
                 verdicts = await self._jobs.enqueue_many(burst)
             except (emq.NotSent, emq.Uncertain) as error:
-                if not said:
+                if not logged:
                     log.warning(
                         "queue unavailable; the guesses are stored and will be resent",
                         event_key="burst.queue_unavailable",
                         error=str(error),
                     )
-                    said = True
+                    logged = True
             else:
                 burst = self._settle(burst, verdicts)
             if not burst:
                 break
             self._failing_since.setdefault(shard, time.monotonic())
             if self._stop.is_set():
-                self._let_go([item.id for item in burst])
+                self._discard([item.id for item in burst])
                 break
             self.counts.resent += len(burst)
             await self._pause(retry.next_s())
-        if said and not self._stop.is_set():
+        if logged and not self._stop.is_set():
             log.info("queue available again", event_key="burst.queue_recovered")
         self._failing_since.pop(shard, None)
         self.counts.flushes += 1
 
     def _settle(self, burst: Sequence[GuessJob], verdicts: Sequence[emq.Verdict]) -> list[GuessJob]:
         """Count each verdict, and return the guesses to resend because their errors were transient."""
-        again: list[GuessJob] = []
+        to_resend: list[GuessJob] = []
         refused: list[str] = []
         for item, verdict in zip(burst, verdicts, strict=True):
             if verdict == emq.ENQUEUED:
                 self.counts.enqueued += 1
-                self._buffer.landed.append(item.id)
+                self._buffer.enqueued.append(item.id)
             elif verdict == emq.DUPLICATE:
                 self.counts.duplicate += 1
-                self._buffer.landed.append(item.id)
+                self._buffer.enqueued.append(item.id)
             elif isinstance(verdict, emq.Refused) and verdict.transient:
-                again.append(item)
+                to_resend.append(item)
             else:
                 # Resending now would not help. The row stays unmarked, so the sweep retries it and `codemojex audit`
                 # reports it.
@@ -280,34 +280,34 @@ class Bursts:
             )
         if refused:
             self._refused_at = time.monotonic()
-        self._let_go(refused)
-        self._landed.set()
-        return again
+        self._discard(refused)
+        self._enqueued.set()
+        return to_resend
 
-    def _let_go(self, ids: Sequence[str]) -> None:
+    def _discard(self, ids: Sequence[str]) -> None:
         self._buffer.ids.difference_update(ids)
 
-    async def _mark_landed(self) -> None:
+    async def _mark_enqueued(self) -> None:
         """Set `enqueued_at` on enqueued guesses that are still unscored after a delay. Scoring also sets it."""
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
         while True:
-            await self._landed.wait()
+            await self._enqueued.wait()
             await self._pause(self._limits.mark_after_s)
-            self._landed.clear()
-            ids = self._buffer.landed
+            self._enqueued.clear()
+            ids = self._buffer.enqueued
             while ids:
-                part = ids[: self._limits.flush]
+                chunk = ids[: self._limits.flush]
                 try:
-                    marked = partial(enqueued_.mark_enqueued, ids=part, now=self._clock())
+                    mark = partial(enqueued_queries.mark_enqueued, ids=chunk, now=self._clock())
                     # No fsync is needed: a lost mark only causes another enqueue, which returns `duplicate`.
-                    await self._store.transact(marked, durable=False)
+                    await self._store.transact(mark, durable=False)
                 except StoreDown:
                     # At worst, unmarked rows are enqueued again, and the queue returns `duplicate`.
                     await retry.pause()
                     continue
                 retry.succeeded()
-                del ids[: len(part)]
-                self._let_go(part)
+                del ids[: len(chunk)]
+                self._discard(chunk)
             self._arrived.set()
 
     async def _pause(self, seconds: float) -> None:

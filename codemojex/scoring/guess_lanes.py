@@ -24,8 +24,8 @@ from emq.keys import Keyspace, slot
 
 log = structlog.get_logger(__name__)
 
-_PLAYER = "PLR"
-_LOOK_S = 1.0
+_PLAYER_NAMESPACE = "PLR"
+_POLL_INTERVAL_S = 1.0
 _UNUSED_S = 600.0  # longer than any clock skew or process restart
 _SLOTS = 16_384
 
@@ -57,9 +57,9 @@ class GuessLanes:
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        found = cls(conn, settings.guess_queue, settings.guess_shards)
-        await found.look()
-        return found
+        lanes = cls(conn, settings.guess_queue, settings.guess_shards)
+        await lanes.look()
+        return lanes
 
     def shard_of(self, job: GuessJob) -> int:
         """Return the index of the shard for a guess. All guesses of a game go to the same shard."""
@@ -73,12 +73,12 @@ class GuessLanes:
         Raises:
             NotSent, Uncertain: retry with the same jobs.
         """
-        parts: dict[int, list[tuple[str, str, bytes]]] = {}
+        by_shard: dict[int, list[tuple[str, str, bytes]]] = {}
         for job in jobs:
-            item = lane_or_none(_PLAYER, job.player_id), job.id, job.payload
-            parts.setdefault(self.shard_of(job), []).append(item)
+            item = lane_or_none(_PLAYER_NAMESPACE, job.player_id), job.id, job.payload
+            by_shard.setdefault(self.shard_of(job), []).append(item)
         verdicts = {
-            shard: iter(await self._lanes[shard].enqueue_many(items)) for shard, items in parts.items()
+            shard: iter(await self._lanes[shard].enqueue_many(items)) for shard, items in by_shard.items()
         }
         return [next(verdicts[self.shard_of(job)]) for job in jobs]
 
@@ -111,7 +111,7 @@ class GuessLanes:
             EmqError: the queue is unavailable or refused the call.
         """
         groups = await self._own[0].lanes.parked()
-        return sorted(group_number(group) for group in groups if group.startswith(_PLAYER))
+        return sorted(group_number(group) for group in groups if group.startswith(_PLAYER_NAMESPACE))
 
     async def look(self) -> None:
         """Update `queues` from the list of registered shards.
@@ -120,8 +120,8 @@ class GuessLanes:
             EmqError: the queue is unavailable or refused the call.
         """
         own = {queue.name for queue in self._own}
-        named = await self._conn.command("ZRANGE", self._key, 0, -1)
-        others = sorted({name.decode() for name in named} - own)
+        registered = await self._conn.command("ZRANGE", self._key, 0, -1)
+        others = sorted({name.decode() for name in registered} - own)
         self.queues = [*self._own, *map(self._conn.queue, others)]
 
     async def announce(self) -> None:
@@ -135,10 +135,10 @@ class GuessLanes:
         known = await self._conn.command("ZRANGE", self._key, 0, -1)
         for queue in self._own:
             if queue.name.encode() not in known:
-                await self._pause_like_the_first(queue)
+                await self._copy_pauses(queue)
         now = round(time.time())
-        named = [word for queue in self._own for word in (now, queue.name)]
-        await self._conn.command("ZADD", self._key, *named)
+        args = [arg for queue in self._own for arg in (now, queue.name)]
+        await self._conn.command("ZADD", self._key, *args)
 
     async def drop_unused(self) -> None:
         """Unregister the shards that are empty and that no process has registered recently.
@@ -169,18 +169,18 @@ class GuessLanes:
                         error=str(error),
                         times=failures,
                     )
-            await rest(self._stop, _LOOK_S)
+            await rest(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:
         """Ask `run` to return."""
         self._stop.set()
 
-    async def _pause_like_the_first(self, queue: emq.Queue) -> None:
+    async def _copy_pauses(self, queue: emq.Queue) -> None:
         """Pause exactly the same lanes as in the first shard, resuming any that are paused from an earlier use."""
-        wanted, there = set(await self._own[0].lanes.parked()), set(await queue.lanes.parked())
-        for group in wanted - there:
+        wanted, current = set(await self._own[0].lanes.parked()), set(await queue.lanes.parked())
+        for group in wanted - current:
             await queue.lanes.pause(group)
-        for group in there - wanted:
+        for group in current - wanted:
             await queue.lanes.resume(group)
 
 
@@ -200,7 +200,7 @@ def shard_names(queue: str, count: int) -> tuple[str, ...]:
 
 def lane_of(player_id: int) -> str:
     """Return the name of a player's lane. The negative ids of forgotten players are valid too."""
-    return emq.group(_PLAYER, player_id)
+    return emq.group(_PLAYER_NAMESPACE, player_id)
 
 
 def lane_or_none(namespace: str, number: int) -> str:

@@ -35,14 +35,14 @@ log = structlog.get_logger(__name__)
 
 _FIRST_WAIT_S = 0.1
 _LONGEST_WAIT_S = 3.0
-_LOCKED_MS = 5_000  # the delay before retrying a guess whose rows another transaction has locked
-_LOOK_S = 1.0
-_SETTLED_AT_ONCE = 25  # games per transaction; their rows stay locked until it commits
+_LOCKED_RETRY_MS = 5_000  # the delay before retrying a guess whose rows another transaction has locked
+_POLL_INTERVAL_S = 1.0
+_SETTLE_BATCH_SIZE = 25  # games per transaction; their rows stay locked until it commits
 
 Announce = Callable[[Sequence[outbox.NoticeRef]], None]
 
 
-class _LeaseWent(Exception):
+class _LeaseLost(Exception):
     """A lease was lost during the transaction, which is rolled back and retried without that job."""
 
 
@@ -129,7 +129,7 @@ class ScoreWorker:
                 for name in queues.keys() - self._workers.keys():
                     self._workers[name] = self._make(queues[name])
                     running.create_task(self._workers[name].run(), name=f"score {name}")
-                await rest(self._stop, _LOOK_S)
+                await rest(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:
         """Stop claiming guesses. `run` returns once the batches in flight are settled."""
@@ -141,9 +141,9 @@ class ScoreWorker:
         """Score a batch. If that fails, score each guess separately, so that a bad guess does not block the others."""
         ids = [job.id for job in jobs]
         with bound_contextvars(**named(job=ids, guess=ids)):
-            return await self._score_or_part(jobs)
+            return await self._score_or_split(jobs)
 
-    async def _score_or_part(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
+    async def _score_or_split(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
         try:
             return await self._score_all(jobs)
         except Exception as error:
@@ -156,7 +156,7 @@ class ScoreWorker:
                 )
                 return {id: outcome for job in jobs for id, outcome in (await self._score([job])).items()}
             if isinstance(error, StoreLocked):
-                return {jobs[0].id: emq.Later(_LOCKED_MS)}
+                return {jobs[0].id: emq.Later(_LOCKED_RETRY_MS)}
             return {jobs[0].id: emq.Again(error=f"{type(error).__name__}: {error}")}
 
     async def _score_all(self, jobs: Sequence[emq.HeldJob]) -> Mapping[str, emq.Outcome]:
@@ -166,7 +166,7 @@ class ScoreWorker:
             StoreLocked: another transaction holds a lock on a row that the batch needs.
         """
         retry = Retry(_FIRST_WAIT_S, _LONGEST_WAIT_S)
-        began_at, began = time.time(), time.monotonic()
+        started_unix_s, started_at = time.time(), time.monotonic()
         while True:
             held = [job for job in jobs if job.lease.held]
             try:
@@ -176,17 +176,17 @@ class ScoreWorker:
                     lambda tx, held=held: self._write(tx, held),  # type: ignore[misc]
                     durable=False,
                 )
-                self.scoring.add(time.monotonic() - began, len(batch.scored))
+                self.scoring.add(time.monotonic() - started_at, len(batch.scored))
                 for id in batch.scored:
-                    self.queue_wait.add(began_at - emq.parse(id).unix_ms / 1_000)
+                    self.queue_wait.add(started_unix_s - emq.parse(id).unix_ms / 1_000)
                 try:
-                    for games in chunks(sorted(batch.to_settle), _SETTLED_AT_ONCE):
+                    for games in chunks(sorted(batch.to_settle), _SETTLE_BATCH_SIZE):
                         await self._settle(games)
                 finally:
                     self._count(batch)
                     self._announce(batch.notices)
                 return {id: emq.Dead("no guess has this id") for id in batch.missing}
-            except _LeaseWent:
+            except _LeaseLost:
                 continue
             except StoreLocked:
                 raise
@@ -205,7 +205,7 @@ class ScoreWorker:
         batch = scores.score(tx, [job.id for job in held], self._clock(), mint, self._tz)
         if not all(job.lease.held for job in held):
             # Another worker may hold the job by now, so do not commit work done under an expired lease.
-            raise _LeaseWent
+            raise _LeaseLost
         return batch
 
     async def _settle(self, game_ids: Sequence[int]) -> None:

@@ -17,9 +17,9 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 
-_PATIENCE_S = 3.0
-_EVERY_S = 1.0
-_CHATS = 100
+_NOTIFY_AFTER_S = 3.0
+_POLL_INTERVAL_S = 1.0
+_BATCH_SIZE = 100
 
 
 class OutageNotifier:
@@ -56,7 +56,7 @@ class OutageNotifier:
                         event_key="delay_notice.failed",
                         error=str(error),
                     )
-            await rest(self._stop, _EVERY_S)
+            await rest(self._stop, _POLL_INTERVAL_S)
 
     def stop(self) -> None:
         """Ask `run` to return after the current check."""
@@ -65,9 +65,9 @@ class OutageNotifier:
     async def once(self) -> None:
         """Notify one batch of the chats whose guesses the queue has not accepted in time."""
         now = self._clock()
-        late = now - timedelta(seconds=_PATIENCE_S)
+        cutoff = now - timedelta(seconds=_NOTIFY_AFTER_S)
         refs = await self._store.transact(
-            lambda tx: outage_notices.notify_outage(tx, mint, now, late, _CHATS)
+            lambda tx: outage_notices.notify_outage(tx, mint, now, cutoff, _BATCH_SIZE)
         )
         if refs:
             log.warning(

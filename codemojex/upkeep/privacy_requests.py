@@ -32,15 +32,15 @@ from emq import mint
 
 log = structlog.get_logger(__name__)
 
-_EVERY_S = 5.0
-_SOON_S = 0.5
-_AT_ONCE = 100
+_POLL_INTERVAL_S = 5.0
+_BUSY_POLL_INTERVAL_S = 0.5
+_BATCH_SIZE = 100
 # The pause after a page, as a multiple of its duration. Requests thus take at most a fifth of the database's time.
-_PAUSES = 4
+_PAUSE_FACTOR = 4
 # This limits each file of an export to a few megabytes.
-_ROWS_A_FILE = 10_000
+_MAX_ROWS_PER_FILE = 10_000
 # A failed request probably needs an operator's attention, so it is retried rarely.
-_AGAIN_S = 600.0
+_RETRY_FAILED_AFTER_S = 600.0
 
 
 class PrivacyWorker:
@@ -66,50 +66,50 @@ class PrivacyWorker:
         self._tz = tz
         self._clock = clock
         self._stop = asyncio.Event()
-        self._woken = asyncio.Event()
+        self._wakeup = asyncio.Event()
         self._failed: dict[tuple[int, str], float] = {}
 
     def wake(self) -> None:
         """Signal that a new request has been committed."""
-        self._woken.set()
+        self._wakeup.set()
 
     def stop(self) -> None:
         """Ask `run` to return after the current page."""
         self._stop.set()
-        self._woken.set()
+        self._wakeup.set()
 
     async def run(self) -> None:
         """Process requests when woken, and poll periodically for those that another process left unfinished."""
         while not self._stop.is_set():
-            self._woken.clear()
+            self._wakeup.clear()
             try:
-                left = await self.once()
+                any_left = await self.once()
             except StoreDown as error:
                 log.warning(
                     "privacy requests delayed: database unavailable",
                     event_key="privacy.database_unavailable",
                     error=str(error),
                 )
-                left = False
-            await rest(self._woken, _SOON_S if left else _EVERY_S)
+                any_left = False
+            await rest(self._wakeup, _BUSY_POLL_INTERVAL_S if any_left else _POLL_INTERVAL_S)
 
     async def once(self) -> bool:
         """Process requests until each is finished or waiting for a file to be sent. Return whether any remain."""
         while not self._stop.is_set():
-            waiting = await self._store.read(partial(requests.pending, limit=_AT_ONCE))
-            asked = [request for request in waiting if not self._has_failed(request)]
-            for request in asked:
+            pending = await self._store.read(partial(requests.pending, limit=_BATCH_SIZE))
+            due = [request for request in pending if not self._has_failed(request)]
+            for request in due:
                 if not self._stop.is_set():
-                    await self._work(request)
-            if not asked:
+                    await self._process(request)
+            if not due:
                 break
         return await self._store.read(requests.any_left)
 
     def _has_failed(self, request: Request) -> bool:
         failed_at = self._failed.get((request.player_id, request.kind))
-        return failed_at is not None and time.monotonic() - failed_at < _AGAIN_S
+        return failed_at is not None and time.monotonic() - failed_at < _RETRY_FAILED_AFTER_S
 
-    async def _work(self, request: Request) -> None:
+    async def _process(self, request: Request) -> None:
         """Process the next page of a request. A failure is logged and does not delay other requests."""
         step = self._export if request.kind is RequestKind.EXPORT else self._forget
         try:
@@ -127,21 +127,21 @@ class PrivacyWorker:
 
     async def _export(self, request: Request) -> None:
         """Build the next file of an export and write it to the outbox."""
-        told: dict[str, list[str]] = {}
+        rows_by_subject: dict[str, list[str]] = {}
         after, rows = request.after, 0
-        while rows < _ROWS_A_FILE:
-            page = await self._paced(
+        while rows < _MAX_ROWS_PER_FILE:
+            page = await self._throttle(
                 self._store.read(partial(export, player_id=request.player_id, after=after), long=True)
             )
-            for subject, found in page.rows.items():
-                told.setdefault(subject, []).extend(found)
-                rows += len(found)
+            for subject, subject_rows in page.rows.items():
+                rows_by_subject.setdefault(subject, []).extend(subject_rows)
+                rows += len(subject_rows)
             after = page.after
             if self._stop.is_set():
                 return
             if after is None:
                 break
-        packed = await asyncio.to_thread(_packed, told)
+        packed = await asyncio.to_thread(_pack, rows_by_subject)
         now = self._clock()
 
         def hand_over(tx: Connection) -> list[NoticeRef]:
@@ -153,29 +153,29 @@ class PrivacyWorker:
         """Delete the next page of a player's data, or finish the deletion if little remains."""
         now = self._clock()
 
-        def take_away(tx: Connection) -> list[NoticeRef]:
+        def delete_page(tx: Connection) -> list[NoticeRef]:
             player = players.known_player(tx, request.player_id)
             if player is None:
                 return []
-            some = forget_some(tx, player, now)
-            if some:
-                requests.advance(tx, request, some)
+            deleted = forget_some(tx, player, now)
+            if deleted:
+                requests.advance(tx, request, deleted)
                 return []
             forgotten = forget(tx, player, self._mark(player.id), now, mint, self._tz)
-            said = Draft(player.id, "text", {"text": request.answer})
-            return [*forgotten.notices, *outbox.write_many(tx, mint, now, [said])]
+            confirmation = Draft(player.id, "text", {"text": request.answer})
+            return [*forgotten.notices, *outbox.write_many(tx, mint, now, [confirmation])]
 
-        self._announce(await self._paced(self._store.transact(take_away)))
+        self._announce(await self._throttle(self._store.transact(delete_page)))
 
-    async def _paced(self, work: Awaitable[Any]) -> Any:
+    async def _throttle(self, work: Awaitable[Any]) -> Any:
         """Await ``work``, then pause for a multiple of the time that it took."""
-        began = time.monotonic()
-        done = await work
-        await rest(self._stop, _PAUSES * (time.monotonic() - began))
-        return done
+        started_at = time.monotonic()
+        result = await work
+        await rest(self._stop, _PAUSE_FACTOR * (time.monotonic() - started_at))
+        return result
 
 
-def _packed(told: dict[str, list[str]]) -> str:
+def _pack(rows_by_subject: dict[str, list[str]]) -> str:
     """Return the rows as a JSON object by subject, one row per line, gzipped and base64-encoded for the outbox."""
-    subjects = (f'"{subject}": [\n' + ",\n".join(rows) + "\n]" for subject, rows in told.items())
+    subjects = (f'"{subject}": [\n' + ",\n".join(rows) + "\n]" for subject, rows in rows_by_subject.items())
     return base64.b64encode(gzip.compress(("{\n" + ",\n".join(subjects) + "\n}").encode(), 1)).decode()

@@ -21,26 +21,26 @@ from codemojex.audit import (
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
 from codemojex.store.statements import chunks
-from codemojex.upkeep.queries.sweep import scored_of
+from codemojex.upkeep.queries.sweep import scored_by_id
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.views import State
 
-_PAGE = 500
-_PATIENCE_MS = PATIENCE // timedelta(milliseconds=1)
+_PAGE_SIZE = 500
+_MAX_AGE_MS = PATIENCE // timedelta(milliseconds=1)
 
 LOST = "lost_by_the_queue"
-ASTRAY = "astray_in_the_queue"
-SET_ASIDE = "set_aside_unscored"
+ORPHANED = "astray_in_the_queue"
+DEAD_LETTERED = "set_aside_unscored"
 NO_GUESS = "job_without_a_guess"
-LAPSED = "lease_not_returned"
+LEASE_EXPIRED = "lease_not_returned"
 OVERDUE = "due_job_not_moved"
 
 PROMISES = {
     LOST: "Every unscored guess has a job in the queue.",
-    ASTRAY: "Every job is in a set from which a worker can claim it.",
-    SET_ASIDE: "No unscored guess is a dead letter.",
+    ORPHANED: "Every job is in a set from which a worker can claim it.",
+    DEAD_LETTERED: "No unscored guess is a dead letter.",
     NO_GUESS: "Every job refers to a guess in this database.",
-    LAPSED: "A job whose lease expired returns to the queue within ten minutes.",
+    LEASE_EXPIRED: "A job whose lease expired returns to the queue within ten minutes.",
     OVERDUE: "A scheduled job becomes claimable within ten minutes of its due time.",
 }
 
@@ -50,19 +50,19 @@ class Differences:
     """The differences between the queues and the database.
 
     Attributes:
-        found: for each check, the ids of the jobs or the names of the queues that fail it. A job has its guess's id.
+        failed: for each check, the ids of the jobs or the names of the queues that fail it. A job has its guess's id.
         unmarked: guesses that are in the queue but not marked as enqueued in the database.
         counts: the numbers of waiting, active and dead guess jobs.
     """
 
-    found: dict[str, list[str]] = field(default_factory=dict)
+    failed: dict[str, list[str]] = field(default_factory=dict)
     unmarked: list[str] = field(default_factory=list)
     counts: dict[str, int] = field(default_factory=dict)
 
     @property
     def violations(self) -> list[Violation]:
         """One violation for each failed check."""
-        return [violation(name, PROMISES[name], ids) for name, ids in self.found.items() if ids]
+        return [violation(name, PROMISES[name], ids) for name, ids in self.failed.items() if ids]
 
 
 async def compare(
@@ -81,60 +81,60 @@ async def compare(
     Raises:
         StoreDown, emq.EmqError: the database or the queue is unavailable.
     """
-    found = Differences(counts={"in_queue": 0, "in_hand": 0, "set_aside": 0})
-    await _waiting(found, store, lanes, now, paused)
+    differences = Differences(counts={"in_queue": 0, "in_hand": 0, "set_aside": 0})
+    await _check_overdue_guesses(differences, store, lanes, now, paused)
     for queue in lanes.queues:
-        async for unscored, strangers in set_aside(store, queue.dead_letters):
-            found.found.setdefault(SET_ASIDE, []).extend(unscored)
-            found.found.setdefault(NO_GUESS, []).extend(strangers)
+        async for unscored, unknown in scan_dead_letters(store, queue.dead_letters):
+            differences.failed.setdefault(DEAD_LETTERED, []).extend(unscored)
+            differences.failed.setdefault(NO_GUESS, []).extend(unknown)
         counts = await queue.counts()
-        found.counts["in_queue"] += counts.waiting
-        found.counts["in_hand"] += counts.active
-        found.counts["set_aside"] += counts.dead
+        differences.counts["in_queue"] += counts.waiting
+        differences.counts["in_hand"] += counts.active
+        differences.counts["set_aside"] += counts.dead
     for queue in (*lanes.queues, wakeups):
         ages = await queue.admin.ages()
-        found.found.setdefault(LAPSED, []).extend([queue.name] * _long(ages.lapsed))
-        found.found.setdefault(OVERDUE, []).extend([queue.name] * _long(ages.overdue))
-    return found
+        differences.failed.setdefault(LEASE_EXPIRED, []).extend([queue.name] * _is_too_old(ages.lapsed))
+        differences.failed.setdefault(OVERDUE, []).extend([queue.name] * _is_too_old(ages.overdue))
+    return differences
 
 
-async def _waiting(
-    found: Differences, store: Store, lanes: GuessLanes, now: datetime, paused: Collection[int]
+async def _check_overdue_guesses(
+    differences: Differences, store: Store, lanes: GuessLanes, now: datetime, paused: Collection[int]
 ) -> None:
     """Look up the jobs of overdue guesses, and record those that are lost, orphaned or unmarked."""
     unmarked = set(await store.read(lambda tx: broken(tx, NOT_QUEUED, now, paused), long=True))
     late = sorted(unmarked.union(await store.read(lambda tx: broken(tx, NOT_SCORED, now, paused), long=True)))
     states = dict.fromkeys(late, State.ABSENT)
     for queue in lanes.queues:
-        for part in chunks(late, _PAGE):
-            there = zip(part, await queue.admin.states(part), strict=True)
-            states.update({id: state for id, state in there if state is not State.ABSENT})
+        for chunk in chunks(late, _PAGE_SIZE):
+            pairs = zip(chunk, await queue.admin.states(chunk), strict=True)
+            states.update({id: state for id, state in pairs if state is not State.ABSENT})
     # A guess that was scored in the meantime correctly has no job.
-    scored = await _scored(store, late)
+    scored = await _read_scored(store, late)
     waiting = [id for id in late if scored.get(id) is False]
-    found.found[LOST] = [id for id in waiting if states[id] is State.ABSENT]
-    found.found[ASTRAY] = [id for id in waiting if states[id] is State.UNKNOWN]
-    lacking = {*found.found[LOST], *found.found[ASTRAY]}
-    found.unmarked = [id for id in waiting if id in unmarked and id not in lacking]
+    differences.failed[LOST] = [id for id in waiting if states[id] is State.ABSENT]
+    differences.failed[ORPHANED] = [id for id in waiting if states[id] is State.UNKNOWN]
+    without_job = {*differences.failed[LOST], *differences.failed[ORPHANED]}
+    differences.unmarked = [id for id in waiting if id in unmarked and id not in without_job]
 
 
-async def set_aside(store: Store, letters: DeadLetters) -> AsyncIterator[tuple[list[str], list[str]]]:
+async def scan_dead_letters(store: Store, letters: DeadLetters) -> AsyncIterator[tuple[list[str], list[str]]]:
     """Yield, for each page of dead letters, the ids of unscored guesses and the ids that match no guess.
 
     The scan is limited to the initial count, so later dead letters are left for the next call.
     """
-    left, after = await letters.count(), ""
-    while left > 0 and (page := await letters.browse(min(_PAGE, left), after=after)):
+    remaining, after = await letters.count(), ""
+    while remaining > 0 and (page := await letters.browse(min(_PAGE_SIZE, remaining), after=after)):
         ids = [letter.id for letter in page]
-        scored = await _scored(store, ids)
+        scored = await _read_scored(store, ids)
         yield [id for id in ids if scored.get(id) is False], [id for id in ids if id not in scored]
-        left, after = left - len(page), ids[-1]
+        remaining, after = remaining - len(page), ids[-1]
 
 
-async def _scored(store: Store, ids: Sequence[str]) -> dict[str, bool]:
-    return await store.read(lambda tx: scored_of(tx, ids)) if ids else {}
+async def _read_scored(store: Store, ids: Sequence[str]) -> dict[str, bool]:
+    return await store.read(lambda tx: scored_by_id(tx, ids)) if ids else {}
 
 
-def _long(ms: int | None) -> bool:
+def _is_too_old(ms: int | None) -> bool:
     """Return whether an age is too great for a worker's heartbeat interval to explain."""
-    return ms is not None and ms > _PATIENCE_MS
+    return ms is not None and ms > _MAX_AGE_MS

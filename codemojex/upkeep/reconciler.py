@@ -20,13 +20,13 @@ from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
 from codemojex.upkeep.queries import sweep
-from codemojex.upkeep.queue_audit import set_aside
+from codemojex.upkeep.queue_audit import scan_dead_letters
 from emq.errors import Locked
 from emq.queue.views import State
 
 log = structlog.get_logger(__name__)
 
-_BATCH = 1_000
+_BATCH_SIZE = 1_000
 
 
 class Reconciler:
@@ -56,17 +56,17 @@ class Reconciler:
         Raises:
             StoreDown: the database is unavailable; earlier repairs are kept.
         """
-        told = await self._store.transact(lambda tx: sweep.count_told(tx, _BATCH))
-        _warn_if_any("marked sent results as delivered", event_key="sweep.marked_delivered", count=told)
-        dropped = await self._store.transact(lambda tx: sweep.drop_forgotten(tx, _BATCH, now))
+        marked = await self._store.transact(lambda tx: sweep.mark_sent_guesses_delivered(tx, _BATCH_SIZE))
+        _warn_if_any("marked sent results as delivered", event_key="sweep.marked_delivered", count=marked)
+        dropped = await self._store.transact(lambda tx: sweep.drop_forgotten(tx, _BATCH_SIZE, now))
         _warn_if_any("dropped messages to deleted players", event_key="sweep.messages_dropped", count=dropped)
-        released = await self._store.transact(lambda tx: sweep.release(tx, now))
+        released = await self._store.transact(lambda tx: sweep.expire_future_claims(tx, now))
         _warn_if_any(
             "resending messages whose send time was in the future",
             event_key="sweep.messages_released",
             count=released,
         )
-        given_up = await self._store.transact(lambda tx: sweep.give_up(tx, _BATCH, now))
+        given_up = await self._store.transact(lambda tx: sweep.close_exhausted(tx, _BATCH_SIZE, now))
         _warn_if_any(
             "gave up on messages sent twice without a reply; assuming delivery",
             event_key="sweep.messages_given_up",
@@ -82,11 +82,11 @@ class Reconciler:
         """
         for queue in (*self._lanes.queues, self._wakeups):
             for move in (queue.reap, queue.promote):
-                while await move(_BATCH) == _BATCH:
+                while await move(_BATCH_SIZE) == _BATCH_SIZE:
                     pass
-        await self._revive()
+        await self._requeue_dead_letters()
         await self._lanes.drop_unused()
-        await self._replace_astray(now)
+        await self._replace_orphans(now)
         if late := await self._overdue(now):
             # Enqueueing a dead-lettered wake-up again would return `duplicate`, so it must be requeued.
             await self._wakeups.dead_letters.requeue_many([ref.id for ref in late])
@@ -99,42 +99,42 @@ class Reconciler:
         Raises:
             emq.EmqError: the queue is unavailable.
         """
-        found = []
+        removed = []
         for queue in self._lanes.queues:
             states = await queue.admin.states([job.id for job in jobs])
-            astray = [job for job, state in zip(jobs, states, strict=True) if state is State.UNKNOWN]
-            await _remove(queue, [job.id for job in astray])
-            found += astray
-        return found
+            orphans = [job for job, state in zip(jobs, states, strict=True) if state is State.UNKNOWN]
+            await _remove(queue, [job.id for job in orphans])
+            removed += orphans
+        return removed
 
     async def _overdue(self, now: datetime) -> list[NoticeRef]:
-        return await self._store.read(lambda tx: sweep.overdue(tx, _BATCH, now))
+        return await self._store.read(lambda tx: sweep.overdue_notices(tx, _BATCH_SIZE, now))
 
-    async def _revive(self) -> None:
+    async def _requeue_dead_letters(self) -> None:
         """Requeue dead-lettered guesses that have no score, and remove dead letters that match no guess."""
-        revived = removed = 0
+        requeued = removed = 0
         for queue in self._lanes.queues:
-            async for unscored, strangers in set_aside(self._store, queue.dead_letters):
+            async for unscored, unknown in scan_dead_letters(self._store, queue.dead_letters):
                 if unscored:
                     await queue.dead_letters.requeue_many(unscored)
-                await _remove(queue, strangers)
-                revived, removed = revived + len(unscored), removed + len(strangers)
-        _warn_if_any("requeued dead-lettered guesses", event_key="sweep.dead_requeued", count=revived)
+                await _remove(queue, unknown)
+                requeued, removed = requeued + len(unscored), removed + len(unknown)
+        _warn_if_any("requeued dead-lettered guesses", event_key="sweep.dead_requeued", count=requeued)
         _warn_if_any(
             "removed dead letters whose guesses are not in the database",
             event_key="sweep.dead_removed",
             count=removed,
         )
 
-    async def _replace_astray(self, now: datetime) -> None:
+    async def _replace_orphans(self, now: datetime) -> None:
         """Enqueue overdue guesses again if their jobs are orphaned, scanning the whole backlog."""
         after, replaced = "", 0
         while late := await self._store.read(
-            lambda tx, after=after: sweep.unscored(tx, now - PATIENCE, _BATCH, after)  # type: ignore[misc]
+            lambda tx, after=after: sweep.unscored_guesses(tx, now - PATIENCE, _BATCH_SIZE, after)  # type: ignore[misc]
         ):
-            if astray := await self.clear_astray(late):
-                await self._lanes.enqueue_many(astray)
-            after, replaced = late[-1].id, replaced + len(astray)
+            if orphans := await self.clear_astray(late):
+                await self._lanes.enqueue_many(orphans)
+            after, replaced = late[-1].id, replaced + len(orphans)
         _warn_if_any(
             "enqueued guesses again whose jobs were orphaned",
             event_key="sweep.orphans_enqueued",

@@ -28,10 +28,10 @@ _IN_DATABASE = {
 }
 _IN_QUEUE = {
     queue_audit.LOST: "enqueue the guess again",
-    queue_audit.ASTRAY: "enqueue the guess again",
-    queue_audit.SET_ASIDE: "requeue the dead job",
+    queue_audit.ORPHANED: "enqueue the guess again",
+    queue_audit.DEAD_LETTERED: "requeue the dead job",
     queue_audit.NO_GUESS: "remove the dead job",
-    queue_audit.LAPSED: "requeue jobs with expired leases",
+    queue_audit.LEASE_EXPIRED: "requeue jobs with expired leases",
     queue_audit.OVERDUE: "promote jobs that are due",
     NOT_QUEUED: "mark the guess as enqueued",
 }
@@ -65,8 +65,8 @@ async def repair(
 
     pending: list[NoticeRef] = []
     reconciler = Reconciler(store, lanes, wakeups, pending.extend)
-    pace = SweepIntervals(after_s=0, tz=settings.daily_tz)
-    sweeper = Sweeper(store, lanes, pending.extend, pace, reconciler, lambda: now)
+    intervals = SweepIntervals(after_s=0, tz=settings.daily_tz)
+    sweeper = Sweeper(store, lanes, pending.extend, intervals, reconciler, lambda: now)
     while apply and remaining:  # one pass handles a bounded number of rows
         await sweeper.repair()
         await announce(wakeups.lanes, pending)
@@ -78,11 +78,13 @@ async def repair(
 
 
 async def _find(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now: datetime) -> list[Repair]:
-    found = await store.read(lambda tx: {check: broken(tx, check, now) for check in _IN_DATABASE}, long=True)
+    ids_by_check = await store.read(
+        lambda tx: {check: broken(tx, check, now) for check in _IN_DATABASE}, long=True
+    )
     differences = await queue_audit.compare(store, lanes, wakeups, now, await lanes.paused())
-    found |= differences.found | {NOT_QUEUED: differences.unmarked}
+    ids_by_check |= differences.failed | {NOT_QUEUED: differences.unmarked}
     return [
-        Repair(check, action, [str(id) for id in sorted(found[check])])
+        Repair(check, action, [str(id) for id in sorted(ids_by_check[check])])
         for check, action in (_IN_DATABASE | _IN_QUEUE).items()
-        if found.get(check)
+        if ids_by_check.get(check)
     ]

@@ -21,9 +21,9 @@ log = structlog.get_logger(__name__)
 # Telegram redelivers an update for at most a day, so older deduplication records are never read.
 _UPDATES_KEPT = timedelta(hours=72)
 # One step takes milliseconds; this many steps per sweep keep up with hundreds of guesses a second.
-_ROWS, _GAMES, _STEPS = 200, 25, 20
+_ROW_BATCH_SIZE, _GAME_BATCH_SIZE, _MAX_STEPS = 200, 25, 20
 # How often a scan restarts, to revisit rows that were still in use.
-_RESCAN = timedelta(days=1)
+_RESCAN_INTERVAL = timedelta(days=1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,8 +47,8 @@ class Retention:
     def __init__(self, store: Store, kept: RetentionTimes) -> None:
         self._store = store
         self._kept = kept
-        self._notices = _Scan(store, "notices", retention.forget_notices, "", _ROWS)
-        self._games = _Scan(store, "games", retention.fold_games, 0, _GAMES)
+        self._notices = _Scan(store, "notices", retention.forget_notices, "", _ROW_BATCH_SIZE)
+        self._games = _Scan(store, "games", retention.fold_games, 0, _GAME_BATCH_SIZE)
 
     async def let_go(self, now: datetime) -> None:
         """Delete some of the rows that have expired by ``now``.
@@ -56,13 +56,17 @@ class Retention:
         Raises:
             StoreDown: the database is unavailable; earlier steps stay committed.
         """
-        forget = partial(retention.forget_updates, older_than=now - _UPDATES_KEPT, limit=_ROWS)
-        for _ in range(_STEPS):
-            if await self._store.transact(forget, durable=False) < _ROWS:
+        delete_updates = partial(
+            retention.forget_updates, older_than=now - _UPDATES_KEPT, limit=_ROW_BATCH_SIZE
+        )
+        for _ in range(_MAX_STEPS):
+            if await self._store.transact(delete_updates, durable=False) < _ROW_BATCH_SIZE:
                 break
         if self._kept.poison is not None:
             before = now - self._kept.poison
-            rows = await self._store.transact(lambda tx: retention.forget_poison(tx, before), durable=False)
+            rows = await self._store.transact(
+                lambda tx: retention.delete_old_poison(tx, before), durable=False
+            )
             _log_deleted(before, poison=rows)
         if self._kept.notices is not None:
             await self._notices.advance(now, now - self._kept.notices)
@@ -91,16 +95,16 @@ class _Scan(Generic[Key]):
 
     async def advance(self, now: datetime, before: datetime) -> None:
         """Delete the next rows that are older than ``before``."""
-        if self._started_at is None or abs(now - self._started_at) > _RESCAN:
+        if self._started_at is None or abs(now - self._started_at) > _RESCAN_INTERVAL:
             self._started_at, self._after = now, self._first
         rows = guesses = 0
         try:
-            for _ in range(_STEPS):
-                done = await self._store.transact(
+            for _ in range(_MAX_STEPS):
+                step = await self._store.transact(
                     lambda tx: self._step(tx, before, self._rows, self._after), durable=False
                 )
-                self._after, rows, guesses = done.after, rows + done.gone, guesses + done.guesses
-                if not done.more:
+                self._after, rows, guesses = step.after, rows + step.gone, guesses + step.guesses
+                if not step.more:
                     break
         finally:
             _log_deleted(before, **{self._table: rows, "guesses": guesses})

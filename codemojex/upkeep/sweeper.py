@@ -37,15 +37,15 @@ from emq import mint
 
 log = structlog.get_logger(__name__)
 
-_BATCH = 1_000
-_RESCHEDULED = 100  # in one transaction; some take a statement each
-_SELDOM = timedelta(minutes=10)
+_BATCH_SIZE = 1_000
+_RESCHEDULE_BATCH_SIZE = 100  # in one transaction; some take a statement each
+_SLOW_INTERVAL = timedelta(minutes=10)
 _SHUTDOWN_S = 0.5
 # Transient errors, which the next sweep retries.
-_PASSING = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
+_TRANSIENT_ERRORS = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
 
 T = TypeVar("T")
-Work = Callable[[datetime], Awaitable[None]]
+SweepStep = Callable[[datetime], Awaitable[None]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +91,7 @@ class Sweeper:
         store: Store,
         lanes: GuessLanes,
         announce: Callable[[Sequence[NoticeRef]], None],
-        pace: SweepIntervals,
+        intervals: SweepIntervals,
         reconciler: Reconciler,
         clock: Callable[[], datetime] = machine_time,
         opening: Opening | None = None,
@@ -102,29 +102,29 @@ class Sweeper:
         self._lanes = lanes
         self._announce = announce
         self._reconciler = reconciler
-        self._pace = pace
+        self._intervals = intervals
         self._clock = clock
         self._opening = opening or Opening()
-        self._retention = Retention(store, pace.kept)
+        self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         # Steps that need the queue come late, so that games still end and players are notified during its outage.
-        self._steps: list[tuple[Work, timedelta | None]] = [
-            (self._reschedule, _SELDOM),
+        self._steps: list[tuple[SweepStep, timedelta | None]] = [
+            (self._reschedule, _SLOW_INTERVAL),
             (self._settle, None),
-            (self._begin, None),
-            (self._tell, None),
+            (self._start_scheduled, None),
+            (self._write_missing_notices, None),
             (self._restore_unreadable, None),
             (self._remind, None),
             (self._broadcast, None),
-            (reconciler.repair_notices, _SELDOM),
-            (self._forget, _SELDOM),
+            (reconciler.repair_notices, _SLOW_INTERVAL),
+            (self._forget_unregistered, _SLOW_INTERVAL),
             (self._count_points, None),
-            (self._move_points, _SELDOM),
+            (self._move_points, _SLOW_INTERVAL),
             (self._requeue, None),
-            (reconciler.repair_jobs, _SELDOM),
+            (reconciler.repair_jobs, _SLOW_INTERVAL),
             (self._retention.let_go, None),
         ]
-        self._taken_at: dict[Work, datetime] = {}
+        self._last_run_at: dict[SweepStep, datetime] = {}
 
     async def run(self) -> None:
         """Sweep immediately and then at each interval until `stop` is called. Outages only delay the sweep."""
@@ -133,7 +133,7 @@ class Sweeper:
             try:
                 await self.once()
                 failures = 0
-            except _PASSING as error:
+            except _TRANSIENT_ERRORS as error:
                 failures += 1
                 if should_log(failures):
                     log.warning(
@@ -142,7 +142,7 @@ class Sweeper:
                         error=str(error),
                         times=failures,
                     )
-            await rest(self._stop, self._pace.every_s)
+            await rest(self._stop, self._intervals.every_s)
         # During a rollback, this may be the last process that can render its own notices.
         with contextlib.suppress(StoreDown, TimeoutError):
             async with asyncio.timeout(_SHUTDOWN_S):
@@ -156,11 +156,13 @@ class Sweeper:
         """Run each step that is due."""
         now = self._clock()
 
-        async def take(step: Work) -> None:
+        async def run_step(step: SweepStep) -> None:
             await step(now)
-            self._taken_at[step] = now
+            self._last_run_at[step] = now
 
-        await self._each([step for step, every in self._steps if self._is_due(step, every, now)], take)
+        await self._for_each(
+            [step for step, every in self._steps if self._is_due(step, every, now)], run_step
+        )
         self.last_good_at = time.monotonic()
 
     async def repair(self) -> None:
@@ -168,7 +170,7 @@ class Sweeper:
         now, reconciler = self._clock(), self._reconciler
         for step in (
             self._settle,
-            self._tell,
+            self._write_missing_notices,
             self._restore_unreadable,
             reconciler.repair_notices,
             self._requeue,
@@ -176,44 +178,44 @@ class Sweeper:
         ):
             await step(now)
 
-    def _is_due(self, step: Work, every: timedelta | None, now: datetime) -> bool:
-        taken_at = self._taken_at.get(step)
-        return every is None or taken_at is None or abs(now - taken_at) > every
+    def _is_due(self, step: SweepStep, every: timedelta | None, now: datetime) -> bool:
+        last_run_at = self._last_run_at.get(step)
+        return every is None or last_run_at is None or abs(now - last_run_at) > every
 
-    async def _each(self, items: Sequence[T], do: Callable[[T], Awaitable[None]]) -> None:
+    async def _for_each(self, items: Sequence[T], process: Callable[[T], Awaitable[None]]) -> None:
         """Process each item until `stop` is called. Continue after a failure, and raise the worst error at the end."""
         worst: Exception | None = None
         for item in items:
             if self._stop.is_set():
                 break
             try:
-                await do(item)
+                await process(item)
             except Exception as error:
-                if worst is None or isinstance(worst, _PASSING):
+                if worst is None or isinstance(worst, _TRANSIENT_ERRORS):
                     worst = error
         if worst is not None:
             raise worst
 
     async def _reschedule(self, now: datetime) -> None:
         """Reschedule work that a wrong clock has dated in the future."""
-        batch = partial(future_times.reschedule, now=now, tz=self._pace.tz, limit=_RESCHEDULED)
+        batch = partial(future_times.reschedule, now=now, tz=self._intervals.tz, limit=_RESCHEDULE_BATCH_SIZE)
         while not self._stop.is_set() and (count := await self._store.transact(batch)):
             log.warning("rescheduled work dated in the future", event_key="sweep.rescheduled", count=count)
 
-    async def _tell(self, now: datetime) -> None:
+    async def _write_missing_notices(self, now: datetime) -> None:
         """Write the notices of scored guesses that a crash left without one.
 
         The first check takes no write lock, because it may scan a large backlog during a Telegram outage.
         """
         if not await self._store.read(sweep.left_untold):
             return
-        refs = await self._store.transact(lambda tx: sweep.untold(tx, _BATCH, now, mint))
+        refs = await self._store.transact(lambda tx: sweep.untold(tx, _BATCH_SIZE, now, mint))
         self.counts.noticed += len(refs)
         self._announce(refs)
 
     async def _restore_unreadable(self, now: datetime) -> None:
         """Restore the notices that an older sender could not render."""
-        more = await self._store.read(partial(unreadable_notices.exist, now=now))
+        more = await self._store.read(partial(unreadable_notices.any_to_restore, now=now))
         while more:
             refs, more = await self._store.transact(partial(unreadable_notices.restore, now=now))
             self._announce(refs)
@@ -222,8 +224,8 @@ class Sweeper:
         """Queue a batch of the reminders that are due. Thousands of players may have chosen the same hour."""
         if not await self._store.read(lambda tx: reminders.any_due(tx, now)):
             return
-        few = partial(reminders.remind, mint=mint, now=now, tz=self._pace.tz, limit=MAX_PENDING_BULK)
-        self._announce(await self._store.transact(few))
+        remind = partial(reminders.remind, mint=mint, now=now, tz=self._intervals.tz, limit=MAX_PENDING_BULK)
+        self._announce(await self._store.transact(remind))
 
     async def _broadcast(self, now: datetime) -> None:
         """Queue the next batch of the running broadcast."""
@@ -231,18 +233,18 @@ class Sweeper:
             return
         self._announce(await self._store.transact(lambda tx: broadcasts.queue_batch(tx, mint, now)))
 
-    async def _forget(self, now: datetime) -> None:
+    async def _forget_unregistered(self, now: datetime) -> None:
         """Erase the data of people who are not registered players."""
         after: int | None = 0
         while after is not None and not self._stop.is_set():
             # Work in batches, because on SQLite a transaction blocks all other writers.
-            look = partial(sweep.forget_strangers, limit=_BATCH, after=after)
-            after = (await self._store.transact(look, long=True)).upto
+            forget = partial(sweep.forget_strangers, limit=_BATCH_SIZE, after=after)
+            after = (await self._store.transact(forget, long=True)).last_id
 
     async def _count_points(self, now: datetime) -> None:
         """Count the results that version 0.1.0 wrote during a rolling upgrade."""
         if await self._store.read(points.is_behind):
-            await self._store.transact(lambda tx: points.catch_up(tx, self._pace.tz, _BATCH))
+            await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
 
     async def _move_points(self, now: datetime) -> None:
         await self._store.transact(migration.move_stranded_points)
@@ -252,50 +254,56 @@ class Sweeper:
 
         Guesses of paused players are not overdue. If they were lost, they are enqueued after the player is resumed.
         """
-        cutoff = now - timedelta(seconds=self._pace.after_s)
-        lost = await self._stuck(cutoff)
+        cutoff = now - timedelta(seconds=self._intervals.after_s)
+        lost = await self._read_stuck(cutoff)
         paused = await self._lanes.paused() if lost else []
-        lost = await self._stuck(cutoff, paused) if paused else lost
+        lost = await self._read_stuck(cutoff, paused) if paused else lost
         if lost:
             # An orphaned job soon becomes one of the oldest, so checking the first batch on each sweep is enough.
             await self._reconciler.clear_astray(lost)
         while lost and not self._stop.is_set():
-            await self._send(lost, now)
-            lost = await self._stuck(cutoff, paused, lost[-1].id) if len(lost) == _BATCH else []
+            await self._resend(lost, now)
+            lost = await self._read_stuck(cutoff, paused, lost[-1].id) if len(lost) == _BATCH_SIZE else []
 
-    async def _stuck(self, cutoff: datetime, paused: Collection[int] = (), after: str = "") -> list[GuessJob]:
-        return await self._store.read(lambda tx: sweep.stuck(tx, cutoff, _BATCH, paused, after))
+    async def _read_stuck(
+        self, cutoff: datetime, paused: Collection[int] = (), after: str = ""
+    ) -> list[GuessJob]:
+        return await self._store.read(lambda tx: sweep.stuck(tx, cutoff, _BATCH_SIZE, paused, after))
 
-    async def _send(self, lost: Sequence[GuessJob], now: datetime) -> None:
+    async def _resend(self, lost: Sequence[GuessJob], now: datetime) -> None:
         verdicts = await self._lanes.enqueue_many(lost)
-        landed = in_queue(lost, verdicts)
-        found = sum(verdict == emq.ENQUEUED for verdict in verdicts)
-        if found:
+        enqueued_ids = in_queue(lost, verdicts)
+        requeued = sum(verdict == emq.ENQUEUED for verdict in verdicts)
+        if requeued:
             log.warning(
                 "enqueued guesses again that the queue had lost",
                 event_key="sweep.lost_guesses_enqueued",
-                guesses=found,
+                guesses=requeued,
             )
-        self.counts.requeued += found
+        self.counts.requeued += requeued
         # Updating the time keeps a long backlog from being resent on every sweep.
-        await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, landed, now))
+        await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, enqueued_ids, now))
 
     async def _settle(self, now: datetime) -> None:
         async def settle(game_id: int) -> None:
             settled = await self._store.transact(
-                lambda tx: settlement.settle(tx, game_id, now, mint, tz=self._pace.tz)
+                lambda tx: settlement.settle(tx, game_id, now, mint, tz=self._intervals.tz)
             )
             if settled is not None:
                 self.counts.settled += 1
                 self._announce(settled.notices)
 
-        await self._each(await self._store.read(lambda tx: sweep.unsettled(tx, now, self._pace.tz)), settle)
+        await self._for_each(
+            await self._store.read(lambda tx: sweep.unsettled(tx, now, self._intervals.tz)), settle
+        )
 
-    async def _begin(self, now: datetime) -> None:
+    async def _start_scheduled(self, now: datetime) -> None:
         """Start the scheduled games and posts that are due."""
 
-        async def begin(what: Scheduled) -> None:
-            take = partial(schedules.take, what=what, now=now, mint=mint, opening=self._opening)
-            self._announce(await self._store.transact(partial(take, tz=self._pace.tz)))
+        async def start(scheduled: Scheduled) -> None:
+            refs = await self._store.transact(
+                lambda tx: schedules.take(tx, scheduled, now, mint, self._opening, self._intervals.tz)
+            )
+            self._announce(refs)
 
-        await self._each(await self._store.read(lambda tx: schedules.due(tx, now)), begin)
+        await self._for_each(await self._store.read(lambda tx: schedules.due(tx, now)), start)

@@ -21,7 +21,7 @@ _RELEASE = release_number(emq.__version__)
 _BATCH_SIZE = 200
 
 
-def exist(tx: Connection, now: datetime) -> bool:
+def any_to_restore(tx: Connection, now: datetime) -> bool:
     """Return whether there may be notices to restore, without locking anything."""
     return unreadable.any_skipped_before(tx, _RELEASE, now)
 

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from codemojex.coach.replies import answered
+from codemojex.coach.replies import compute_reply
 from codemojex.game.modes import Mode
 from codemojex.play.aids.coaching import OpenQuestion, Question, Told
 
 
 def test_a_game_gets_the_same_review_however_often_it_is_requested():
     guesses = [Told("🍌🍎🍒🍍", 0, 0, 2), Told("🍎🍌🍇🍓", 400, 4, 0)]
-    asked = OpenQuestion(Question(1, 101, helps=False), Mode.PEGS, "🍎🍌🍇🍓🍒🍍", guesses)
+    request = OpenQuestion(Question(1, 101, helps=False), Mode.PEGS, "🍎🍌🍇🍓🍒🍍", guesses)
 
-    first, *others = (answered(asked, f"job-{number}").data for number in range(3))
+    first, *others = (compute_reply(request, f"job-{number}").data for number in range(3))
 
     assert others == [first, first]

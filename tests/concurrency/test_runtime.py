@@ -11,7 +11,7 @@ import pytest
 from codemojex.concurrency.runtime import reduced_gc
 
 
-class _Ring:
+class _Cycle:
     """An object in a reference cycle, which only the garbage collector can free."""
 
     def __init__(self) -> None:
@@ -30,9 +30,9 @@ def nothing_frozen() -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("nothing_frozen")
-def test_what_was_there_at_the_start_is_left_alone_until_the_end() -> None:
+def test_reduced_gc_freezes_existing_objects_until_the_block_ends() -> None:
     before = gc.get_threshold()
-    old = _Ring()
+    old = _Cycle()
     freed = weakref.ref(old)
     with reduced_gc():
         del old
@@ -47,7 +47,7 @@ def test_what_was_there_at_the_start_is_left_alone_until_the_end() -> None:
 
 
 @pytest.mark.usefixtures("nothing_frozen")
-def test_who_was_not_the_first_leaves_the_end_to_the_first() -> None:
+def test_nested_reduced_gc_does_not_unfreeze_objects() -> None:
     with reduced_gc():
         with reduced_gc():
             pass
@@ -55,10 +55,10 @@ def test_who_was_not_the_first_leaves_the_end_to_the_first() -> None:
         assert gc.get_freeze_count() > 0
 
 
-def test_a_ring_made_meanwhile_is_freed() -> None:
+def test_reduced_gc_still_collects_new_cycles() -> None:
     with reduced_gc():
-        freed = weakref.ref(_Ring())
+        freed = weakref.ref(_Cycle())
         for _ in range(2 * gc.get_threshold()[0]):
-            [_Ring()]
+            [_Cycle()]
         # Freed without an explicit collection.
         assert freed() is None

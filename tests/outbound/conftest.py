@@ -1,4 +1,4 @@
-"""The `desk` fixture, which runs each test on SQLite and on PostgreSQL."""
+"""The `harness` fixture, which runs each test on SQLite and on PostgreSQL."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ import pytest
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from codemojex.store.urls import database_url as parsed
-from tests.outbound.desk import Desk, MoodyStore, make_bot
+from tests.outbound.desk import FailingStore, Harness, make_bot
 
 
 @pytest.fixture
-async def desk(database_url: str) -> AsyncIterator[Desk]:
+async def harness(database_url: str) -> AsyncIterator[Harness]:
     """A local Telegram server, a bot that talks to it, and a database."""
     async with LocalTelegram() as tg:
         bot = make_bot(tg)
         await bot.initialize()
-        store, looking = MoodyStore(parsed(database_url)), open_store(database_url)
-        yield Desk(tg, bot, store, looking)
-        await looking.aclose()
+        store, observer = FailingStore(parsed(database_url)), open_store(database_url)
+        yield Harness(tg, bot, store, observer)
+        await observer.aclose()
         await store.aclose()
         await bot.shutdown()

@@ -32,16 +32,18 @@ from codemojex.texts import texts_in
 T = TypeVar("T")
 
 NOON = datetime(2026, 11, 29, 12, 0, tzinfo=UTC)
-ANY = Rate(per_second=1e6, burst=10**6)
-UNLIMITED = Budgets(private=ANY, group=ANY, bulk=ANY, drafts=ANY, draft_delay_s=0.0, draft_interval_s=0.0)
+ANY_RATE = Rate(per_second=1e6, burst=10**6)
+UNLIMITED = Budgets(
+    private=ANY_RATE, group=ANY_RATE, bulk=ANY_RATE, drafts=ANY_RATE, draft_delay_s=0.0, draft_interval_s=0.0
+)
 
 
-def longest() -> float:
+def max_jitter() -> float:
     """Replace the random jitter, so that every backoff delay is at its maximum."""
     return 1.0
 
 
-OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=2.0, dice=longest)
+OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=2.0, rng=max_jitter)
 
 
 class SteeredClock(Clock):
@@ -63,7 +65,7 @@ class SteeredClock(Clock):
             return
         alarm = asyncio.Event()
         self._alarms.append((self.at_s + timeout_s, alarm))
-        self._ring()
+        self._fire_alarms()
         waits = [asyncio.ensure_future(each.wait()) for each in (event, alarm)]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
@@ -74,16 +76,16 @@ class SteeredClock(Clock):
 
     def advance(self, seconds: float) -> None:
         self.at_s += seconds
-        self._ring()
+        self._fire_alarms()
 
-    def _ring(self) -> None:
+    def _fire_alarms(self) -> None:
         for due, alarm in self._alarms:
             if due <= self.at_s:
                 alarm.set()
         self._alarms = [(due, alarm) for due, alarm in self._alarms if not alarm.is_set()]
 
 
-class MoodyStore(Store):
+class FailingStore(Store):
     """A database that can be made unreachable, and that counts its transactions."""
 
     down = False
@@ -102,13 +104,13 @@ class MoodyStore(Store):
 
 
 @dataclass
-class Desk:
+class Harness:
     """The parts that a delivery test needs, with helpers for writing notices and checking their delivery."""
 
     tg: LocalTelegram
     bot: Bot
-    store: MoodyStore
-    looking: Store
+    store: FailingStore
+    observer: Store
     """A second connection to the same database, which never fails. Tests use it for their checks."""
     clock: SteeredClock = field(default_factory=SteeredClock)
 
@@ -122,7 +124,7 @@ class Desk:
     ) -> Notifier:
         return Notifier(store or self.store, self.bot, texts_in, options, clock or self.clock, shared)
 
-    def ledger(self, store: Store | None = None) -> Outbox:
+    def outbox(self, store: Store | None = None) -> Outbox:
         """Return an `Outbox`, to claim and settle messages without running a notifier."""
         return Outbox(store or self.store, texts_in, self.clock, OPTIONS)
 
@@ -130,32 +132,32 @@ class Desk:
     async def running(self, options: NotifierOptions = OPTIONS) -> AsyncIterator[Notifier]:
         """Run a notifier for the duration of the block."""
         notifier = self.notifier(options)
-        async with at_work(notifier):
+        async with run_notifiers(notifier):
             yield notifier
 
     async def person(self, name: str = "Ada") -> Person:
         """Create a registered player to whom the bot can send messages."""
         person = self.tg.person(name, known=True)
-        await self.meet(person)
+        await self.register(person)
         return person
 
-    async def meet(self, person: Person) -> None:
+    async def register(self, person: Person) -> None:
         seen = players.Person(id=person.id, first_name=person.name)
         await self.store.transact(lambda tx: players.seen(tx, seen, self.clock.now()))
 
-    async def tell(self, chat_id: int, text: str, **more: Any) -> NoticeRef:
+    async def write_text(self, chat_id: int, text: str, **extra: Any) -> NoticeRef:
         """Commit a text notice."""
-        return await self.write(chat_id, "text", {"text": text, **more})
+        return await self.write(chat_id, "text", {"text": text, **extra})
 
-    async def write(self, chat_id: int, kind: str, data: Mapping[str, Any], **more: Any) -> NoticeRef:
+    async def write(self, chat_id: int, kind: str, data: Mapping[str, Any], **extra: Any) -> NoticeRef:
         now = self.clock.now()
         return await self.store.transact(
-            lambda tx: outbox.write(tx, emq.mint, now, chat_id, kind, data, **more)
+            lambda tx: outbox.write(tx, emq.mint, now, chat_id, kind, data, **extra)
         )
 
-    async def tell_all(self, notices: Sequence[tuple[int, str]], **more: Any) -> list[NoticeRef]:
+    async def write_texts(self, notices: Sequence[tuple[int, str]], **extra: Any) -> list[NoticeRef]:
         """Commit a text notice for each (chat id, text) pair, in one transaction."""
-        drafts = [Draft(chat_id, "text", {"text": text, **more}) for chat_id, text in notices]
+        drafts = [Draft(chat_id, "text", {"text": text, **extra}) for chat_id, text in notices]
         now = self.clock.now()
         return await self.store.transact(lambda tx: outbox.write_many(tx, emq.mint, now, drafts))
 
@@ -166,7 +168,7 @@ class Desk:
         def one(tx: Any) -> Any:
             return tx.execute(query).one()
 
-        return await self.looking.read(one)
+        return await self.observer.read(one)
 
     async def is_skipped(self, ref: NoticeRef) -> bool:
         """Return whether a notice is pending and unclaimed, but left for a newer release."""
@@ -179,23 +181,23 @@ class Desk:
         )
 
     async def waiting(self, chat_id: int) -> list[Notice]:
-        return await self.looking.read(lambda tx: outbox.waiting(tx, chat_id, 1_000))
+        return await self.observer.read(lambda tx: outbox.waiting(tx, chat_id, 1_000))
 
-    async def waiting_in_flight(self, chat_id: int) -> bool:
+    async def has_claim(self, chat_id: int) -> bool:
         """Return whether a chat has a claimed notice."""
         return any(notice.sending_at is not None for notice in await self.waiting(chat_id))
 
-    async def settled(self, *refs: NoticeRef) -> None:
+    async def wait_settled(self, *refs: NoticeRef) -> None:
         """Wait until all of these notices are delivered or dropped."""
         row = schema.notices.c
         query = select(row.id).where(
             row.id.in_([ref.id for ref in refs]), row.sent_at.is_(None), row.failure.is_(None)
         )
 
-        def none_waits(tx: Any) -> bool:
+        def none_pending(tx: Any) -> bool:
             return tx.execute(query.limit(1)).first() is None
 
-        await until(lambda: self.looking.read(none_waits))
+        await until(lambda: self.observer.read(none_pending))
 
     def sent_to(self, chat_id: int) -> list[str]:
         """Return the texts that Telegram accepted for a chat, including those whose response was lost."""
@@ -207,13 +209,13 @@ class Desk:
             and (request.reply or {}).get("ok")
         ]
 
-    def tries(self, chat_id: int) -> int:
+    def attempts(self, chat_id: int) -> int:
         """Return the number of ``sendMessage`` requests for a chat."""
         return sum(r.method == "sendMessage" and r.chat_id == chat_id for r in self.tg.requests)
 
 
 @contextlib.asynccontextmanager
-async def at_work(*notifiers: Notifier) -> AsyncIterator[None]:
+async def run_notifiers(*notifiers: Notifier) -> AsyncIterator[None]:
     """Run notifiers for the duration of the block, then stop them gracefully."""
     runs = [asyncio.create_task(notifier.run()) for notifier in notifiers]
     try:
@@ -224,7 +226,7 @@ async def at_work(*notifiers: Notifier) -> AsyncIterator[None]:
         await asyncio.gather(*runs)
 
 
-async def until(wanted: Callable[[], Awaitable[bool] | bool], within_s: float = 60.0) -> None:
+async def until(condition: Callable[[], Awaitable[bool] | bool], within_s: float = 60.0) -> None:
     """Wait until the condition is true.
 
     Raises:
@@ -232,10 +234,10 @@ async def until(wanted: Callable[[], Awaitable[bool] | bool], within_s: float = 
     """
     async with asyncio.timeout(within_s):
         while True:
-            held = wanted()
-            if isinstance(held, Awaitable):
-                held = await held
-            if held:
+            result = condition()
+            if isinstance(result, Awaitable):
+                result = await result
+            if result:
                 return
             await asyncio.sleep(0.005)
 

@@ -17,7 +17,7 @@ from codemojex.play.people import players
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.outbound.desk import Desk
+from tests.outbound.desk import Harness
 from tests.play import makers
 from tests.play.makers import Table, rows
 
@@ -29,32 +29,32 @@ MANY = dataclasses.replace(makers.EASY_GOING, group=1_000)
 class Match:
     """An open game and the card that shows it."""
 
-    desk: Desk
+    harness: Harness
     table: Table
     card_id: int
     chat_id: int
 
     async def refresh(self) -> NoticeRef | None:
         """Request an update of the card."""
-        now = self.desk.clock.now()
-        return await self.desk.store.transact(lambda tx: cards.refresh(tx, emq.mint, now, self.card_id))
+        now = self.harness.clock.now()
+        return await self.harness.store.transact(lambda tx: cards.refresh(tx, emq.mint, now, self.card_id))
 
     async def repost(self) -> NoticeRef | None:
         """Request that the card be sent as a new message."""
-        now = self.desk.clock.now()
-        return await self.desk.store.transact(lambda tx: cards.repost(tx, emq.mint, now, self.card_id))
+        now = self.harness.clock.now()
+        return await self.harness.store.transact(lambda tx: cards.repost(tx, emq.mint, now, self.card_id))
 
     async def guess(
-        self, symbols: str = makers.NEAR, person: Person | None = None, **more: Any
+        self, symbols: str = makers.NEAR, person: Person | None = None, **extra: Any
     ) -> list[NoticeRef]:
         """Admit and score a guess, and return its notices."""
-        who = makers.ADA if person is None else _met(person)
-        receipt = await self.table.guess(symbols, who, **more)
+        player = makers.ADA if person is None else _as_player(person)
+        receipt = await self.table.guess(symbols, player, **extra)
         return (await self.table.score(receipt)).notices
 
-    async def submit(self, symbols: str, person: Person, **more: Any) -> list[NoticeRef]:
+    async def submit(self, symbols: str, person: Person, **extra: Any) -> list[NoticeRef]:
         """Like `guess`, but made with the board's buttons, so that the result is always edited into the board."""
-        return await self.guess(symbols, person, message_id=-next(self.table.messages), **more)
+        return await self.guess(symbols, person, message_id=-next(self.table.messages), **extra)
 
     async def end(self) -> list[NoticeRef]:
         """Give the game up."""
@@ -64,9 +64,9 @@ class Match:
 
     async def card(self) -> Any:
         """Return the card's database row."""
-        return (await rows(self.desk.looking, schema.cards, id=self.card_id))[0]
+        return (await rows(self.harness.observer, schema.cards, id=self.card_id))[0]
 
-    async def told(self) -> list[bool]:
+    async def delivered(self) -> list[bool]:
         """Return whether each guess of the game is marked as delivered, in order."""
         return [row.told_at is not None for row in await self.table.guesses()]
 
@@ -74,47 +74,47 @@ class Match:
         """Return the texts of this chat's accepted requests with the given method."""
         return [
             str(request.params["text"])
-            for request in self.desk.tg.requests
+            for request in self.harness.tg.requests
             if request.method == method
             and request.chat_id == self.chat_id
             and (request.reply or {}).get("ok")
         ]
 
 
-def _met(person: Person) -> players.Person:
+def _as_player(person: Person) -> players.Person:
     return players.Person(id=person.id, first_name=person.name)
 
 
 async def group_match(
-    desk: Desk, people: Sequence[Person], *, supergroup: bool = True, **options: Any
+    harness: Harness, people: Sequence[Person], *, supergroup: bool = True, **options: Any
 ) -> tuple[Group, Match]:
     """Create a group with an open game whose board has not been sent yet."""
-    group = desk.tg.group("Fruit", people, supergroup=supergroup, known=True)
+    group = harness.tg.group("Fruit", people, supergroup=supergroup, known=True)
     chat = ChatRef(group.id, "supergroup" if supergroup else "group", "Fruit")
-    table = await makers.seat(desk.store, [_met(person) for person in people], chat=chat, **options)
-    card_id = await desk.store.transact(lambda tx: cards.board_card(tx, table.game.id, group.id))
-    return group, Match(desk, table, card_id, group.id)
+    table = await makers.seat(harness.store, [_as_player(person) for person in people], chat=chat, **options)
+    card_id = await harness.store.transact(lambda tx: cards.board_card(tx, table.game.id, group.id))
+    return group, Match(harness, table, card_id, group.id)
 
 
-async def shown_match(desk: Desk, people: Sequence[Person], **options: Any) -> tuple[Group, Match]:
+async def shown_match(harness: Harness, people: Sequence[Person], **options: Any) -> tuple[Group, Match]:
     """Create a group with an open game whose board has been sent and is past its cooldown."""
-    group, match = await group_match(desk, people, **options)
+    group, match = await group_match(harness, people, **options)
     ref = await match.refresh()
     assert ref is not None
-    async with desk.running():
-        await desk.settled(ref)
-    desk.clock.advance(60.0)
+    async with harness.running():
+        await harness.wait_settled(ref)
+    harness.clock.advance(60.0)
     return group, match
 
 
-async def solo_match(desk: Desk, person: Person, **options: Any) -> Match:
+async def solo_match(harness: Harness, person: Person, **options: Any) -> Match:
     """Create a private chat with an open game whose composer has not been sent yet."""
-    table = await makers.seat(desk.store, [_met(person)], **options)
-    card_id = await makers.composer(desk.store, table.game.id, person.id)
-    return Match(desk, table, card_id, person.id)
+    table = await makers.seat(harness.store, [_as_player(person)], **options)
+    card_id = await makers.composer(harness.store, table.game.id, person.id)
+    return Match(harness, table, card_id, person.id)
 
 
-async def told(desk: Desk, notifier: Notifier, *refs: NoticeRef) -> None:
+async def deliver_now(harness: Harness, notifier: Notifier, *refs: NoticeRef) -> None:
     """Wake the chats of these notices, and wait until the notices are delivered or dropped."""
     notifier.wake({ref.chat_id for ref in refs})
-    await desk.settled(*refs)
+    await harness.wait_settled(*refs)

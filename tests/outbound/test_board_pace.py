@@ -7,139 +7,143 @@ from itertools import pairwise
 from codemojex.game.modes import Mode
 from codemojex.local.telegram.model import EventKind
 from codemojex.outbound.limits.rate_limits import Budgets
-from codemojex.outbound.next_message import HEAD
+from codemojex.outbound.next_message import MAX_GROUP_SIZE
 from codemojex.outbound.options import NotifierOptions
 from codemojex.texts.markup import MAX_CODE_POINTS
-from tests.outbound.desk import Desk, until
-from tests.outbound.matches import EDIT, MANY, shown_match, told
+from tests.outbound.desk import Harness, until
+from tests.outbound.matches import EDIT, MANY, deliver_now, shown_match
 from tests.play.makers import FAR, NEAR, WRONG
 
 
-async def test_a_board_rests_three_seconds_and_holds_up_nothing_else(desk: Desk) -> None:
-    ada = await desk.person()
-    group, match = await shown_match(desk, [ada])
+async def test_board_cooldown_delays_its_next_edit_but_no_other_message(harness: Harness) -> None:
+    ada = await harness.person()
+    group, match = await shown_match(harness, [ada])
 
-    async with desk.running() as notifier:
-        await told(desk, notifier, *await match.guess(NEAR, ada))
+    async with harness.running() as notifier:
+        await deliver_now(harness, notifier, *await match.guess(NEAR, ada))
         second = await match.guess(FAR, ada)
 
-        desk.clock.advance(2.9)
-        other = await desk.tell(group.id, "something else")
+        harness.clock.advance(2.9)
+        other = await harness.write_text(group.id, "something else")
         notifier.wake([group.id])
-        await desk.settled(other)
+        await harness.wait_settled(other)
 
         assert len(match.requests(EDIT)) == 1
-        assert await match.told() == [True, False]
-        desk.clock.advance(0.2)
-        await desk.settled(*second)
+        assert await match.delivered() == [True, False]
+        harness.clock.advance(0.2)
+        await harness.wait_settled(*second)
     assert len(match.requests(EDIT)) == 2
 
 
-async def test_more_results_than_one_edit_tells_do_not_hide_another_message(desk: Desk) -> None:
-    ada = await desk.person()
-    group, match = await shown_match(desk, [ada], limits=MANY)
+async def test_backlog_of_results_does_not_delay_other_messages_in_the_group(harness: Harness) -> None:
+    ada = await harness.person()
+    group, match = await shown_match(harness, [ada], limits=MANY)
 
-    async with desk.running() as notifier:
-        await told(desk, notifier, *await match.guess(NEAR, ada))
-        refs = [ref for six in WRONG[: HEAD + 10] for ref in await match.submit(six, ada)]
-        other = await desk.tell(group.id, "something else")
+    async with harness.running() as notifier:
+        await deliver_now(harness, notifier, *await match.guess(NEAR, ada))
+        refs = [
+            ref
+            for guess_symbols in WRONG[: MAX_GROUP_SIZE + 10]
+            for ref in await match.submit(guess_symbols, ada)
+        ]
+        other = await harness.write_text(group.id, "something else")
 
         notifier.wake([group.id])
 
-        await desk.settled(other)
-        desk.clock.advance(3.0)
-        await desk.settled(*refs[:HEAD])
-        assert (await match.told()).count(True) == 1 + HEAD
-        desk.clock.advance(3.0)
-        await desk.settled(*refs)
+        await harness.wait_settled(other)
+        harness.clock.advance(3.0)
+        await harness.wait_settled(*refs[:MAX_GROUP_SIZE])
+        assert (await match.delivered()).count(True) == 1 + MAX_GROUP_SIZE
+        harness.clock.advance(3.0)
+        await harness.wait_settled(*refs)
     assert len(match.requests(EDIT)) == 3
 
 
-async def test_sixty_guesses_in_a_group_are_told_by_a_handful_of_edits_while_another_chat_is_answered(
-    desk: Desk,
+async def test_sixty_guesses_are_coalesced_into_a_few_edits_without_delaying_other_chats(
+    harness: Harness,
 ) -> None:
-    people = [await desk.person(f"Player {n}") for n in range(12)]
-    group, match = await shown_match(desk, people, limits=MANY)
-    zoe = await desk.person("Zoe")
-    clock_start, refs = desk.clock.at_s, []
+    people = [await harness.person(f"Player {n}") for n in range(12)]
+    group, match = await shown_match(harness, people, limits=MANY)
+    zoe = await harness.person("Zoe")
+    clock_start, refs = harness.clock.at_s, []
     edited_at: list[float] = []
 
-    async with desk.running(NotifierOptions()) as notifier:
+    async with harness.running(NotifierOptions()) as notifier:
         # Twelve guesses a second, for five seconds.
         for n in range(60):
             symbols = WRONG[n]
             refs += await match.submit(symbols, people[n % len(people)], seconds=1 + n)
             notifier.wake([group.id])
-            await until(lambda: _at_rest(desk, group.id))
+            await until(lambda: _nothing_in_flight(harness, group.id))
             if len(match.requests(EDIT)) > len(edited_at):
-                edited_at.append(desk.clock.at_s)
-            desk.clock.advance(5.0 / 60)
-        hello = await desk.tell(zoe.id, "hello")
+                edited_at.append(harness.clock.at_s)
+            harness.clock.advance(5.0 / 60)
+        hello = await harness.write_text(zoe.id, "hello")
         notifier.wake([zoe.id])
-        await desk.settled(hello)
+        await harness.wait_settled(hello)
 
-        async def all_told() -> bool:
-            desk.clock.advance(0.5)
+        async def all_delivered() -> bool:
+            harness.clock.advance(0.5)
             if len(match.requests(EDIT)) > len(edited_at):
-                edited_at.append(desk.clock.at_s)
-            return all(await match.told())
+                edited_at.append(harness.clock.at_s)
+            return all(await match.delivered())
 
-        await until(all_told)
+        await until(all_delivered)
 
-    assert desk.clock.at_s - clock_start < 15.0
+    assert harness.clock.at_s - clock_start < 15.0
     assert len(match.requests(EDIT)) <= 5
     assert all(later - earlier >= 2.5 for earlier, later in pairwise(edited_at))
     assert all(len(text) <= MAX_CODE_POINTS for text in match.requests(EDIT))
-    assert {(await desk.row(ref)).sends for ref in refs} == {1}
-    told = "\n".join(match.requests(EDIT))
-    assert all(six in told for six in WRONG[:60])
+    assert {(await harness.row(ref)).sends for ref in refs} == {1}
+    edits = "\n".join(match.requests(EDIT))
+    assert all(guess_symbols in edits for guess_symbols in WRONG[:60])
 
 
-async def _at_rest(desk: Desk, chat_id: int) -> bool:
-    return not await desk.waiting_in_flight(chat_id)
+async def _nothing_in_flight(harness: Harness, chat_id: int) -> bool:
+    return not await harness.has_claim(chat_id)
 
 
-async def test_a_lone_guess_in_a_quiet_group_gets_a_reaction(desk: Desk) -> None:
-    ada = await desk.person()
-    group, match = await shown_match(desk, [ada])
+async def test_a_lone_guess_in_a_quiet_group_gets_a_reaction(harness: Harness) -> None:
+    ada = await harness.person()
+    group, match = await shown_match(harness, [ada])
     guess = await ada.say(group, "/guess " + NEAR)
 
-    async with desk.running() as notifier:
-        await told(desk, notifier, *await match.guess(NEAR, ada, message_id=guess.message_id))
+    async with harness.running() as notifier:
+        await deliver_now(harness, notifier, *await match.guess(NEAR, ada, message_id=guess.message_id))
         await group.heard(lambda event: event.kind is EventKind.REACTION)
 
         await until(lambda: notifier.counts.reactions == 1)
-    assert group.reactions(guess) == {desk.bot.id: ["🔥"]}
+    assert group.reactions(guess) == {harness.bot.id: ["🔥"]}
 
 
-async def test_reactions_are_left_out_where_they_would_cost_an_edit(desk: Desk) -> None:
-    ada = await desk.person()
-    group, match = await shown_match(desk, [ada])
+async def test_reactions_are_skipped_when_the_rate_limit_has_no_room(harness: Harness) -> None:
+    ada = await harness.person()
+    group, match = await shown_match(harness, [ada])
     options = NotifierOptions(budgets=Budgets())
     guesses = [await ada.say(group, "/guess") for _ in range(4)]
 
-    async with desk.running(options) as notifier:
-        for guess, six in zip(guesses, WRONG, strict=False):
-            refs = await match.guess(six, ada, message_id=guess.message_id)
+    async with harness.running(options) as notifier:
+        for guess, guess_symbols in zip(guesses, WRONG, strict=False):
+            refs = await match.guess(guess_symbols, ada, message_id=guess.message_id)
             notifier.wake([group.id])
-            await desk.settled(*refs)
-            desk.clock.advance(3.0)
+            await harness.wait_settled(*refs)
+            harness.clock.advance(3.0)
 
-    reacted = [request for request in desk.tg.requests if request.method == "setMessageReaction"]
+    reacted = [request for request in harness.tg.requests if request.method == "setMessageReaction"]
     assert len(reacted) == 1
 
 
-async def test_a_reaction_telegram_refuses_costs_nobody_anything(desk: Desk) -> None:
-    ada = await desk.person()
-    group, match = await shown_match(desk, [ada], mode=Mode.PEGS)
-    desk.tg.fail_next("setMessageReaction", group.id, 400, description="Bad Request: REACTION_INVALID")
+async def test_rejected_reaction_does_not_affect_later_results(harness: Harness) -> None:
+    ada = await harness.person()
+    group, match = await shown_match(harness, [ada], mode=Mode.PEGS)
+    harness.tg.fail_next("setMessageReaction", group.id, 400, description="Bad Request: REACTION_INVALID")
     guess = await ada.say(group, "/guess")
 
-    async with desk.running() as notifier:
-        await told(desk, notifier, *await match.guess(NEAR, ada, message_id=guess.message_id))
+    async with harness.running() as notifier:
+        await deliver_now(harness, notifier, *await match.guess(NEAR, ada, message_id=guess.message_id))
         await until(lambda: notifier.counts.reactions == 1)
-        desk.clock.advance(3.0)
+        harness.clock.advance(3.0)
         refs = await match.guess(FAR, ada)
         notifier.wake([group.id])
 
-        await desk.settled(*refs)
+        await harness.wait_settled(*refs)

@@ -18,216 +18,226 @@ from codemojex.outbound.send import Sender, deliver
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.engine import open_store
-from tests.outbound.desk import OPTIONS, Desk, at_work, until
+from tests.outbound.desk import OPTIONS, Harness, run_notifiers, until
 
 
-async def send_and_die(desk: Desk, chat_id: int) -> None:
+async def send_and_die(harness: Harness, chat_id: int) -> None:
     """Simulate a sender that crashes after Telegram accepts its message, before recording the outcome."""
-    taken = await desk.ledger().claim(chat_id)
-    assert taken.message is not None
-    await deliver(desk.bot, taken.message, 5.0)
+    claimed = await harness.outbox().claim(chat_id)
+    assert claimed.message is not None
+    await deliver(harness.bot, claimed.message, 5.0)
 
 
-async def test_a_sender_killed_after_its_message_was_accepted_repeats_it_once(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    await send_and_die(desk, ada.id)
+async def test_message_is_repeated_once_if_its_sender_crashes_after_telegram_accepts_it(
+    harness: Harness,
+) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    await send_and_die(harness, ada.id)
 
-    async with desk.running():
-        desk.clock.advance(OPTIONS.abandoned_s)
-        await desk.settled(ref)
+    async with harness.running():
+        harness.clock.advance(OPTIONS.abandoned_s)
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["hello", "hello"]
-    assert (await desk.row(ref)).sends == 2
+    assert harness.sent_to(ada.id) == ["hello", "hello"]
+    assert (await harness.row(ref)).sends == 2
 
 
-async def test_two_senders_killed_one_after_the_other_repeat_it_no_more_than_once(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    await send_and_die(desk, ada.id)
-    desk.clock.advance(OPTIONS.abandoned_s)
-    await send_and_die(desk, ada.id)
+async def test_message_is_sent_at_most_twice_if_two_senders_crash(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    await send_and_die(harness, ada.id)
+    harness.clock.advance(OPTIONS.abandoned_s)
+    await send_and_die(harness, ada.id)
 
-    async with desk.running():
-        desk.clock.advance(OPTIONS.abandoned_s)
-        await desk.settled(ref)
+    async with harness.running():
+        harness.clock.advance(OPTIONS.abandoned_s)
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["hello", "hello"]
-    row = await desk.row(ref)
+    assert harness.sent_to(ada.id) == ["hello", "hello"]
+    row = await harness.row(ref)
     assert (row.sends, row.failure) == (2, ANSWER_LOST)
 
 
-async def test_a_task_killed_in_mid_send_leaves_its_message_to_the_next_notifier(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    hanging = desk.tg.hang("sendMessage")
-    killed = desk.notifier(dataclasses.replace(OPTIONS, grace_s=0.0))
+async def test_next_notifier_resends_a_message_whose_send_was_cancelled(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    hanging = harness.tg.hang("sendMessage")
+    killed = harness.notifier(dataclasses.replace(OPTIONS, grace_s=0.0))
     run = asyncio.create_task(killed.run())
     await until(lambda: hanging.hits == 1)
     run.cancel()
     await asyncio.gather(run, return_exceptions=True)
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         # Until its claim expires, the killed notifier could still be sending.
-        bo = await desk.person("Bo")
-        sign = await desk.tell(bo.id, "a sign that everything possible was done")
+        bo = await harness.person("Bo")
+        sentinel = await harness.write_text(bo.id, "sentinel")
         notifier.wake([bo.id])
-        await desk.settled(sign)
-        assert desk.sent_to(ada.id) == []
+        await harness.wait_settled(sentinel)
+        assert harness.sent_to(ada.id) == []
 
-        desk.clock.advance(OPTIONS.abandoned_s)
-        await desk.settled(ref)
-    assert desk.sent_to(ada.id) == ["hello"]
-
-
-async def test_what_comes_after_a_message_in_doubt_waits_for_it(desk: Desk) -> None:
-    ada = await desk.person()
-    first = await desk.tell(ada.id, "first")
-    await send_and_die(desk, ada.id)
-    second = await desk.tell(ada.id, "second")
-
-    async with desk.running():
-        desk.clock.advance(OPTIONS.abandoned_s)
-        await desk.settled(first, second)
-
-    assert desk.sent_to(ada.id) == ["first", "first", "second"]
+        harness.clock.advance(OPTIONS.abandoned_s)
+        await harness.wait_settled(ref)
+    assert harness.sent_to(ada.id) == ["hello"]
 
 
-async def test_a_process_that_stood_still_does_not_send_what_another_may_be_sending(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    slow = desk.ledger()
-    really = slow.claim
+async def test_later_messages_wait_for_a_message_in_doubt(harness: Harness) -> None:
+    ada = await harness.person()
+    first = await harness.write_text(ada.id, "first")
+    await send_and_die(harness, ada.id)
+    second = await harness.write_text(ada.id, "second")
 
-    async def take_and_stand_still(chat_id: int, priority: Priority):  # type: ignore[no-untyped-def]
-        taken = await really(chat_id, priority)
-        desk.clock.advance(OPTIONS.abandoned_s)
-        return taken
+    async with harness.running():
+        harness.clock.advance(OPTIONS.abandoned_s)
+        await harness.wait_settled(first, second)
 
-    slow.claim = take_and_stand_still  # type: ignore[method-assign]
-    throttle = Throttle(BotBudget(OPTIONS.budgets), desk.clock, None)
-    teller = Sender(
-        desk.bot, slow, Outage("Telegram"), Outage("the database"), desk.clock, OPTIONS.send_limit_s, throttle
+    assert harness.sent_to(ada.id) == ["first", "first", "second"]
+
+
+async def test_stalled_sender_does_not_send_after_its_claim_expires(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    slow = harness.outbox()
+    original = slow.claim
+
+    async def claim_and_stall(chat_id: int, priority: Priority):  # type: ignore[no-untyped-def]
+        claimed = await original(chat_id, priority)
+        harness.clock.advance(OPTIONS.abandoned_s)
+        return claimed
+
+    slow.claim = claim_and_stall  # type: ignore[method-assign]
+    throttle = Throttle(BotBudget(OPTIONS.budgets), harness.clock, None)
+    sender = Sender(
+        harness.bot,
+        slow,
+        Outage("Telegram"),
+        Outage("the database"),
+        harness.clock,
+        OPTIONS.send_limit_s,
+        throttle,
     )
 
-    told = await teller.send_next(ada.id, Priority.REPLY)
+    result = await sender.send_next(ada.id, Priority.REPLY)
 
-    assert isinstance(told.outcome, Expired)
-    assert desk.sent_to(ada.id) == []
-    assert (await desk.row(ref)).sends == 0
-    async with desk.running():
-        await desk.settled(ref)
-    assert desk.sent_to(ada.id) == ["hello"]
+    assert isinstance(result.outcome, Expired)
+    assert harness.sent_to(ada.id) == []
+    assert (await harness.row(ref)).sends == 0
+    async with harness.running():
+        await harness.wait_settled(ref)
+    assert harness.sent_to(ada.id) == ["hello"]
 
 
-async def test_a_process_that_is_slow_again_and_again_makes_no_chat_wait_for_it(desk: Desk) -> None:
+async def test_expired_claims_are_retried_without_backoff(harness: Harness) -> None:
     """Exponential backoff would delay every chat for up to a minute after the process has recovered."""
     # Each of the first eight claims expires before its message can be sent.
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    notifier = desk.notifier()
-    really, slow = notifier._outbox.claim, list(range(8))
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    notifier = harness.notifier()
+    original, slow = notifier._outbox.claim, list(range(8))
 
-    async def take(chat_id: int, priority: Priority) -> ClaimedMessage:
-        taken = await really(chat_id, priority)
+    async def slow_claim(chat_id: int, priority: Priority) -> ClaimedMessage:
+        claimed = await original(chat_id, priority)
         if slow:
             slow.pop()
-            desk.clock.advance(OPTIONS.abandoned_s)
-        return taken
+            harness.clock.advance(OPTIONS.abandoned_s)
+        return claimed
 
-    notifier._outbox.claim = take  # type: ignore[method-assign]
+    notifier._outbox.claim = slow_claim  # type: ignore[method-assign]
 
-    async with at_work(notifier):
+    async with run_notifiers(notifier):
         notifier.wake([ada.id])
 
         # The clock does not advance after the last slow claim, so any backoff would block this.
-        await desk.settled(ref)
-    assert desk.clock.at_s == 8 * OPTIONS.abandoned_s
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert notifier.counts.overslept == 8
+        await harness.wait_settled(ref)
+    assert harness.clock.at_s == 8 * OPTIONS.abandoned_s
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert notifier.counts.expired == 8
 
 
-async def test_letters_may_be_sent_for_as_long_after_a_slow_look_as_after_a_quick_one(desk: Desk) -> None:
+async def test_slow_read_does_not_shorten_the_time_allowed_for_sending(harness: Harness) -> None:
     # Reading the notices takes nearly as long as a claim lasts.
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    ledger = desk.ledger()
-    really = ChatSelection.choose
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    outbox = harness.outbox()
+    original = ChatSelection.choose
 
-    def take(look: ChatSelection, found: Sequence[MessageGroup]) -> None:
-        really(look, found)
-        desk.clock.advance(OPTIONS.abandoned_s - 1)
+    def slow_choose(selection: ChatSelection, groups: Sequence[MessageGroup]) -> None:
+        original(selection, groups)
+        harness.clock.advance(OPTIONS.abandoned_s - 1)
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(ChatSelection, "choose", take)
-        taken = await ledger.claim(ada.id)
+        patch.setattr(ChatSelection, "choose", slow_choose)
+        claimed = await outbox.claim(ada.id)
 
-    assert taken.send_by - desk.clock.monotonic() == OPTIONS.abandoned_s - OPTIONS.send_limit_s
-    assert (await desk.row(ref)).sending_at == desk.clock.now()
+    assert claimed.send_by - harness.clock.monotonic() == OPTIONS.abandoned_s - OPTIONS.send_limit_s
+    assert (await harness.row(ref)).sending_at == harness.clock.now()
 
 
-async def test_an_answer_that_comes_after_another_took_over_changes_nothing_of_the_others(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    slow, fast = desk.ledger(), desk.ledger()
+async def test_late_outcome_does_not_change_the_claim_of_another_sender(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    slow, fast = harness.outbox(), harness.outbox()
     mine = (await slow.claim(ada.id)).message
-    desk.clock.advance(OPTIONS.abandoned_s)
+    harness.clock.advance(OPTIONS.abandoned_s)
     theirs = (await fast.claim(ada.id)).message
     assert mine is not None
     assert theirs is not None
-    desk.tg.fail_next("sendMessage", ada.id, 429, retry_after=1)
+    harness.tg.fail_next("sendMessage", ada.id, 429, retry_after=1)
 
-    await slow.settle(mine, await deliver(desk.bot, mine, 5.0))
+    await slow.settle(mine, await deliver(harness.bot, mine, 5.0))
 
-    row = await desk.row(ref)
-    assert (row.sends, row.sending_at) == (2, desk.clock.now())
+    row = await harness.row(ref)
+    assert (row.sends, row.sending_at) == (2, harness.clock.now())
 
 
-async def test_several_notifiers_on_one_database_tell_everything_once_and_in_order(desk: Desk) -> None:
-    people = [await desk.person(f"P{n}") for n in range(12)]
+async def test_several_notifiers_on_one_database_deliver_each_message_once_and_in_order(
+    harness: Harness,
+) -> None:
+    people = [await harness.person(f"P{n}") for n in range(12)]
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}  # prevents merging
-    refs = await desk.tell_all(
+    refs = await harness.write_texts(
         [(person.id, f"line {n}") for n in range(4) for person in people], markup=markup
     )
-    url = desk.store.url.render_as_string(hide_password=False)
+    url = harness.store.url.render_as_string(hide_password=False)
     stores = [open_store(url), open_store(url)]
-    notifiers = [desk.notifier(store=store) for store in stores]
+    notifiers = [harness.notifier(store=store) for store in stores]
 
-    async with at_work(*notifiers):
+    async with run_notifiers(*notifiers):
         for notifier in notifiers:
             notifier.wake([person.id for person in people])
 
-        async def all_told() -> bool:
-            desk.clock.advance(OPTIONS.abandoned_s / 50)
-            return not any([await desk.waiting(person.id) for person in people])
+        async def all_delivered() -> bool:
+            harness.clock.advance(OPTIONS.abandoned_s / 50)
+            return not any([await harness.waiting(person.id) for person in people])
 
-        await until(all_told)
+        await until(all_delivered)
 
-    assert all(desk.sent_to(person.id) == [f"line {n}" for n in range(4)] for person in people)
-    assert {(await desk.row(ref)).sends for ref in refs} == {1}
+    assert all(harness.sent_to(person.id) == [f"line {n}" for n in range(4)] for person in people)
+    assert {(await harness.row(ref)).sends for ref in refs} == {1}
     assert sum(notifier.counts.messages for notifier in notifiers) == 48
     for store in stores:
         await store.aclose()
 
 
-async def test_two_takers_at_the_same_moment_get_a_message_once(desk: Desk) -> None:
-    people = [await desk.person(f"P{n}") for n in range(10)]
-    await desk.tell_all([(person.id, f"line {n}") for n in range(3) for person in people])
-    other = open_store(desk.store.url.render_as_string(hide_password=False))
-    both = [desk.ledger(), desk.ledger(other)]
+async def test_concurrent_claims_get_each_notice_once(harness: Harness) -> None:
+    people = [await harness.person(f"P{n}") for n in range(10)]
+    await harness.write_texts([(person.id, f"line {n}") for n in range(3) for person in people])
+    other = open_store(harness.store.url.render_as_string(hide_password=False))
+    both = [harness.outbox(), harness.outbox(other)]
 
-    taken = await asyncio.gather(*(each.claim(person.id) for person in people for each in both))
+    claimed = await asyncio.gather(*(each.claim(person.id) for person in people for each in both))
 
-    ids = [id for each in taken if each.message is not None for id in each.message.ids]
+    ids = [id for each in claimed if each.message is not None for id in each.message.ids]
     assert len(ids) == len(set(ids)) == 30
     await other.aclose()
 
 
-async def test_a_claim_dated_in_the_future_does_not_block_its_chat(desk: Desk) -> None:
-    ada = await desk.person()
-    await desk.tell(ada.id, "hello")
-    await send_and_die(desk, ada.id)
+async def test_a_claim_dated_in_the_future_does_not_block_its_chat(harness: Harness) -> None:
+    ada = await harness.person()
+    await harness.write_text(ada.id, "hello")
+    await send_and_die(harness, ada.id)
 
-    desk.clock.advance(-300)
+    harness.clock.advance(-300)
 
-    assert (await desk.ledger().claim(ada.id)).message is not None
+    assert (await harness.outbox().claim(ada.id)).message is not None

@@ -22,9 +22,9 @@ from codemojex.net.bot_api import NotTelegram
 from codemojex.outbound.messages import (
     Blocked,
     Moved,
-    Outcome,
     Outgoing,
     Rejected,
+    SendOutcome,
     Sent,
     Unknown,
     Unsent,
@@ -53,7 +53,7 @@ NOT_CONNECTED = aiohttp.ClientConnectorError(
 )
 
 
-def caused(error: TelegramError, cause: Exception) -> TelegramError:
+def with_cause(error: TelegramError, cause: Exception) -> TelegramError:
     error.__cause__ = cause
     return error
 
@@ -62,13 +62,13 @@ def caused(error: TelegramError, cause: Exception) -> TelegramError:
     ("error", "kind"),
     [
         (TimedOut(), Unknown),
-        (caused(NetworkError("ClientConnectorError"), NOT_CONNECTED), Unsent),
-        (caused(TimedOut(), aiohttp.ConnectionTimeoutError()), Unsent),
-        (caused(TimedOut(), aiohttp.SocketTimeoutError()), Unknown),
-        (caused(NetworkError("ServerDisconnectedError"), aiohttp.ServerDisconnectedError()), Unknown),
-        (caused(NetworkError("ClientOSError"), aiohttp.ClientOSError()), Unknown),
-        (caused(NetworkError("ClientPayloadError"), aiohttp.ClientPayloadError()), Unknown),
-        (caused(NetworkError("Unknown error in HTTP implementation"), RuntimeError()), Unknown),
+        (with_cause(NetworkError("ClientConnectorError"), NOT_CONNECTED), Unsent),
+        (with_cause(TimedOut(), aiohttp.ConnectionTimeoutError()), Unsent),
+        (with_cause(TimedOut(), aiohttp.SocketTimeoutError()), Unknown),
+        (with_cause(NetworkError("ServerDisconnectedError"), aiohttp.ServerDisconnectedError()), Unknown),
+        (with_cause(NetworkError("ClientOSError"), aiohttp.ClientOSError()), Unknown),
+        (with_cause(NetworkError("ClientPayloadError"), aiohttp.ClientPayloadError()), Unknown),
+        (with_cause(NetworkError("Unknown error in HTTP implementation"), RuntimeError()), Unknown),
         (NetworkError("Internal Server Error"), Unknown),
         (NotTelegram("HTTP 502 in words that are not Telegram's"), Unknown),
         (Conflict("Conflict"), Unsent),
@@ -83,8 +83,8 @@ def caused(error: TelegramError, cause: Exception) -> TelegramError:
     ],
     ids=lambda value: f"{value!r}:{getattr(value, '__cause__', None)!r}"[:60],
 )
-async def test_only_what_proves_that_nothing_was_sent_counts_as_unsent(
-    error: TelegramError, kind: type[Outcome]
+async def test_deliver_returns_unsent_only_if_the_error_proves_that_nothing_was_sent(
+    error: TelegramError, kind: type[SendOutcome]
 ) -> None:
     message = Outgoing(1, 0, ("JOB00000000001",), 1, NOON, Html("hello"))
 
@@ -105,9 +105,7 @@ async def test_only_what_proves_that_nothing_was_sent_counts_as_unsent(
         ("Chat not found", Blocked("Chat not found")),
     ],
 )
-async def test_an_edit_that_cannot_be_made_says_whether_a_new_message_helps(
-    description: str, outcome: Outcome
-) -> None:
+async def test_deliver_classifies_the_errors_of_an_edit(description: str, outcome: SendOutcome) -> None:
     message = Outgoing(1, 0, ("JOB00000000001",), 1, NOON, Html("hello"), card_id=3, edits=9)
 
     assert await deliver(FakeBot(BadRequest(description)), message, 1.0) == outcome  # type: ignore[arg-type]

@@ -4,38 +4,38 @@ from __future__ import annotations
 
 import json
 
-from tests.outbound.desk import Desk
+from tests.outbound.desk import Harness
 
 
-async def test_a_document_is_sent_in_its_place_with_its_name_and_content(desk: Desk) -> None:
-    ada = await desk.person()
+async def test_document_is_sent_in_order_with_its_name_and_content(harness: Harness) -> None:
+    ada = await harness.person()
     content = json.dumps({"name": "Ada", "guesses": ["🍎🍌🍇🍓🍒🍍"] * 500}, ensure_ascii=False)
     refs = [
-        await desk.tell(ada.id, "Here is all I know of you:"),
-        await desk.write(ada.id, "document", {"name": "codemojex.json", "content": content}),
-        await desk.tell(ada.id, "That was it."),
+        await harness.write_text(ada.id, "Here is all I know of you:"),
+        await harness.write(ada.id, "document", {"name": "codemojex.json", "content": content}),
+        await harness.write_text(ada.id, "That was it."),
     ]
 
-    async with desk.running():
-        await desk.settled(*refs)
+    async with harness.running():
+        await harness.wait_settled(*refs)
 
     before, file, after = [event.message for event in ada.inbox]
     assert before is not None
     assert file is not None
     assert after is not None
     assert (before.text, after.text) == ("Here is all I know of you:", "That was it.")
-    upload = desk.tg.document(file)
+    upload = harness.tg.document(file)
     assert (upload.name, upload.content) == ("codemojex.json", content.encode())
-    assert (await desk.row(refs[1])).message_id == file.message_id
+    assert (await harness.row(refs[1])).message_id == file.message_id
 
 
-async def test_a_document_that_lacks_its_content_does_not_silence_its_chat(desk: Desk) -> None:
-    ada = await desk.person()
-    broken = await desk.write(ada.id, "document", {"name": "codemojex.json"})
-    good = await desk.tell(ada.id, "hello")
+async def test_document_without_content_does_not_block_its_chat(harness: Harness) -> None:
+    ada = await harness.person()
+    broken = await harness.write(ada.id, "document", {"name": "codemojex.json"})
+    good = await harness.write_text(ada.id, "hello")
 
-    async with desk.running():
-        await desk.settled(good)
+    async with harness.running():
+        await harness.wait_settled(good)
 
-    assert await desk.is_skipped(broken)
-    assert desk.sent_to(ada.id) == ["hello"]
+    assert await harness.is_skipped(broken)
+    assert harness.sent_to(ada.id) == ["hello"]

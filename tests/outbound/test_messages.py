@@ -28,21 +28,21 @@ def notice(n: int, text: str = "hello", **changes: Any) -> Notice:
 
 
 def test_notices_of_different_topics_do_not_share_a_message() -> None:
-    letter = compose([notice(1), notice(2, thread_id=5)], TEXTS)
+    composed = compose([notice(1), notice(2, thread_id=5)], TEXTS)
 
-    assert letter.message is not None
-    assert letter.message.ids == (notice(1).id,)
-
-
-def test_a_repeated_message_takes_nothing_new_along() -> None:
-    letter = compose([notice(1, sends=1), notice(2, sends=1), notice(3)], TEXTS)
-
-    assert letter.message is not None
-    assert letter.message.ids == (notice(1).id, notice(2).id)
-    assert letter.message.attempt == 2
+    assert composed.message is not None
+    assert composed.message.ids == (notice(1).id,)
 
 
-def test_only_a_lone_notice_is_a_reply() -> None:
+def test_compose_does_not_merge_new_notices_into_a_resent_message() -> None:
+    composed = compose([notice(1, sends=1), notice(2, sends=1), notice(3)], TEXTS)
+
+    assert composed.message is not None
+    assert composed.message.ids == (notice(1).id, notice(2).id)
+    assert composed.message.attempt == 2
+
+
+def test_compose_sends_only_an_unmerged_notice_as_a_reply() -> None:
     alone = compose([notice(1, reply_to=9)], TEXTS).message
     merged = compose([notice(1, reply_to=9), notice(2, reply_to=10)], TEXTS).message
 
@@ -51,33 +51,33 @@ def test_only_a_lone_notice_is_a_reply() -> None:
     assert (alone.reply_to, merged.reply_to) == (9, None)
 
 
-def test_the_same_words_again_are_said_once_and_told_to_all() -> None:
+def test_compose_includes_identical_texts_once_and_delivers_all_their_notices() -> None:
     """This happens when many guesses are refused for one reason, or when ten people start a game at once."""
-    letter = compose([notice(1), notice(2, "other"), notice(3), notice(4, "other")], TEXTS)
+    composed = compose([notice(1), notice(2, "other"), notice(3), notice(4, "other")], TEXTS)
 
-    assert letter.message is not None
-    assert letter.message.text == "hello\n\nother"
-    assert len(letter.message.ids) == 4
+    assert composed.message is not None
+    assert composed.message.text == "hello\n\nother"
+    assert len(composed.message.ids) == 4
 
 
-def test_a_guess_is_told_though_the_one_before_reads_the_same() -> None:
-    told = [notice(n, data=makers.blind())._replace(kind="result", guess_id=f"g{n}") for n in (1, 2)]
+def test_compose_keeps_identical_results_of_different_guesses() -> None:
+    results = [notice(n, data=makers.blind())._replace(kind="result", guess_id=f"g{n}") for n in (1, 2)]
 
-    letter = compose(told, TEXTS)
+    composed = compose(results, TEXTS)
 
-    assert letter.message is not None
-    first, second = letter.message.text.split("\n\n")
+    assert composed.message is not None
+    first, second = composed.message.text.split("\n\n")
     assert first == second
 
 
-def test_a_notice_longer_than_a_message_may_be_goes_alone() -> None:
-    letter = compose([notice(1, "x" * 4_000), notice(2)], TEXTS)
+def test_compose_does_not_merge_an_oversized_notice() -> None:
+    composed = compose([notice(1, "x" * 4_000), notice(2)], TEXTS)
 
-    assert letter.message is not None
-    assert letter.message.ids == (notice(1).id,)
+    assert composed.message is not None
+    assert composed.message.ids == (notice(1).id,)
 
 
-def test_nothing_makes_no_message() -> None:
+def test_compose_returns_no_message_for_no_notices() -> None:
     assert compose([], TEXTS).message is None
 
 
@@ -93,7 +93,7 @@ def test_a_document_is_a_message_of_its_own() -> None:
     assert itself.document == Document("me.json", b"{}")
 
 
-def test_a_guess_put_together_with_buttons_is_answered_without_a_reply() -> None:
+def test_result_of_a_guess_composed_with_buttons_is_not_a_reply() -> None:
     assert compose([notice(1, reply_to=-10_001)], TEXTS).message is not None
     assert compose([notice(1, reply_to=-10_001)], TEXTS).message.reply_to is None  # type: ignore[union-attr]
 
@@ -114,12 +114,12 @@ RESULT = {"symbols": GUESS, "mode": "classic", "total": 480, "new_best": False}
         (RESULT | {"mode": "blind", "total": None}, "👌"),
     ],
 )
-def test_a_reaction_says_no_more_than_the_mode(data: dict[str, Any], emoji: str) -> None:
+def test_reaction_reveals_no_more_than_the_mode(data: dict[str, Any], emoji: str) -> None:
     result = Notice("JOB00000000001", -7, 0, "result", data, NOON, reply_to=5)
     assert reaction(result) == Reaction(5, emoji)
 
 
-def test_nothing_is_reacted_to_where_there_is_no_message_or_no_result() -> None:
+def test_late_and_button_composed_guesses_get_no_reaction() -> None:
     late = Notice("JOB00000000001", -7, 0, "late", RESULT, NOON, reply_to=5)
     composed = Notice("JOB00000000001", -7, 0, "result", RESULT, NOON, reply_to=-5)
     assert (reaction(late), reaction(composed)) == (None, None)

@@ -8,21 +8,21 @@ import pytest
 
 from codemojex.outbound import messages
 from codemojex.outbound.pictures import ResultCard, draw
-from tests.outbound.desk import Desk
+from tests.outbound.desk import Harness
 
 CARD = {"rows": [[1, 2], [5, 0]], "places": 5, "limit": 10, "cracked": True, "note": "12/21"}
 
 
-async def test_a_picture_is_uploaded_once_and_then_named_by_its_id(desk: Desk) -> None:
+async def test_picture_is_uploaded_once_and_then_sent_by_file_id(harness: Harness) -> None:
     pytest.importorskip("PIL")
-    ada, bo = await desk.person(), await desk.person("Bo")
-    told = {"text": "<b>Cracked</b> with 2 guesses", "card": CARD}
-    refs = [await desk.write(each.id, "picture", told) for each in (ada, bo, ada)]
+    ada, bo = await harness.person(), await harness.person("Bo")
+    data = {"text": "<b>Cracked</b> with 2 guesses", "card": CARD}
+    refs = [await harness.write(each.id, "picture", data) for each in (ada, bo, ada)]
 
-    async with desk.running():
-        await desk.settled(*refs)
+    async with harness.running():
+        await harness.wait_settled(*refs)
 
-    sent = [request for request in desk.tg.requests if request.method == "sendPhoto"]
+    sent = [request for request in harness.tg.requests if request.method == "sendPhoto"]
     uploads = [request for request in sent if "<file" in str(request.params["photo"])]
     assert len(sent) == 3
     assert len(uploads) < 3
@@ -30,15 +30,17 @@ async def test_a_picture_is_uploaded_once_and_then_named_by_its_id(desk: Desk) -
     assert ada.messages[-1].file_id in {each.file_id for each in (*ada.messages[:-1], *bo.messages)}
 
 
-async def test_without_pillow_the_words_are_sent_alone(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_picture_is_sent_as_text_without_pillow(
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(messages, "can_draw", lambda: False)
-    ada = await desk.person()
-    ref = await desk.write(ada.id, "picture", {"text": "Cracked", "card": CARD})
+    ada = await harness.person()
+    ref = await harness.write(ada.id, "picture", {"text": "Cracked", "card": CARD})
 
-    async with desk.running():
-        await desk.settled(ref)
+    async with harness.running():
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["Cracked"]
+    assert harness.sent_to(ada.id) == ["Cracked"]
 
 
 def _area(card: ResultCard, colour: tuple[int, int, int]) -> int:

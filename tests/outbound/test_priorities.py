@@ -9,58 +9,60 @@ from codemojex.play.aids import drafts
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import Draft, write_many
 from codemojex.play.outbox.priority import Priority
-from tests.outbound.desk import Desk, until
-from tests.outbound.matches import Match, solo_match, told
+from tests.outbound.desk import Harness, until
+from tests.outbound.matches import Match, deliver_now, solo_match
 from tests.play.makers import NEAR
 
 
 async def tap(match: Match, symbol: str) -> None:
     """Add a symbol to the player's draft and request a draft edit."""
-    game, player, now = match.table.game, next(iter(match.table.people.values())), match.desk.clock.now()
+    game, player, now = match.table.game, next(iter(match.table.people.values())), match.harness.clock.now()
 
     def edit(tx):
         drafts.tap(tx, game, player, game.keyboard.chars.index(symbol), None, now)
         cards.redraw(tx, emq.mint, now, game.id, player.id, priority=Priority.DRAFT)
 
-    await match.desk.store.transact(edit)
+    await match.harness.store.transact(edit)
 
 
-async def let_pass(desk: Desk, notifier: Notifier, seconds: float) -> None:
+async def advance_until_idle(harness: Harness, notifier: Notifier, seconds: float) -> None:
     """Advance the clock, and wait until the notifier has sent what is due."""
-    desk.clock.advance(seconds)
+    harness.clock.advance(seconds)
 
     def idle() -> bool:
         next_at = notifier._schedule.next_at()
-        return not notifier.in_flight() and (next_at is None or next_at > desk.clock.at_s)
+        return not notifier.in_flight() and (next_at is None or next_at > harness.clock.at_s)
 
     await until(idle)
 
 
-async def test_quick_taps_are_coalesced_and_the_result_does_not_wait(desk: Desk) -> None:
-    ada = await desk.person()
-    match = await solo_match(desk, ada)
+async def test_quick_taps_are_coalesced_and_the_result_does_not_wait(harness: Harness) -> None:
+    ada = await harness.person()
+    match = await solo_match(harness, ada)
 
-    async with desk.running(NotifierOptions()) as notifier:
+    async with harness.running(NotifierOptions()) as notifier:
         card = await match.refresh()
         assert card is not None
-        await told(desk, notifier, card)
+        await deliver_now(harness, notifier, card)
         for symbol in NEAR:
             await tap(match, symbol)
             notifier.wake([ada.id], Priority.DRAFT)
-            await let_pass(desk, notifier, 0.5)
+            await advance_until_idle(harness, notifier, 0.5)
         assert len(match.requests("editMessageText")) == 1
 
-        await told(desk, notifier, *await match.guess(NEAR, ada))  # the clock stands still
+        await deliver_now(harness, notifier, *await match.guess(NEAR, ada))  # the clock stands still
 
     assert len(match.requests("editMessageText")) == 2
-    assert await desk.waiting(ada.id) == []
+    assert await harness.waiting(ada.id) == []
 
 
-async def test_a_turn_claims_the_most_urgent_message_and_none_below_its_priority(desk: Desk) -> None:
-    ada = await desk.person()
-    match, outbox = await solo_match(desk, ada), desk.ledger()
+async def test_claim_returns_the_most_urgent_message_and_none_below_the_given_priority(
+    harness: Harness,
+) -> None:
+    ada = await harness.person()
+    match, outbox = await solo_match(harness, ada), harness.outbox()
     bulk = Draft(ada.id, "text", {"text": "news"}, priority=Priority.BULK)
-    (news,) = await desk.store.transact(lambda tx: write_many(tx, emq.mint, desk.clock.now(), [bulk]))
+    (news,) = await harness.store.transact(lambda tx: write_many(tx, emq.mint, harness.clock.now(), [bulk]))
     await tap(match, NEAR[0])
     assert await outbox.chats(10, None) == {ada.id: Priority.DRAFT}
 

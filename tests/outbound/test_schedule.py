@@ -7,44 +7,44 @@ from dataclasses import replace
 import pytest
 
 from codemojex.outbound.limits.rate_limits import Budgets
-from codemojex.outbound.outage import Outage, retry
+from codemojex.outbound.outage import Outage, send_backoff
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.play.outbox.priority import Priority
-from tests.outbound.desk import UNLIMITED, longest
+from tests.outbound.desk import UNLIMITED, max_jitter
 
 
-def test_chats_have_their_turns_in_the_order_they_came() -> None:
-    rota = ChatSchedule(UNLIMITED)
-    rota.wake([3, 1, 2, 1])
+def test_chats_are_served_in_the_order_they_were_woken() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([3, 1, 2, 1])
 
-    order = [rota.next(0.0) for _ in range(4)]
+    order = [schedule.next(0.0) for _ in range(4)]
 
     assert order == [3, 1, 2, None]
 
 
-def test_a_chat_has_one_turn_at_a_time_and_another_when_it_was_woken_meanwhile() -> None:
-    rota = ChatSchedule(UNLIMITED)
-    rota.wake([1])
-    assert rota.next(0.0) == 1
+def test_chat_woken_while_it_is_being_served_is_served_again_afterwards() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1])
+    assert schedule.next(0.0) == 1
 
-    rota.wake([1])
+    schedule.wake([1])
 
-    assert rota.next(0.0) is None
-    rota.done(1, 0.0, spent=True, more=False)
-    assert rota.next(0.0) == 1
-    rota.done(1, 0.0, spent=True, more=False)
-    assert rota.next(0.0) is None
-    assert rota.waiting() == 0
+    assert schedule.next(0.0) is None
+    schedule.done(1, 0.0, spent=True, more=False)
+    assert schedule.next(0.0) == 1
+    schedule.done(1, 0.0, spent=True, more=False)
+    assert schedule.next(0.0) is None
+    assert schedule.waiting() == 0
 
 
-def test_a_chat_with_more_to_say_goes_behind_those_that_wait() -> None:
-    rota = ChatSchedule(UNLIMITED)
-    rota.wake([1, 2])
-    assert rota.next(0.0) == 1
+def test_chat_with_more_messages_goes_to_the_back_of_the_queue() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1, 2])
+    assert schedule.next(0.0) == 1
 
-    rota.done(1, 0.0, spent=True, more=True)
+    schedule.done(1, 0.0, spent=True, more=True)
 
-    assert [rota.next(0.0), rota.next(0.0)] == [2, 1]
+    assert [schedule.next(0.0), schedule.next(0.0)] == [2, 1]
 
 
 def test_replies_go_before_drafts_and_drafts_before_bulk_messages() -> None:
@@ -69,7 +69,7 @@ def test_other_messages_leave_room_for_a_reply_in_the_chats_budget(priority: Pri
     assert schedule.next(0.0) == 1
 
 
-def test_a_message_too_low_for_its_turn_waits_with_its_own_priority() -> None:
+def test_chat_with_a_deferred_message_is_queued_at_that_priority() -> None:
     schedule = ChatSchedule(UNLIMITED)
     schedule.wake([1])
     schedule.next(0.0)
@@ -80,7 +80,7 @@ def test_a_message_too_low_for_its_turn_waits_with_its_own_priority() -> None:
 
 
 def test_bulk_messages_leave_room_in_memory_for_replies() -> None:
-    schedule = ChatSchedule(UNLIMITED, bound=8)
+    schedule = ChatSchedule(UNLIMITED, max_chats=8)
     schedule.wake(range(1, 100), Priority.BULK)
     schedule.wake([500])
 
@@ -97,151 +97,151 @@ def test_a_chat_that_was_refused_does_not_wait_behind_the_backlog_again() -> Non
     assert [schedule.next(0.0), schedule.next(1.0), schedule.next(1.0)] == [2, 1, 3]
 
 
-def test_a_held_chat_comes_back_by_itself_when_its_time_has_come() -> None:
-    rota = ChatSchedule(UNLIMITED)
-    rota.wake([1, 2])
-    rota.hold(1, 30.0)
+def test_held_chat_is_served_when_its_hold_ends() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1, 2])
+    schedule.hold(1, 30.0)
 
-    assert [rota.next(0.0), rota.next(0.0)] == [2, None]
-    rota.wake([1])
-    assert rota.next(29.9) is None
-    assert rota.next_at() == 30.0
-    assert rota.next(30.0) == 1
+    assert [schedule.next(0.0), schedule.next(0.0)] == [2, None]
+    schedule.wake([1])
+    assert schedule.next(29.9) is None
+    assert schedule.next_at() == 30.0
+    assert schedule.next(30.0) == 1
 
 
-def test_a_turn_that_sent_nothing_is_given_back_to_the_budgets() -> None:
-    rota = ChatSchedule(Budgets())
+def test_done_refunds_the_rate_limits_if_nothing_was_sent() -> None:
+    schedule = ChatSchedule(Budgets())
     for _ in range(20):
-        rota.wake([1])
-        assert rota.next(0.0) == 1
+        schedule.wake([1])
+        assert schedule.next(0.0) == 1
 
-        rota.done(1, 0.0, spent=False, more=False)
+        schedule.done(1, 0.0, spent=False, more=False)
 
-    rota.wake([1])
-    assert rota.next(0.0) == 1
-
-
-def test_ids_beyond_the_bound_are_left_to_the_database() -> None:
-    rota = ChatSchedule(UNLIMITED, bound=2)
-
-    rota.wake(range(1, 100))
-
-    assert rota.waiting() == 2
-    assert rota.overflowed
+    schedule.wake([1])
+    assert schedule.next(0.0) == 1
 
 
-def test_a_chat_that_is_to_be_looked_at_again_comes_back_by_itself() -> None:
-    rota = ChatSchedule(UNLIMITED)
-    rota.wake([1])
-    assert rota.next(0.0) == 1
+def test_wake_sets_overflowed_when_the_schedule_is_full() -> None:
+    schedule = ChatSchedule(UNLIMITED, max_chats=2)
 
-    rota.done(1, 0.0, spent=True, more=False, again_at=3.0)
+    schedule.wake(range(1, 100))
 
-    assert rota.next(2.9) is None
-    assert rota.next_at() == 3.0
-    assert rota.next(3.0) == 1
-    rota.done(1, 3.0, spent=True, more=False)
-    assert rota.waiting() == 0
+    assert schedule.waiting() == 2
+    assert schedule.overflowed
 
 
-def test_a_wake_brings_forward_what_is_to_be_looked_at_again_and_nothing_comes_twice() -> None:
-    rota = ChatSchedule(UNLIMITED)
-    rota.wake([1])
-    rota.next(0.0)
-    rota.done(1, 0.0, spent=True, more=False, again_at=3.0)
+def test_chat_is_served_again_at_its_recheck_time() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1])
+    assert schedule.next(0.0) == 1
 
-    rota.wake([1])
+    schedule.done(1, 0.0, spent=True, more=False, recheck_at=3.0)
 
-    assert rota.next(0.0) == 1
-    rota.done(1, 0.0, spent=True, more=False)
-    assert rota.next(10.0) is None
-    assert rota.waiting() == 0
-
-
-def test_a_wake_does_not_bring_forward_a_chat_that_may_not_be_written_to() -> None:
-    rota = ChatSchedule(UNLIMITED)
-    rota.wake([1])
-    rota.next(0.0)
-    rota.hold(1, 30.0)
-    rota.done(1, 0.0, spent=True, more=False, again_at=3.0)
-
-    rota.wake([1])
-
-    assert rota.next(29.9) is None
-    assert rota.next(30.0) == 1
+    assert schedule.next(2.9) is None
+    assert schedule.next_at() == 3.0
+    assert schedule.next(3.0) == 1
+    schedule.done(1, 3.0, spent=True, more=False)
+    assert schedule.waiting() == 0
 
 
-def test_a_chat_with_another_id_has_what_was_spent_and_waited_for_under_the_old_one() -> None:
-    rota = ChatSchedule(Budgets())
+def test_wake_replaces_a_scheduled_recheck() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1])
+    schedule.next(0.0)
+    schedule.done(1, 0.0, spent=True, more=False, recheck_at=3.0)
+
+    schedule.wake([1])
+
+    assert schedule.next(0.0) == 1
+    schedule.done(1, 0.0, spent=True, more=False)
+    assert schedule.next(10.0) is None
+    assert schedule.waiting() == 0
+
+
+def test_wake_does_not_override_a_hold() -> None:
+    schedule = ChatSchedule(UNLIMITED)
+    schedule.wake([1])
+    schedule.next(0.0)
+    schedule.hold(1, 30.0)
+    schedule.done(1, 0.0, spent=True, more=False, recheck_at=3.0)
+
+    schedule.wake([1])
+
+    assert schedule.next(29.9) is None
+    assert schedule.next(30.0) == 1
+
+
+def test_move_carries_the_rate_limit_over_to_the_new_id() -> None:
+    schedule = ChatSchedule(Budgets())
     for _ in range(5):
-        rota.wake([-1])
-        assert rota.next(0.0) == -1
-        rota.done(-1, 0.0, spent=True, more=False)
+        schedule.wake([-1])
+        assert schedule.next(0.0) == -1
+        schedule.done(-1, 0.0, spent=True, more=False)
 
-    rota.move(-1, -2, 0.0)
+    schedule.move(-1, -2, 0.0)
 
-    assert rota.next(3.9) is None
-    assert rota.next(4.0) == -2
+    assert schedule.next(3.9) is None
+    assert schedule.next(4.0) == -2
 
 
-def test_a_chat_that_moves_on_and_on_waits_longer_each_time() -> None:
-    rota = ChatSchedule(UNLIMITED, dice=longest)
-    rota.wake([-1])
+def test_chat_that_keeps_moving_is_delayed_longer_each_time() -> None:
+    schedule = ChatSchedule(UNLIMITED, rng=max_jitter)
+    schedule.wake([-1])
 
     times, now = [], 0.0
     for chat_id in range(-1, -5, -1):
-        while rota.next(now) is None:
-            now = rota.next_at() or now
+        while schedule.next(now) is None:
+            now = schedule.next_at() or now
         times.append(now)
-        rota.move(chat_id, chat_id - 1, now)
-        rota.done(chat_id, now, spent=True, more=False)
+        schedule.move(chat_id, chat_id - 1, now)
+        schedule.done(chat_id, now, spent=True, more=False)
 
     assert times == [0.0, 0.0, 2.0, 6.0]
 
 
-def test_a_spare_request_is_counted_and_there_is_none_where_it_would_be_missed() -> None:
-    rota = ChatSchedule(Budgets())
-    rota.wake([-1])
-    rota.next(0.0)
-    rota.done(-1, 0.0, spent=True, more=False)
+def test_try_spend_spare_succeeds_only_if_it_delays_no_message() -> None:
+    schedule = ChatSchedule(Budgets())
+    schedule.wake([-1])
+    schedule.next(0.0)
+    schedule.done(-1, 0.0, spent=True, more=False)
 
-    assert rota.spare(-1, 1.0)
-    assert not rota.spare(-1, 1.0)
-    assert rota.spare(-1, 8.0)
-    rota.wake([7])
-    assert not rota.spare(-2, 8.0)
-    assert rota.next(8.0) == 7
-    assert rota.spare(-2, 9.0)
-    rota.hold(-3, 20.0)
-    assert not rota.spare(-3, 9.0)
+    assert schedule.try_spend_spare(-1, 1.0)
+    assert not schedule.try_spend_spare(-1, 1.0)
+    assert schedule.try_spend_spare(-1, 8.0)
+    schedule.wake([7])
+    assert not schedule.try_spend_spare(-2, 8.0)
+    assert schedule.next(8.0) == 7
+    assert schedule.try_spend_spare(-2, 9.0)
+    schedule.hold(-3, 20.0)
+    assert not schedule.try_spend_spare(-3, 9.0)
 
 
-def test_what_is_remembered_of_quiet_chats_is_forgotten() -> None:
-    rota = ChatSchedule(UNLIMITED)
+def test_state_of_idle_chats_is_pruned() -> None:
+    schedule = ChatSchedule(UNLIMITED)
 
     for chat_id in range(1, 20_000):
         now = float(chat_id)
-        rota.wake([chat_id])
-        rota.next(now)
-        rota.done(chat_id, now, spent=True, more=False)
+        schedule.wake([chat_id])
+        schedule.next(now)
+        schedule.done(chat_id, now, spent=True, more=False)
 
-    assert len(rota._chats) < 3_000
+    assert len(schedule._chats) < 3_000
 
 
-def test_waiting_grows_with_each_failure_to_a_minute() -> None:
-    waiting = retry(longest)
-    waits = [waiting.next_s() for _ in range(101)]
+def test_send_backoff_doubles_up_to_a_minute() -> None:
+    backoff = send_backoff(max_jitter)
+    waits = [backoff.next_s() for _ in range(101)]
     assert [waits[n] for n in (0, 1, 2, 5, 6, 100)] == [1.0, 2.0, 4.0, 32.0, 60.0, 60.0]
 
 
-def test_failures_of_one_round_count_as_one_outage() -> None:
-    outage = Outage("Telegram", longest)
+def test_concurrent_failures_extend_the_backoff_once() -> None:
+    outage = Outage("Telegram", max_jitter)
 
     for _ in range(5):
         outage.failed(0.0, "ConnectError")
 
-    assert outage.over_at == 1.0
+    assert outage.retry_at == 1.0
     outage.failed(1.0, "ConnectError")
-    assert outage.over_at == 3.0
-    outage.answered()
-    assert not outage.on
+    assert outage.retry_at == 3.0
+    outage.succeeded()
+    assert not outage.active

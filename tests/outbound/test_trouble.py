@@ -12,7 +12,7 @@ from sqlalchemy.util import await_
 from structlog.testing import capture_logs
 
 from codemojex.local.telegram.rate_limits import LONGEST_HOLD_S
-from codemojex.outbound import claims as outbox
+from codemojex.outbound import claims
 from codemojex.outbound.claims import UNREACHABLE
 from codemojex.outbound.notifier import REPEAT_AFTER_S
 from codemojex.outbound.options import NotifierOptions
@@ -24,140 +24,144 @@ from codemojex.process.run import _LAST_MOMENT_S
 from codemojex.store import postgres, schema
 from codemojex.upkeep.queries import sweep
 from tests.log_events import events
-from tests.outbound.desk import OPTIONS, Desk, make_bot, until
+from tests.outbound.desk import OPTIONS, Harness, make_bot, until
 from tests.ports import held
 
 
-async def test_a_flood_wait_holds_its_chat_for_that_long_and_no_other(desk: Desk) -> None:
-    ada, bo = await desk.person("Ada"), await desk.person("Bo")
-    desk.tg.fail_next("sendMessage", ada.id, 429, retry_after=30)
+async def test_flood_wait_delays_only_its_own_chat(harness: Harness) -> None:
+    ada, bo = await harness.person("Ada"), await harness.person("Bo")
+    harness.tg.fail_next("sendMessage", ada.id, 429, retry_after=30)
 
-    async with desk.running() as notifier:
-        late = await desk.tell(ada.id, "hello Ada")
+    async with harness.running() as notifier:
+        late = await harness.write_text(ada.id, "hello Ada")
         notifier.wake([ada.id])
         await until(lambda: notifier.counts.flood_waits == 1)
-        prompt = await desk.tell(bo.id, "hello Bo")
+        prompt = await harness.write_text(bo.id, "hello Bo")
         notifier.wake([bo.id])
 
-        await desk.settled(prompt)
-        desk.clock.advance(29.9)
-        again = await desk.tell(bo.id, "hello again")
+        await harness.wait_settled(prompt)
+        harness.clock.advance(29.9)
+        again = await harness.write_text(bo.id, "hello again")
         notifier.wake([bo.id])
-        await desk.settled(again)
-        assert desk.tries(ada.id) == 1
-        desk.clock.advance(0.2)
-        await desk.settled(late)
-        assert desk.sent_to(ada.id) == ["hello Ada"]
-        assert (await desk.row(late)).sends == 1
+        await harness.wait_settled(again)
+        assert harness.attempts(ada.id) == 1
+        harness.clock.advance(0.2)
+        await harness.wait_settled(late)
+        assert harness.sent_to(ada.id) == ["hello Ada"]
+        assert (await harness.row(late)).sends == 1
 
 
-async def test_a_player_who_blocked_the_bot_is_unreachable_and_their_notices_are_dropped(desk: Desk) -> None:
-    ada, bo = await desk.person("Ada"), await desk.person("Bo")
+async def test_a_player_who_blocked_the_bot_is_unreachable_and_their_notices_are_dropped(
+    harness: Harness,
+) -> None:
+    ada, bo = await harness.person("Ada"), await harness.person("Bo")
     await ada.block()
-    refs = await desk.tell_all([(ada.id, "x" * 900)] * 10)
-    prompt = await desk.tell(bo.id, "hello Bo")
+    refs = await harness.write_texts([(ada.id, "x" * 900)] * 10)
+    prompt = await harness.write_text(bo.id, "hello Bo")
 
-    async with desk.running() as notifier:
-        await desk.settled(*refs, prompt)
-        assert desk.tries(ada.id) == 1
-        assert await _unreachable(desk, ada.id)
+    async with harness.running() as notifier:
+        await harness.wait_settled(*refs, prompt)
+        assert harness.attempts(ada.id) == 1
+        assert await _unreachable(harness, ada.id)
 
         # Later notices are dropped without a request to Telegram.
-        more = await desk.tell(ada.id, "hello?")
+        more = await harness.write_text(ada.id, "hello?")
         notifier.wake([ada.id])
-        await desk.settled(more)
-        assert (await desk.row(more)).failure == UNREACHABLE
-        assert desk.tries(ada.id) == 1
+        await harness.wait_settled(more)
+        assert (await harness.row(more)).failure == UNREACHABLE
+        assert harness.attempts(ada.id) == 1
 
         # Delivery resumes when the player writes to the bot again.
         await ada.unblock()
-        await desk.meet(ada)
-        welcome = await desk.tell(ada.id, "welcome back")
+        await harness.register(ada)
+        welcome = await harness.write_text(ada.id, "welcome back")
         notifier.wake([ada.id])
         await ada.heard("welcome back")
-        await desk.settled(welcome)
+        await harness.wait_settled(welcome)
 
 
-async def _unreachable(desk: Desk, player_id: int) -> bool:
+async def _unreachable(harness: Harness, player_id: int) -> bool:
     query = schema.players.select().where(schema.players.c.id == player_id)
 
     def one(tx):  # type: ignore[no-untyped-def]
         return tx.execute(query).one()
 
-    return (await desk.looking.read(one)).unreachable_at is not None
+    return (await harness.observer.read(one)).unreachable_at is not None
 
 
 @pytest.mark.parametrize("chat_only", [True, False], ids=["one chat", "all chats"])
 @pytest.mark.parametrize("gateway", [False, True], ids=["Bot API", "gateway"])
 async def test_a_message_outlasts_server_errors_and_arrives_once(
-    desk: Desk, chat_only: bool, gateway: bool
+    harness: Harness, chat_only: bool, gateway: bool
 ) -> None:
-    ada = await desk.person()
+    ada = await harness.person()
     where = "sendMessage", ada.id if chat_only else None
     if gateway:
-        desk.tg.intercept(PAGE, *where, status=502, times=4)
+        harness.tg.intercept(PAGE, *where, status=502, times=4)
     else:
-        desk.tg.fail_next(*where, 502, times=4)
-    ref = await desk.tell(ada.id, "hello")
+        harness.tg.fail_next(*where, 502, times=4)
+    ref = await harness.write_text(ada.id, "hello")
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         for failures in range(1, 5):
             await until(lambda n=failures: notifier.counts.unknown + notifier.counts.unsent == n)  # type: ignore[misc]
-            desk.clock.advance(60.0)
-        await desk.settled(ref)
+            harness.clock.advance(60.0)
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert (await desk.row(ref)).failure is None
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert (await harness.row(ref)).failure is None
 
 
-async def test_another_notifier_does_not_waste_the_repeat_on_an_outage(desk: Desk) -> None:
-    ada = await desk.person()
-    first = await desk.tell(ada.id, "first")
+async def test_second_notifier_does_not_use_the_last_attempt_during_an_outage(harness: Harness) -> None:
+    ada = await harness.person()
+    first = await harness.write_text(ada.id, "first")
 
-    async with desk.running() as other:
-        await desk.settled(first)
-        desk.tg.fail_next("sendMessage", None, 502, times=1_000)
-        ref = await desk.tell(ada.id, "second")
-        async with desk.running() as notifier:
+    async with harness.running() as other:
+        await harness.wait_settled(first)
+        harness.tg.fail_next("sendMessage", None, 502, times=1_000)
+        ref = await harness.write_text(ada.id, "second")
+        async with harness.running() as notifier:
             await until(lambda: notifier.counts.unknown == 1)
 
         other.wake([ada.id])
         await until(lambda: other.counts.unsent + other.counts.unknown == 1)
-        desk.tg.faults.heal()
-        desk.clock.advance(60.0)
-        await desk.settled(ref)
+        harness.tg.faults.heal()
+        harness.clock.advance(60.0)
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["first", "second"]
+    assert harness.sent_to(ada.id) == ["first", "second"]
 
 
-async def test_a_message_that_is_delivered_but_answered_504_is_repeated_once(desk: Desk) -> None:
-    ada = await desk.person()
-    desk.tg.fail_after_delivery("sendMessage", ada.id, status=504, times=5)
-    ref = await desk.tell(ada.id, "hello")
+async def test_a_message_that_is_delivered_but_answered_504_is_repeated_once(harness: Harness) -> None:
+    ada = await harness.person()
+    harness.tg.fail_after_delivery("sendMessage", ada.id, status=504, times=5)
+    ref = await harness.write_text(ada.id, "hello")
 
     async def settled() -> bool:
-        desk.clock.advance(0.0 if notifier.in_flight() else 60.0)
-        return not await desk.waiting(ada.id)
+        harness.clock.advance(0.0 if notifier.in_flight() else 60.0)
+        return not await harness.waiting(ada.id)
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         await until(settled)
 
     assert [event.text for event in ada.inbox] == ["hello", "hello"]
-    assert (await desk.row(ref)).sent_at is not None
+    assert (await harness.row(ref)).sent_at is not None
 
 
-async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(desk: Desk) -> None:
-    ada, bo, cy = [await desk.person(name) for name in ("Ada", "Bo", "Cy")]
-    desk.tg.hang("sendMessage", cy.id)
-    desk.tg.fail_next("sendMessage", ada.id, 502)
-    await desk.tell_all([(ada.id, "hello"), (cy.id, "hello")])
+async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness: Harness) -> None:
+    ada, bo, cy = [await harness.person(name) for name in ("Ada", "Bo", "Cy")]
+    harness.tg.hang("sendMessage", cy.id)
+    harness.tg.fail_next("sendMessage", ada.id, 502)
+    await harness.write_texts([(ada.id, "hello"), (cy.id, "hello")])
 
-    async with desk.running(replace(OPTIONS, grace_s=0.0, send_limit_s=600.0, abandoned_s=900.0)) as notifier:
+    async with harness.running(
+        replace(OPTIONS, grace_s=0.0, send_limit_s=600.0, abandoned_s=900.0)
+    ) as notifier:
         await until(lambda: notifier.counts.unknown == 1)
-        ref = await desk.tell(bo.id, "hello")
+        ref = await harness.write_text(bo.id, "hello")
         notifier.wake([bo.id])
-        await desk.settled(ref)
-        assert await desk.waiting_in_flight(cy.id)
+        await harness.wait_settled(ref)
+        assert await harness.has_claim(cy.id)
 
 
 def test_timeouts_outlast_a_send_that_telegram_holds() -> None:
@@ -166,156 +170,158 @@ def test_timeouts_outlast_a_send_that_telegram_holds() -> None:
     assert LONGEST_HOLD_S < options.grace_s < NOTIFIER_GRACE_S < _LAST_MOMENT_S < 10
 
 
-async def test_markup_telegram_cannot_parse_goes_once_as_plain_text(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "<b>Hello</b> <i>&amp; welcome")
+async def test_unparsable_markup_is_resent_as_plain_text(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "<b>Hello</b> <i>&amp; welcome")
 
-    async with desk.running():
-        await desk.settled(ref)
+    async with harness.running():
+        await harness.wait_settled(ref)
 
     assert [event.text for event in ada.inbox] == ["Hello & welcome"]
-    assert desk.tries(ada.id) == 2
-    assert (await desk.row(ref)).failure is None
+    assert harness.attempts(ada.id) == 2
+    assert (await harness.row(ref)).failure is None
 
 
 @pytest.mark.parametrize(
     ("description", "tries"),
     [("Bad Request: message is too long", 1), ("Bad Request: can't parse entities: whatever", 2)],
 )
-async def test_what_telegram_will_never_take_is_dropped_with_its_reason(
-    desk: Desk, description: str, tries: int
+async def test_rejected_message_is_dropped_with_its_reason_and_can_be_retried(
+    harness: Harness, description: str, tries: int
 ) -> None:
-    ada = await desk.person()
-    desk.tg.fail_next("sendMessage", ada.id, 400, description=description, times=tries)
-    ref = await desk.write(ada.id, "text", {"text": "hello"}, player_id=ada.id)
+    ada = await harness.person()
+    harness.tg.fail_next("sendMessage", ada.id, 400, description=description, times=tries)
+    ref = await harness.write(ada.id, "text", {"text": "hello"}, player_id=ada.id)
 
-    async with desk.running() as notifier:
-        await desk.settled(ref)
+    async with harness.running() as notifier:
+        await harness.wait_settled(ref)
 
-        row = await desk.row(ref)
+        row = await harness.row(ref)
         assert row.sent_at is None
         assert row.failure.lower() in description.lower()
-        assert desk.tries(ada.id) == tries
+        assert harness.attempts(ada.id) == tries
 
         # Later messages to the chat are still delivered.
-        after = await desk.tell(ada.id, "hello again")
+        after = await harness.write_text(ada.id, "hello again")
         notifier.wake([ada.id])
         await ada.heard("hello again")
-        await desk.settled(after)
+        await harness.wait_settled(after)
 
         # An operator can retry it. A rejected message certainly did not arrive, so it has used no attempt.
-        assert (await desk.row(ref)).sends == 0
-        await desk.store.transact(lambda tx: sweep.retry(tx, [], [ref.id]))
+        assert (await harness.row(ref)).sends == 0
+        await harness.store.transact(lambda tx: sweep.retry(tx, [], [ref.id]))
         notifier.wake([ada.id])
 
-        await desk.settled(ref)
-        assert desk.sent_to(ada.id) == ["hello again", "hello"]
+        await harness.wait_settled(ref)
+        assert harness.sent_to(ada.id) == ["hello again", "hello"]
 
 
 @pytest.mark.parametrize("gone", [False, True], ids=["closed", "deleted"])
-async def test_what_is_for_a_topic_that_is_shut_is_told_in_the_group_itself(desk: Desk, gone: bool) -> None:
-    forum = desk.tg.group("Forum", forum=True, known=True)
+async def test_message_for_a_closed_or_deleted_topic_is_sent_to_the_group(
+    harness: Harness, gone: bool
+) -> None:
+    forum = harness.tg.group("Forum", forum=True, known=True)
     topic = forum.topic("Fruit")
     topic.close()
-    ref = await desk.write(forum.id, "text", {"text": "hello"}, thread_id=404 if gone else topic.id)
+    ref = await harness.write(forum.id, "text", {"text": "hello"}, thread_id=404 if gone else topic.id)
 
     with capture_logs() as logs:
-        async with desk.running():
-            await desk.settled(ref)
+        async with harness.running():
+            await harness.wait_settled(ref)
 
-    assert desk.sent_to(forum.id) == ["hello"]
-    assert (await desk.row(ref)).failure is None
+    assert harness.sent_to(forum.id) == ["hello"]
+    assert (await harness.row(ref)).failure is None
     assert [line for line in logs if line["log_level"] == "error"] == []
 
 
-async def test_a_message_that_is_not_modified_counts_as_told(desk: Desk) -> None:
-    ada = await desk.person()
-    desk.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is not modified")
-    ref = await desk.tell(ada.id, "hello")
+async def test_not_modified_error_counts_as_delivered(harness: Harness) -> None:
+    ada = await harness.person()
+    harness.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is not modified")
+    ref = await harness.write_text(ada.id, "hello")
 
-    async with desk.running():
-        await desk.settled(ref)
+    async with harness.running():
+        await harness.wait_settled(ref)
 
-    assert (await desk.row(ref)).failure is None
-
-
-async def test_a_group_that_moved_gets_its_message_under_the_new_id(desk: Desk) -> None:
-    ada, new = await desk.person("Ada"), await desk.person("New")
-    desk.tg.fail_next("sendMessage", ada.id, 400, migrate_to_chat_id=new.id)
-    ref = await desk.tell(ada.id, "hello")
-
-    async with desk.running():
-        await desk.settled(ref)
-
-    assert desk.sent_to(new.id) == ["hello"]
-    assert desk.tries(ada.id) == 1
+    assert (await harness.row(ref)).failure is None
 
 
-async def test_a_lost_answer_repeats_the_message_once_and_nothing_else_with_it(desk: Desk) -> None:
-    ada = await desk.person()
-    desk.tg.lose_answer("sendMessage", ada.id)
-    ref = await desk.tell(ada.id, "hello")
+async def test_a_group_that_moved_gets_its_message_under_the_new_id(harness: Harness) -> None:
+    ada, new = await harness.person("Ada"), await harness.person("New")
+    harness.tg.fail_next("sendMessage", ada.id, 400, migrate_to_chat_id=new.id)
+    ref = await harness.write_text(ada.id, "hello")
 
-    async with desk.running() as notifier:
+    async with harness.running():
+        await harness.wait_settled(ref)
+
+    assert harness.sent_to(new.id) == ["hello"]
+    assert harness.attempts(ada.id) == 1
+
+
+async def test_message_is_resent_once_and_alone_after_a_lost_response(harness: Harness) -> None:
+    ada = await harness.person()
+    harness.tg.lose_answer("sendMessage", ada.id)
+    ref = await harness.write_text(ada.id, "hello")
+
+    async with harness.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
 
-        after = await desk.tell(ada.id, "news")
+        after = await harness.write_text(ada.id, "news")
         notifier.wake([ada.id])
-        desk.clock.advance(REPEAT_AFTER_S)
-        await desk.settled(ref, after)
+        harness.clock.advance(REPEAT_AFTER_S)
+        await harness.wait_settled(ref, after)
 
-    assert desk.sent_to(ada.id) == ["hello", "hello", "news"]
-    row = await desk.row(ref)
+    assert harness.sent_to(ada.id) == ["hello", "hello", "news"]
+    row = await harness.row(ref)
     assert (row.sends, row.failure) == (2, None)
     assert row.message_id is not None
 
 
-async def test_a_message_whose_answers_are_all_lost_is_sent_twice_and_never_again(desk: Desk) -> None:
-    ada = await desk.person()
-    desk.tg.lose_answer("sendMessage", ada.id, times=5)
-    ref = await desk.tell(ada.id, "hello")
+async def test_message_is_sent_at_most_twice_if_all_responses_are_lost(harness: Harness) -> None:
+    ada = await harness.person()
+    harness.tg.lose_answer("sendMessage", ada.id, times=5)
+    ref = await harness.write_text(ada.id, "hello")
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
-        desk.clock.advance(REPEAT_AFTER_S)
-        await desk.settled(ref)
+        harness.clock.advance(REPEAT_AFTER_S)
+        await harness.wait_settled(ref)
         await until(lambda: notifier.counts.unknown == 2)  # the chat's backoff has been set
-        desk.tg.faults.heal()
-        after = await desk.tell(ada.id, "news")
-        desk.clock.advance(100.0)
-        await desk.settled(after)
+        harness.tg.faults.heal()
+        after = await harness.write_text(ada.id, "news")
+        harness.clock.advance(100.0)
+        await harness.wait_settled(after)
 
-    assert desk.sent_to(ada.id) == ["hello", "hello", "news"]
-    row = await desk.row(ref)
+    assert harness.sent_to(ada.id) == ["hello", "hello", "news"]
+    row = await harness.row(ref)
     assert (row.sends, row.message_id, row.failure) == (2, None, ANSWER_LOST)
 
 
-async def test_a_connection_that_breaks_before_the_answer_counts_as_one_send(desk: Desk) -> None:
-    ada = await desk.person()
-    desk.tg.drop_next("sendMessage", ada.id)
-    ref = await desk.tell(ada.id, "hello")
+async def test_connection_that_breaks_before_the_response_uses_an_attempt(harness: Harness) -> None:
+    ada = await harness.person()
+    harness.tg.drop_next("sendMessage", ada.id)
+    ref = await harness.write_text(ada.id, "hello")
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         await until(lambda: notifier.counts.unknown == 1)
-        desk.clock.advance(REPEAT_AFTER_S)
-        await desk.settled(ref)
+        harness.clock.advance(REPEAT_AFTER_S)
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert (await desk.row(ref)).sends == 2
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert (await harness.row(ref)).sends == 2
 
 
-async def test_an_answer_that_does_not_come_in_time_counts_as_lost(desk: Desk) -> None:
-    ada = await desk.person()
-    desk.tg.hang("sendMessage", ada.id)
-    ref = await desk.tell(ada.id, "hello")
+async def test_response_that_times_out_counts_as_lost(harness: Harness) -> None:
+    ada = await harness.person()
+    harness.tg.hang("sendMessage", ada.id)
+    ref = await harness.write_text(ada.id, "hello")
 
-    async with desk.running(dataclasses.replace(OPTIONS, send_limit_s=2)) as notifier:
+    async with harness.running(dataclasses.replace(OPTIONS, send_limit_s=2)) as notifier:
         await until(lambda: notifier.counts.unknown == 1)
-        desk.clock.advance(REPEAT_AFTER_S)
-        await desk.settled(ref)
+        harness.clock.advance(REPEAT_AFTER_S)
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert (await desk.row(ref)).sends == 2
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert (await harness.row(ref)).sends == 2
 
 
 PAGE = "<html><body>Please log in</body></html>"
@@ -335,196 +341,196 @@ PAGE = "<html><body>Please log in</body></html>"
         (502, PAGE),
     ],
 )
-async def test_whoever_answers_in_telegrams_place_uses_up_nothing_and_drops_nothing(
-    desk: Desk, status: int, body: str
+async def test_responses_from_a_captive_portal_neither_drop_nor_duplicate_messages(
+    harness: Harness, status: int, body: str
 ) -> None:
-    people = [await desk.person(f"P{n}") for n in range(5)]
-    refs = await desk.tell_all([(person.id, "hello") for person in people])
-    desk.tg.intercept(body, status=status, times=1_000)
+    people = [await harness.person(f"P{n}") for n in range(5)]
+    refs = await harness.write_texts([(person.id, "hello") for person in people])
+    harness.tg.intercept(body, status=status, times=1_000)
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         # Each message gets one attempt, and after that only probes are sent.
         await until(lambda: notifier.counts.unknown == 5)
         for n in range(1, 9):
-            desk.clock.advance(60.0)
+            harness.clock.advance(60.0)
             await until(lambda n=n: notifier.counts.unsent == n)  # type: ignore[misc]
-        assert [desk.sent_to(person.id) for person in people] == [[]] * 5
-        assert not any([await _unreachable(desk, person.id) for person in people])
+        assert [harness.sent_to(person.id) for person in people] == [[]] * 5
+        assert not any([await _unreachable(harness, person.id) for person in people])
 
-        desk.tg.faults.heal()
-        desk.clock.advance(60.0)
-        await desk.settled(*refs)
-    assert [desk.sent_to(person.id) for person in people] == [["hello"]] * 5
-    assert {(await desk.row(ref)).failure for ref in refs} == {None}
+        harness.tg.faults.heal()
+        harness.clock.advance(60.0)
+        await harness.wait_settled(*refs)
+    assert [harness.sent_to(person.id) for person in people] == [["hello"]] * 5
+    assert {(await harness.row(ref)).failure for ref in refs} == {None}
 
 
 @pytest.mark.parametrize("arrives", [False, True], ids=["swallowed", "done"])
-async def test_while_telegram_says_nothing_to_anybody_no_message_is_repeated_or_given_up(
-    desk: Desk, arrives: bool
+async def test_messages_are_neither_resent_nor_dropped_while_telegram_is_unresponsive(
+    harness: Harness, arrives: bool
 ) -> None:
     # Telegram never responds, and carries out either none of the requests or all of them.
-    people = [await desk.person(f"P{n}") for n in range(5)]
-    refs = await desk.tell_all([(person.id, "hello") for person in people])
-    silence = desk.tg.lose_answer if arrives else desk.tg.drop_next
+    people = [await harness.person(f"P{n}") for n in range(5)]
+    refs = await harness.write_texts([(person.id, "hello") for person in people])
+    silence = harness.tg.lose_answer if arrives else harness.tg.drop_next
     silence("sendMessage", times=1_000)
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         await until(lambda: notifier.counts.unknown == 5)
         for n in range(1, 9):
-            desk.clock.advance(60.0)
+            harness.clock.advance(60.0)
             await until(lambda n=n: notifier.counts.unsent == n)  # type: ignore[misc]
 
         # The probes are invisible to players.
-        assert [desk.sent_to(person.id) for person in people] == [["hello"] if arrives else []] * 5
-        desk.tg.faults.heal()
-        desk.clock.advance(60.0)
-        await desk.settled(*refs)
-    assert [desk.sent_to(person.id) for person in people] == [["hello"] * (1 + arrives)] * 5
-    assert {(await desk.row(ref)).failure for ref in refs} == {None}
+        assert [harness.sent_to(person.id) for person in people] == [["hello"] if arrives else []] * 5
+        harness.tg.faults.heal()
+        harness.clock.advance(60.0)
+        await harness.wait_settled(*refs)
+    assert [harness.sent_to(person.id) for person in people] == [["hello"] * (1 + arrives)] * 5
+    assert {(await harness.row(ref)).failure for ref in refs} == {None}
 
 
-async def test_a_bot_that_starts_while_telegram_is_silent_uses_up_no_repeat(desk: Desk) -> None:
+async def test_restart_while_telegram_is_unresponsive_does_not_use_the_last_attempt(harness: Harness) -> None:
     # The previous process leaves a message in doubt.
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    desk.tg.drop_next("sendMessage", times=1_000)
-    async with desk.running() as before:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    harness.tg.drop_next("sendMessage", times=1_000)
+    async with harness.running() as before:
         await until(lambda: before.counts.unknown == 1)
 
-    desk.clock.advance(60.0)
-    async with desk.running() as notifier:
+    harness.clock.advance(60.0)
+    async with harness.running() as notifier:
         await until(lambda: notifier.counts.unsent == 1)
-        desk.tg.faults.heal()
-        desk.clock.advance(60.0)
-        await desk.settled(ref)
+        harness.tg.faults.heal()
+        harness.clock.advance(60.0)
+        await harness.wait_settled(ref)
 
-    assert desk.sent_to(ada.id) == ["hello"]
+    assert harness.sent_to(ada.id) == ["hello"]
 
 
-async def test_a_chat_whose_answers_are_lost_makes_no_other_wait(desk: Desk) -> None:
-    ada, bo = await desk.person("Ada"), await desk.person("Bo")
-    desk.tg.intercept(PAGE, "sendMessage", ada.id, times=1_000)
-    await desk.tell(ada.id, "hello")
+async def test_lost_responses_in_one_chat_do_not_delay_another(harness: Harness) -> None:
+    ada, bo = await harness.person("Ada"), await harness.person("Bo")
+    harness.tg.intercept(PAGE, "sendMessage", ada.id, times=1_000)
+    await harness.write_text(ada.id, "hello")
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         for n in range(1, 5):
             await until(lambda n=n: notifier.counts.unknown == n)  # type: ignore[misc]
 
             # Bo's message is delivered without the clock advancing.
-            prompt = await desk.tell(bo.id, "hello")
+            prompt = await harness.write_text(bo.id, "hello")
             notifier.wake([bo.id])
-            await desk.settled(prompt)
-            desk.clock.advance(60.0)
+            await harness.wait_settled(prompt)
+            harness.clock.advance(60.0)
 
 
-async def test_while_telegram_cannot_be_reached_nothing_counts_as_sent(desk: Desk) -> None:
-    people = [await desk.person(f"P{n}") for n in range(5)]
-    port = int(desk.tg.url.rsplit(":", 1)[1])
-    await desk.tg.stop()
-    refs = await desk.tell_all([(person.id, "hello") for person in people])
+async def test_connection_failures_use_no_attempts(harness: Harness) -> None:
+    people = [await harness.person(f"P{n}") for n in range(5)]
+    port = int(harness.tg.url.rsplit(":", 1)[1])
+    await harness.tg.stop()
+    refs = await harness.write_texts([(person.id, "hello") for person in people])
 
     with held(port):
-        async with desk.running() as notifier:
+        async with harness.running() as notifier:
             await until(lambda: notifier.counts.unsent == 5)
 
-            await desk.tg.start(port=port)
-            desk.clock.advance(1.0)
+            await harness.tg.start(port=port)
+            harness.clock.advance(1.0)
 
-            await desk.settled(*refs)
-            assert {(await desk.row(ref)).sends for ref in refs} == {1}
+            await harness.wait_settled(*refs)
+            assert {(await harness.row(ref)).sends for ref in refs} == {1}
             assert notifier.counts.unknown == 0
-    assert all(desk.sent_to(person.id) == ["hello"] for person in people)
+    assert all(harness.sent_to(person.id) == ["hello"] for person in people)
 
 
-async def test_in_an_outage_one_message_at_a_time_tries_whether_it_is_over(desk: Desk) -> None:
-    people = [await desk.person(f"P{n}") for n in range(10)]
-    await desk.tg.stop()
-    await desk.tell_all([(person.id, "hello") for person in people])
+async def test_notifier_sends_one_probe_at_a_time_during_an_outage(harness: Harness) -> None:
+    people = [await harness.person(f"P{n}") for n in range(10)]
+    await harness.tg.stop()
+    await harness.write_texts([(person.id, "hello") for person in people])
 
-    async with desk.running(dataclasses.replace(OPTIONS, parallel=4)) as notifier:
+    async with harness.running(dataclasses.replace(OPTIONS, parallel=4)) as notifier:
         # The first four sends run concurrently.
         await until(lambda: notifier.counts.unsent == 4)
 
         # After that, each retry is a single probe.
         for n in range(5, 8):
-            desk.clock.advance(60.0)
+            harness.clock.advance(60.0)
             await until(lambda n=n: notifier.counts.unsent == n)  # type: ignore[misc]
     assert notifier.counts.unsent == 7
 
 
-async def test_a_refused_token_stops_the_notifier_and_keeps_what_waits(desk: Desk) -> None:
-    ada = await desk.person()
-    stranger = make_bot(desk.tg, "424242:" + "Wrong" * 7)
-    await stranger.request.initialize()
-    ref = await desk.tell(ada.id, "hello")
+async def test_rejected_token_stops_the_notifier_and_keeps_messages_pending(harness: Harness) -> None:
+    ada = await harness.person()
+    bad_token_bot = make_bot(harness.tg, "424242:" + "Wrong" * 7)
+    await bad_token_bot.request.initialize()
+    ref = await harness.write_text(ada.id, "hello")
 
     async with asyncio.timeout(60):
         with pytest.raises(TokenRefused) as caught:
-            await dataclasses.replace(desk, bot=stranger).notifier().run()
-    await stranger.request.shutdown()
+            await dataclasses.replace(harness, bot=bad_token_bot).notifier().run()
+    await bad_token_bot.request.shutdown()
 
-    row = await desk.row(ref)
+    row = await harness.row(ref)
     assert (row.sends, row.sending_at, row.failure) == (0, None, None)
     assert "TELEGRAM_TOKEN" in str(caught.value)
     assert "Wrong" not in repr(caught.value)
 
 
-async def test_a_database_that_does_not_answer_is_waited_out_before_anything_is_sent(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    desk.store.down = True
+async def test_nothing_is_sent_until_the_database_is_available(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    harness.store.down = True
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         notifier.wake([ada.id])
         with capture_logs() as logs:
-            desk.clock.advance(10.0)
-            await asyncio.sleep(0.02)
-            assert desk.tries(ada.id) == 0
+            harness.clock.advance(10.0)
+            await until(lambda: bool(events(logs, "send.server_unavailable")))
+            assert harness.attempts(ada.id) == 0
 
-            desk.store.down = False
-            desk.clock.advance(60.0)
+            harness.store.down = False
+            harness.clock.advance(60.0)
 
-            await desk.settled(ref)
-    assert desk.sent_to(ada.id) == ["hello"]
+            await harness.wait_settled(ref)
+    assert harness.sent_to(ada.id) == ["hello"]
     assert "database" in [line["server"] for line in events(logs, "send.server_recovered")]
 
 
-async def test_an_outcome_the_database_cannot_take_yet_is_kept_and_never_sent_again(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    desk.tg.delay(0.1, "sendMessage")
+async def test_outcome_is_recorded_after_a_database_outage_without_resending(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    harness.tg.delay(0.1, "sendMessage")
 
-    async with desk.running():
-        await until(lambda: desk.waiting_in_flight(ada.id))
-        desk.store.down = True
+    async with harness.running():
+        await until(lambda: harness.has_claim(ada.id))
+        harness.store.down = True
         await ada.heard("hello")
 
         for _ in range(3):
-            desk.clock.advance(60.0)
+            harness.clock.advance(60.0)
             await asyncio.sleep(0.02)
-        desk.store.down = False
-        await until(lambda: _beat(desk))
+        harness.store.down = False
+        await until(lambda: _advance_and_check_idle(harness))
 
-        await desk.settled(ref)
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert (await desk.row(ref)).message_id is not None
+        await harness.wait_settled(ref)
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert (await harness.row(ref)).message_id is not None
 
 
-async def _beat(desk: Desk) -> bool:
+async def _advance_and_check_idle(harness: Harness) -> bool:
     """Advance the clock, and return whether no message is in flight."""
-    desk.clock.advance(60.0)
-    return not any([await desk.waiting_in_flight(person.id) for person in desk.tg.people.values()])
+    harness.clock.advance(60.0)
+    return not any([await harness.has_claim(person.id) for person in harness.tg.people.values()])
 
 
-async def test_no_log_line_carries_what_is_told_or_the_token(desk: Desk) -> None:
-    ada, bo, cy = [await desk.person(name) for name in ("Ada", "Bo", "Cy")]
-    desk.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is too long")
-    desk.tg.lose_answer("sendMessage", bo.id)
+async def test_logs_contain_neither_message_text_nor_the_token(harness: Harness) -> None:
+    ada, bo, cy = [await harness.person(name) for name in ("Ada", "Bo", "Cy")]
+    harness.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is too long")
+    harness.tg.lose_answer("sendMessage", bo.id)
     await cy.block()
     with capture_logs() as logs:
-        refs = [await desk.tell(person.id, "the secret is out") for person in (ada, bo, cy)]
-        odd = await desk.write(ada.id, "riddle", {"text": "the secret is out"})
-        async with desk.running() as notifier:
+        refs = [await harness.write_text(person.id, "the secret is out") for person in (ada, bo, cy)]
+        odd = await harness.write(ada.id, "riddle", {"text": "the secret is out"})
+        async with harness.running() as notifier:
             await until(lambda: notifier.counts.unknown == 1)
             desk.clock.advance(REPEAT_AFTER_S)
             await desk.settled(*refs)
@@ -532,106 +538,106 @@ async def test_no_log_line_carries_what_is_told_or_the_token(desk: Desk) -> None
     # then
     assert await desk.is_skipped(odd)
     assert len(logs) >= 4
-    assert not any("secret" in repr(line) or desk.tg.token in repr(line) for line in logs)
+    assert not any("secret" in repr(line) or harness.tg.token in repr(line) for line in logs)
 
 
-async def test_a_fault_of_its_own_in_one_chat_ends_nobody_elses_telling(
-    desk: Desk, monkeypatch: pytest.MonkeyPatch
+async def test_unexpected_error_in_one_chat_does_not_stop_delivery_to_others(
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    ada, bo = await desk.person("Ada"), await desk.person("Bo")
+    ada, bo = await harness.person("Ada"), await harness.person("Bo")
     await ada.block()
     broken = True
-    really = players.unreachable
+    original = players.unreachable
 
     def unreachable(*args: object) -> None:
         if broken:
             raise RuntimeError("a bug")
-        really(*args)  # type: ignore[arg-type]
+        original(*args)  # type: ignore[arg-type]
 
     monkeypatch.setattr(players, "unreachable", unreachable)
-    first = await desk.tell(ada.id, "hello Ada")
+    first = await harness.write_text(ada.id, "hello Ada")
 
-    async with desk.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1)) as notifier:
-        await until(lambda: desk.tries(ada.id) == 1)
+    async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, parallel=1)) as notifier:
+        await until(lambda: harness.attempts(ada.id) == 1)
 
-        prompt = await desk.tell(bo.id, "hello Bo")
+        prompt = await harness.write_text(bo.id, "hello Bo")
         notifier.wake([bo.id])
-        await desk.settled(prompt)
+        await harness.wait_settled(prompt)
 
         broken = False
-        desk.clock.advance(60.0)
-        await desk.settled(first)
+        harness.clock.advance(60.0)
+        await harness.wait_settled(first)
 
 
-async def test_a_notice_that_somebody_keeps_locked_delays_its_own_chat_only(
-    desk: Desk, monkeypatch: pytest.MonkeyPatch
+async def test_locked_notice_delays_only_its_own_chat(
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    if desk.store.kind == "SQLite":
+    if harness.store.kind == "SQLite":
         return  # SQLite has one lock for the whole database
-    ada, bo = await desk.person("Ada"), await desk.person("Bo")
-    refs = await desk.tell_all([(ada.id, "hello Ada"), (bo.id, "hello Bo")])
-    await desk.store.aclose()
+    ada, bo = await harness.person("Ada"), await harness.person("Bo")
+    refs = await harness.write_texts([(ada.id, "hello Ada"), (bo.id, "hello Bo")])
+    await harness.store.aclose()
     monkeypatch.setattr(postgres, "LOCK_S", 0.2)  # applies to new connections
-    kept, released = asyncio.Event(), asyncio.Event()
+    locked, released = asyncio.Event(), asyncio.Event()
 
-    def keep(tx: Connection) -> None:
+    def hold_lock(tx: Connection) -> None:
         tx.execute(select(schema.notices).where(schema.notices.c.id == refs[0].id).with_for_update())
-        kept.set()
+        locked.set()
         while not released.is_set():
             tx.execute(select(1))
             await_(asyncio.sleep(0.1))
 
-    keeping = asyncio.create_task(desk.looking.transact(keep))
-    await kept.wait()
+    lock_task = asyncio.create_task(harness.observer.transact(hold_lock))
+    await locked.wait()
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         notifier.wake([ada.id, bo.id])
-        await desk.settled(refs[1])
+        await harness.wait_settled(refs[1])
 
-        assert desk.sent_to(ada.id) == []
+        assert harness.sent_to(ada.id) == []
         released.set()
-        await keeping
-        desk.clock.advance(60.0)
-        await desk.settled(refs[0])
+        await lock_task
+        harness.clock.advance(60.0)
+        await harness.wait_settled(refs[0])
 
 
-async def test_a_row_that_nobody_can_read_costs_the_chats_of_its_batch_nothing(desk: Desk) -> None:
+async def test_corrupt_row_does_not_affect_other_chats_in_its_batch(harness: Harness) -> None:
     """Chats share a transaction, which one of them keeps failing."""
-    people = [await desk.person(f"P{n}") for n in range(5)]
-    refs = await desk.tell_all([(person.id, "hello") for person in people])
+    people = [await harness.person(f"P{n}") for n in range(5)]
+    refs = await harness.write_texts([(person.id, "hello") for person in people])
     broken = update(schema.notices).where(schema.notices.c.id == refs[2].id).values(data="{")
-    await desk.store.transact(lambda tx: tx.execute(broken))
+    await harness.store.transact(lambda tx: tx.execute(broken))
 
     # The clock does not advance, so a chat that failed once would never be retried.
     with capture_logs() as logs:
-        async with desk.running():
-            await desk.settled(*refs[:2], *refs[3:])
+        async with harness.running():
+            await harness.wait_settled(*refs[:2], *refs[3:])
 
-    assert [desk.sent_to(person.id) for person in people] == [["hello"]] * 2 + [[]] + [["hello"]] * 2
+    assert [harness.sent_to(person.id) for person in people] == [["hello"]] * 2 + [[]] + [["hello"]] * 2
     assert {entry.get("chat") for entry in logs if entry["log_level"] == "error"} == {people[2].id}
 
 
-async def test_an_outcome_that_cannot_be_written_down_repeats_no_message_of_others(
-    desk: Desk, monkeypatch: pytest.MonkeyPatch
+async def test_failure_to_record_one_outcome_does_not_resend_other_messages(
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    people = [await desk.person(f"P{n}") for n in range(5)]
-    refs = await desk.tell_all([(person.id, "hello") for person in people])
-    really = outbox.settle
+    people = [await harness.person(f"P{n}") for n in range(5)]
+    refs = await harness.write_texts([(person.id, "hello") for person in people])
+    original = claims.settle
 
     def settle_others(tx, settled, now, tz):  # type: ignore[no-untyped-def]
         if any(message.chat_id == people[2].id for message, _ in settled):
-            raise ValueError("this one cannot be written down")
-        really(tx, settled, now, tz)
+            raise ValueError("this outcome cannot be recorded")
+        original(tx, settled, now, tz)
 
     monkeypatch.setattr("codemojex.outbound.claims.settle", settle_others)
 
     with capture_logs() as logs:
-        async with desk.running():
-            await desk.settled(*refs[:2], *refs[3:])
+        async with harness.running():
+            await harness.wait_settled(*refs[:2], *refs[3:])
             # Wait until the chat's backoff is set. If the clock advanced first, the backoff would never end.
             await until(lambda: any(entry["log_level"] == "error" for entry in logs))
             monkeypatch.undo()
-            desk.clock.advance(OPTIONS.abandoned_s)
-            await desk.settled(refs[2])
+            harness.clock.advance(OPTIONS.abandoned_s)
+            await harness.wait_settled(refs[2])
 
-    assert [len(desk.sent_to(person.id)) for person in people] == [1, 1, 2, 1, 1]
+    assert [len(harness.sent_to(person.id)) for person in people] == [1, 1, 2, 1, 1]

@@ -25,19 +25,19 @@ from tests.system.test_pausing import Away, Idle
 RELEASE = release_number(emq.__version__)
 
 
-async def change(desk, ref, **values):
+async def change(harness, ref, **values):
     query = update(schema.notices).where(schema.notices.c.id == ref.id).values(**values)
-    await desk.store.transact(lambda tx: tx.execute(query))
+    await harness.store.transact(lambda tx: tx.execute(query))
 
 
-async def start_sender(desk, version, **more):
+async def start_sender(harness, version, **more):
     """Record the heartbeat of a notifier of some version."""
     report = replace(heartbeat("notifier", pid=release_number(version), **more), version=version)
-    await desk.store.transact(lambda tx: heartbeats.record(tx, [report]))
+    await harness.store.transact(lambda tx: heartbeats.record(tx, [report]))
 
 
-def sweeper(desk):
-    return Sweeper(desk.looking, Away(), lambda refs: None, SweepIntervals(), Idle(), desk.clock.now)
+def sweeper(harness):
+    return Sweeper(harness.observer, Away(), lambda refs: None, SweepIntervals(), Idle(), harness.clock.now)
 
 
 @pytest.fixture
@@ -46,50 +46,50 @@ def put_out_is_new(monkeypatch):
     monkeypatch.setattr(version_0_2, "KINDS", version_0_2.KINDS - {"put_out"})
 
 
-async def test_notices_that_cannot_be_rendered_stay_pending_and_later_ones_are_sent(desk):
-    ada = await desk.person()
+async def test_notices_that_cannot_be_rendered_stay_pending_and_later_ones_are_sent(harness):
+    ada = await harness.person()
     skipped = [
-        await desk.write(ada.id, "new_kind", {"answer": 42}),
-        await desk.write(ada.id, "hint", {"symbol": "🍎", "left": 1, "mode": "new_mode"}),
-        await desk.write(ada.id, "result", {"mode": "classic"}),
-        await desk.write(ada.id, "picture", {"text": "Cracked"}),
-        await desk.write(ada.id, "document", {"name": "a.json", "packed": "not base64"}),
-        await desk.write(ada.id, "card", {}),
+        await harness.write(ada.id, "new_kind", {"answer": 42}),
+        await harness.write(ada.id, "hint", {"symbol": "🍎", "left": 1, "mode": "new_mode"}),
+        await harness.write(ada.id, "result", {"mode": "classic"}),
+        await harness.write(ada.id, "picture", {"text": "Cracked"}),
+        await harness.write(ada.id, "document", {"name": "a.json", "packed": "not base64"}),
+        await harness.write(ada.id, "card", {}),
     ]
-    good = await desk.tell(ada.id, "hello")
+    good = await harness.write_text(ada.id, "hello")
 
-    async with desk.running():
-        await desk.settled(good)
+    async with harness.running():
+        await harness.wait_settled(good)
 
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert [await desk.is_skipped(ref) for ref in skipped] == [True] * len(skipped)
-    assert (await desk.row(skipped[0])).data == '{"answer": 42}'
-    assert await desk.ledger().chats(10, None) == {}  # so the notifier does not keep returning to them
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert [await harness.is_skipped(ref) for ref in skipped] == [True] * len(skipped)
+    assert (await harness.row(skipped[0])).data == '{"answer": 42}'
+    assert await harness.outbox().chats(10, None) == {}  # so the notifier does not keep returning to them
 
 
-async def test_a_long_backlog_of_unknown_notices_blocks_neither_replies_nor_broadcasts(desk):
-    ada = await desk.person()
+async def test_a_long_backlog_of_unknown_notices_blocks_neither_replies_nor_broadcasts(harness):
+    ada = await harness.person()
     drafts = [Draft(ada.id, "new_kind", {}, priority=Priority.BULK)] * (MAX_PENDING_BULK + 1)
-    await desk.store.transact(lambda tx: outbox.write_many(tx, emq.mint, desk.clock.now(), drafts))
-    good = await desk.tell(ada.id, "hello")
+    await harness.store.transact(lambda tx: outbox.write_many(tx, emq.mint, harness.clock.now(), drafts))
+    good = await harness.write_text(ada.id, "hello")
 
-    async with desk.running():
-        await desk.settled(good)
+    async with harness.running():
+        await harness.wait_settled(good)
 
-    assert await desk.store.read(unreadable.count_pending) == len(drafts)
-    assert await desk.store.read(outbox.bulk_room) == MAX_PENDING_BULK
+    assert await harness.store.read(unreadable.count_pending) == len(drafts)
+    assert await harness.store.read(outbox.bulk_room) == MAX_PENDING_BULK
 
 
-async def test_unknown_fields_and_priorities_are_ignored(desk):
+async def test_unknown_fields_and_priorities_are_ignored(harness):
     pytest.importorskip("PIL")
-    ada = await desk.person()
-    picture = await desk.write(ada.id, "picture", {"text": "Cracked", "card": CARD | {"new": 1}, "new": 1})
-    text = await desk.write(ada.id, "text", {"text": "hello", "new": [1]})
-    await change(desk, picture, priority=7)
-    await change(desk, text, priority=7)
+    ada = await harness.person()
+    picture = await harness.write(ada.id, "picture", {"text": "Cracked", "card": CARD | {"new": 1}, "new": 1})
+    text = await harness.write(ada.id, "text", {"text": "hello", "new": [1]})
+    await change(harness, picture, priority=7)
+    await change(harness, text, priority=7)
 
-    async with desk.running():
-        await desk.settled(picture, text)
+    async with harness.running():
+        await harness.wait_settled(picture, text)
 
     assert [(each.text, each.file_id is not None) for each in ada.messages] == [
         ("Cracked", True),
@@ -97,35 +97,35 @@ async def test_unknown_fields_and_priorities_are_ignored(desk):
     ]
 
 
-async def test_a_card_request_with_an_unknown_field_keeps_its_meaning(desk):
-    ada = await desk.person()
-    solo, (_, group) = await solo_match(desk, ada), await shown_match(desk, [ada])
+async def test_a_card_request_with_an_unknown_field_keeps_its_meaning(harness):
+    ada = await harness.person()
+    solo, (_, group) = await solo_match(harness, ada), await shown_match(harness, [ada])
     first = await solo.refresh()
-    async with desk.running():
-        await desk.settled(first)
+    async with harness.running():
+        await harness.wait_settled(first)
     before = [(await match.card()).message_id for match in (solo, group)]
     refs = [await solo.repost(), await group.repost()]
     for ref in refs:
-        await change(desk, ref, data=outbox.dumped(cards.ANEW | {"new": 1}))
+        await change(harness, ref, data=outbox.dumped(cards.REPOST | {"new": 1}))
 
-    async with desk.running():
-        await desk.settled(*refs)
+    async with harness.running():
+        await harness.wait_settled(*refs)
 
     after = [(await match.card()).message_id for match in (solo, group)]
     assert [new > old for old, new in zip(before, after, strict=True)] == [True, True]
 
 
-async def test_a_skipped_card_is_tried_again_when_it_changes(desk, monkeypatch):
-    match = await solo_match(desk, await desk.person())
+async def test_a_skipped_card_is_tried_again_when_it_changes(harness, monkeypatch):
+    match = await solo_match(harness, await harness.person())
     ref = await match.refresh()
     with monkeypatch.context() as patch:
         patch.setattr(Texts, "card", lambda *_, **__: {}["a missing message"])
-        assert (await desk.ledger().claim(ref.chat_id)).message is None
-    assert await desk.is_skipped(ref)
+        assert (await harness.outbox().claim(ref.chat_id)).message is None
+    assert await harness.is_skipped(ref)
 
     await match.refresh()
 
-    assert (await desk.ledger().claim(ref.chat_id)).message.ids == (ref.id,)
+    assert (await harness.outbox().claim(ref.chat_id)).message.ids == (ref.id,)
 
 
 @pytest.mark.parametrize(
@@ -133,116 +133,120 @@ async def test_a_skipped_card_is_tried_again_when_it_changes(desk, monkeypatch):
     [([emq.__version__], "put_out"), (["0.2.9", emq.__version__], "text"), ([], "text")],
     ids=["no older sender", "an older sender", "no sender"],
 )
-async def test_a_newer_release_restores_what_an_older_one_skipped(desk, monkeypatch, senders, kind):
-    ada = await desk.person()
-    ref, twin = [await desk.write(ada.id, "put_out", {}) for _ in range(2)]
+async def test_a_newer_release_restores_what_an_older_one_skipped(harness, monkeypatch, senders, kind):
+    ada = await harness.person()
+    ref, twin = [await harness.write(ada.id, "put_out", {}) for _ in range(2)]
     with monkeypatch.context() as older:
         older.setattr(next_message, "_RELEASE", RELEASE - 1)
         older.setattr(Texts, "was_put_out", lambda _: {}["an unknown kind"])
-        await desk.ledger().claim(ada.id)
-    assert await desk.is_skipped(ref)
-    await change(desk, twin, unreadable_by=0)
+        await harness.outbox().claim(ada.id)
+    assert await harness.is_skipped(ref)
+    await change(harness, twin, unreadable_by=0)
     for version in senders:
-        await start_sender(desk, version)
+        await start_sender(harness, version)
 
-    await sweeper(desk).once()
-    async with desk.running():
-        await desk.settled(ref, twin)
+    await sweeper(harness).once()
+    async with harness.running():
+        await harness.wait_settled(ref, twin)
 
-    assert (await desk.row(ref)).kind == kind
-    restored, original = [each.params for each in desk.tg.requests if each.method == "sendMessage"]
+    assert (await harness.row(ref)).kind == kind
+    restored, original = [each.params for each in harness.tg.requests if each.method == "sendMessage"]
     assert restored == original
     assert "reply_markup" in restored
 
 
-async def test_a_skipped_card_waits_until_the_older_sender_has_stopped(desk):
-    ref = await (await solo_match(desk, await desk.person())).refresh()
-    await change(desk, ref, unreadable_by=RELEASE - 1)
-    await start_sender(desk, emq.__version__)
-    await start_sender(desk, "0.2.9")
+async def test_a_skipped_card_waits_until_the_older_sender_has_stopped(harness):
+    ref = await (await solo_match(harness, await harness.person())).refresh()
+    await change(harness, ref, unreadable_by=RELEASE - 1)
+    await start_sender(harness, emq.__version__)
+    await start_sender(harness, "0.2.9")
 
-    await sweeper(desk).once()
-    assert await desk.is_skipped(ref)
+    await sweeper(harness).once()
+    assert await harness.is_skipped(ref)
 
-    await start_sender(desk, "0.2.9", state="stopped")
-    await sweeper(desk).once()
-    assert (await desk.ledger().claim(ref.chat_id)).message.ids == (ref.id,)
+    await start_sender(harness, "0.2.9", state="stopped")
+    await sweeper(harness).once()
+    assert (await harness.outbox().claim(ref.chat_id)).message.ids == (ref.id,)
 
 
-async def test_a_notice_that_no_running_release_can_render_is_left_for_a_later_one(desk):
-    ref = await desk.write((await desk.person()).id, "new_kind", {})
-    await change(desk, ref, unreadable_by=RELEASE - 1)
+async def test_a_notice_that_no_running_release_can_render_is_left_for_a_later_one(harness):
+    ref = await harness.write((await harness.person()).id, "new_kind", {})
+    await change(harness, ref, unreadable_by=RELEASE - 1)
 
-    await sweeper(desk).once()
+    await sweeper(harness).once()
 
-    assert await desk.is_skipped(ref)
-    assert not await desk.store.read(lambda tx: unreadable.any_skipped_before(tx, RELEASE, desk.clock.now()))
-    assert await desk.store.read(lambda tx: unreadable.any_skipped_before(tx, RELEASE + 1, desk.clock.now()))
+    assert await harness.is_skipped(ref)
+    assert not await harness.store.read(
+        lambda tx: unreadable.any_skipped_before(tx, RELEASE, harness.clock.now())
+    )
+    assert await harness.store.read(
+        lambda tx: unreadable.any_skipped_before(tx, RELEASE + 1, harness.clock.now())
+    )
 
 
 @pytest.mark.usefixtures("put_out_is_new")
 @pytest.mark.parametrize(
     ("kind", "data"), [("put_out", {}), ("picture", {"text": "Won", "card": CARD | {"new": 1}})]
 )
-async def test_a_sender_of_version_0_2_sees_a_new_notice_only_as_text(desk, kind, data):
-    ada = await desk.person()
-    await start_sender(desk, "0.2.0")
+async def test_a_sender_of_version_0_2_sees_a_new_notice_only_as_text(harness, kind, data):
+    ada = await harness.person()
+    await start_sender(harness, "0.2.0")
 
-    ref = await desk.write(ada.id, kind, data)
-    assert (await desk.row(ref)).failure is not None  # which hides it from that sender
+    ref = await harness.write(ada.id, kind, data)
+    assert (await harness.row(ref)).failure is not None  # which hides it from that sender
 
-    await sweeper(desk).once()
-    row = await desk.row(ref)
+    await sweeper(harness).once()
+    row = await harness.row(ref)
     assert (row.kind, row.failure, row.failed_at) == ("text", None, None)
 
 
 @pytest.mark.usefixtures("put_out_is_new")
 @pytest.mark.parametrize("ended", [{"state": "stopped"}, {"seen_s": 60}])
-async def test_a_new_notice_is_not_delayed_once_version_0_2_has_stopped(desk, ended):
-    await start_sender(desk, "0.2.0", **ended)
+async def test_a_new_notice_is_not_delayed_once_version_0_2_has_stopped(harness, ended):
+    await start_sender(harness, "0.2.0", **ended)
 
-    ref = await desk.write((await desk.person()).id, "put_out", {})
+    ref = await harness.write((await harness.person()).id, "put_out", {})
 
-    assert (await desk.row(ref)).failure is None
+    assert (await harness.row(ref)).failure is None
 
 
 @pytest.mark.usefixtures("put_out_is_new")
-async def test_the_last_new_process_restores_its_notices_as_it_stops(desk, monkeypatch):
+async def test_the_last_new_process_restores_its_notices_as_it_stops(harness, monkeypatch):
     monkeypatch.setattr("codemojex.upkeep.sweeper._SHUTDOWN_S", 60)
-    await start_sender(desk, "0.2.0")
-    ref = await desk.write((await desk.person()).id, "put_out", {})
-    stopping = sweeper(desk)
+    await start_sender(harness, "0.2.0")
+    ref = await harness.write((await harness.person()).id, "put_out", {})
+    stopping = sweeper(harness)
     stopping.stop()
 
     await stopping.run()
 
-    assert (await desk.row(ref)).failure is None
+    assert (await harness.row(ref)).failure is None
 
 
 @pytest.mark.parametrize(("hours", "restored"), [(23, True), (25, False)])
-async def test_a_notice_that_version_0_2_dropped_is_restored_within_a_day(desk, hours, restored):
-    ada = await desk.person()
-    ref = await desk.write(ada.id, "put_out", {}, player_id=ada.id)
-    await desk.store.transact(lambda tx: outbox.failed(tx, [ref.id], "unreadable", desk.clock.now()))
-    desk.clock.advance(hours * 3_600)
+async def test_a_notice_that_version_0_2_dropped_is_restored_within_a_day(harness, hours, restored):
+    ada = await harness.person()
+    ref = await harness.write(ada.id, "put_out", {}, player_id=ada.id)
+    await harness.store.transact(lambda tx: outbox.drop(tx, [ref.id], "unreadable", harness.clock.now()))
+    harness.clock.advance(hours * 3_600)
 
-    await sweeper(desk).once()
+    await sweeper(harness).once()
 
-    assert ((await desk.row(ref)).failure is None) is restored
+    assert ((await harness.row(ref)).failure is None) is restored
 
 
-async def test_doctor_notes_mixed_versions_and_skipped_notices(desk, database_url):
+async def test_doctor_notes_mixed_versions_and_skipped_notices(harness, database_url):
     async def notes():
         findings, _ = await check_roles(Settings(database_url=database_url))
         return {
             each.what: (each.level, each.seen) for each in findings if each.what in ("versions", "messages")
         }
 
-    await start_sender(desk, emq.__version__)
+    await start_sender(harness, emq.__version__)
     assert await notes() == {}
 
-    await start_sender(desk, "0.2.0")
-    await change(desk, await desk.tell(1, "hello"), unreadable_by=RELEASE)
+    await start_sender(harness, "0.2.0")
+    await change(harness, await harness.write_text(1, "hello"), unreadable_by=RELEASE)
 
     found = await notes()
     assert {what: level for what, (level, _) in found.items()} == {"versions": "note", "messages": "note"}

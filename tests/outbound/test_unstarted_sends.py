@@ -22,7 +22,7 @@ from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.commits import FAILS, LOSES_REPLY, SUCCEEDS, FaultyCommits, out_of_files
 from tests.log_events import events
-from tests.outbound.desk import NOON, OPTIONS, Desk, at_work, until
+from tests.outbound.desk import NOON, OPTIONS, Harness, run_notifiers, until
 from tests.outbound.matches import shown_match, solo_match
 from tests.outbound.test_pictures import CARD
 from tests.proxy import FaultProxy
@@ -32,99 +32,99 @@ NO_GRACE = replace(OPTIONS, grace_s=0.0)
 
 
 @pytest.fixture(autouse=True)
-def patient_shutdown(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("codemojex.outbound.claims._CLOSING_S", 60.0)
+def long_close_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("codemojex.outbound.claims._CLOSE_TIMEOUT_S", 60.0)
 
 
 @pytest.fixture
-def on_postgres(desk: Desk) -> None:
-    if desk.store.kind == "SQLite":
+def on_postgres(harness: Harness) -> None:
+    if harness.store.kind == "SQLite":
         pytest.skip("SQLite has no connection to lose")
 
 
-async def test_a_reply_arrives_once_after_the_process_was_out_of_files(desk: Desk) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
-    notifier = desk.notifier()
-    await desk.ledger().claim(0)  # loads the catalog
-    await disconnect(desk)
+async def test_a_reply_arrives_once_after_the_process_was_out_of_files(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    notifier = harness.notifier()
+    await harness.outbox().claim(0)  # loads the catalog
+    await disconnect(harness)
 
     def has_tried_three_times() -> bool:
-        desk.clock.advance(0.0 if notifier.in_flight() else 60.0)
+        harness.clock.advance(0.0 if notifier.in_flight() else 60.0)
         return notifier.counts.unsent >= 3 or not notifier.waiting()
 
     notifier.wake([ada.id])
-    async with at_work(notifier):
+    async with run_notifiers(notifier):
         with out_of_files():
             await until(has_tried_three_times)
-        await until(lambda: is_sent(desk, notifier.in_flight(), ada.id))
+        await until(lambda: is_sent(harness, notifier.in_flight(), ada.id))
 
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert (await desk.row(ref)).sends == 1
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert (await harness.row(ref)).sends == 1
 
 
-async def disconnect(desk: Desk) -> None:
+async def disconnect(harness: Harness) -> None:
     """Close the bot's idle connections, so that its next request needs a new one."""
-    await desk.bot.request.shutdown()
-    await desk.bot.request.initialize()
+    await harness.bot.request.shutdown()
+    await harness.bot.request.initialize()
 
 
-async def is_sent(desk: Desk, in_flight: int, chat_id: int) -> bool:
-    desk.clock.advance(0.0 if in_flight else 60.0)
-    return not await desk.waiting(chat_id)
+async def is_sent(harness: Harness, in_flight: int, chat_id: int) -> bool:
+    harness.clock.advance(0.0 if in_flight else 60.0)
+    return not await harness.waiting(chat_id)
 
 
-async def test_a_connection_that_cannot_be_opened_for_lack_of_files_is_unsent(desk: Desk) -> None:
-    await disconnect(desk)
+async def test_a_connection_that_cannot_be_opened_for_lack_of_files_is_unsent(harness: Harness) -> None:
+    await disconnect(harness)
 
     with out_of_files():
-        outcome = await deliver(desk.bot, Outgoing(1, 0, (), 1, NOON, Html("hello")), 60.0)
+        outcome = await deliver(harness.bot, Outgoing(1, 0, (), 1, NOON, Html("hello")), 60.0)
 
     assert isinstance(outcome, Unsent)
     assert outcome.unreachable
 
 
 async def test_a_picture_that_cannot_be_drawn_is_sent_as_text(
-    desk: Desk, monkeypatch: pytest.MonkeyPatch
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail(_: object) -> bytes:
         raise OSError(errno.EMFILE, "Too many open files")
 
     pytest.importorskip("PIL")
     monkeypatch.setattr(pictures, "draw", fail)
-    ada = await desk.person()
-    await desk.write(ada.id, "picture", {"text": "Cracked", "card": CARD})
+    ada = await harness.person()
+    await harness.write(ada.id, "picture", {"text": "Cracked", "card": CARD})
 
     with capture_logs() as logs:
-        async with desk.running() as notifier:
-            await until(lambda: is_sent(desk, notifier.in_flight(), ada.id))
+        async with harness.running() as notifier:
+            await until(lambda: is_sent(harness, notifier.in_flight(), ada.id))
 
-    assert desk.sent_to(ada.id) == ["Cracked"]
+    assert harness.sent_to(ada.id) == ["Cracked"]
     assert len(events(logs, "picture.draw_failed")) == 1
 
 
 async def test_a_notice_is_kept_if_rendering_it_runs_out_of_files(
-    desk: Desk, monkeypatch: pytest.MonkeyPatch
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def load_locale_data(*_: object) -> None:
         raise OSError(errno.EMFILE, "Too many open files")
 
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
     monkeypatch.setattr(Texts, "notice", load_locale_data)
 
     with pytest.raises(StoreDown):
-        await desk.ledger().claim(ada.id)
+        await harness.outbox().claim(ada.id)
 
-    assert [(notice.id, notice.sends) for notice in await desk.waiting(ada.id)] == [(ref.id, 0)]
+    assert [(notice.id, notice.sends) for notice in await harness.waiting(ada.id)] == [(ref.id, 0)]
 
 
 @pytest.mark.usefixtures("on_postgres")
 async def test_a_reply_arrives_once_when_the_network_loses_the_replies_to_commit(
-    desk: Desk, database_url: str, monkeypatch: pytest.MonkeyPatch
+    harness: Harness, database_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    ada = await desk.person()
-    ref = await desk.tell(ada.id, "hello")
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
     losses = [True, False, True, False, False, True]  # two claims, and then the outcome of the third
     committing: list[int] = []
 
@@ -143,29 +143,29 @@ async def test_a_reply_arrives_once_when_the_network_loses_the_replies_to_commit
             return bool(tx.scalar(text("SELECT txid_status(:id) = 'committed'"), {"id": committing[0]}))
 
         async def is_done() -> bool:
-            if committing and await desk.looking.read(has_committed):
+            if committing and await harness.observer.read(has_committed):
                 committing.clear()
                 proxy.heal()
             is_sending = notifier.in_flight() and not ada.inbox
-            desk.clock.advance(0.0 if is_sending else 60.0)
+            harness.clock.advance(0.0 if is_sending else 60.0)
             return not notifier.waiting()
 
         monkeypatch.setattr(store, "transact", lambda work: transact(lambda tx: then_mute(work, tx)))
-        notifier = desk.notifier(store=store)
+        notifier = harness.notifier(store=store)
         notifier.wake([ada.id])
-        async with at_work(notifier):
+        async with run_notifiers(notifier):
             await until(is_done)
         await store.aclose()
 
-    assert desk.sent_to(ada.id) == ["hello"]
-    assert ((await desk.row(ref)).sends, losses) == (1, [])
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert ((await harness.row(ref)).sends, losses) == (1, [])
 
 
 @pytest.mark.usefixtures("on_postgres")
-async def test_a_claim_is_released_even_if_its_commit_is_still_in_progress(desk: Desk) -> None:
-    ada = await desk.person()
-    await desk.tell(ada.id, "hello")
-    outbox, claimed, commit = desk.ledger(), asyncio.Event(), asyncio.Event()
+async def test_a_claim_is_released_even_if_its_commit_is_still_in_progress(harness: Harness) -> None:
+    ada = await harness.person()
+    await harness.write_text(ada.id, "hello")
+    outbox, claimed, commit = harness.outbox(), asyncio.Event(), asyncio.Event()
     server_side: list[asyncio.Task[None]] = []
 
     def commit_slowly(work: Callable[[Connection], Any], tx: Connection) -> None:
@@ -175,16 +175,16 @@ async def test_a_claim_is_released_even_if_its_commit_is_still_in_progress(desk:
         await_(commit.wait())
 
     async def disconnect_during_commit(work: Callable[[Connection], Any]) -> None:
-        server_side.append(asyncio.create_task(desk.looking.transact(lambda tx: commit_slowly(work, tx))))
+        server_side.append(asyncio.create_task(harness.observer.transact(lambda tx: commit_slowly(work, tx))))
         await claimed.wait()
         raise StoreDown("no reply to COMMIT")
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(desk.store, "transact", disconnect_during_commit)
+        patch.setattr(harness.store, "transact", disconnect_during_commit)
         with pytest.raises(StoreDown):
             await outbox.claim(ada.id)
     retry = asyncio.create_task(outbox.claim(ada.id))
-    await until(lambda: retry.done() or desk.looking.read(is_blocked))
+    await until(lambda: retry.done() or harness.observer.read(is_blocked))
     commit.set()
     await asyncio.gather(*server_side)
 
@@ -198,26 +198,26 @@ def is_blocked(tx: Connection) -> bool:
     return tx.execute(text(waits)).first() is not None
 
 
-async def pending_notice(desk: Desk) -> int:
-    ada = await desk.person()
-    await desk.tell(ada.id, "hello")
+async def pending_notice(harness: Harness) -> int:
+    ada = await harness.person()
+    await harness.write_text(ada.id, "hello")
     return ada.id
 
 
-async def pending_card(desk: Desk) -> int:
-    match = await solo_match(desk, await desk.person())
+async def pending_card(harness: Harness) -> int:
+    match = await solo_match(harness, await harness.person())
     await match.refresh()
     return match.chat_id
 
 
 @pytest.mark.parametrize("pending", [pending_notice, pending_card])
 async def test_recovering_from_a_failed_claim_leaves_the_claim_of_another_process(
-    desk: Desk, pending
+    harness: Harness, pending
 ) -> None:
-    chat_id, mine, theirs = await pending(desk), desk.ledger(), desk.ledger()
-    with FaultyCommits(desk.store, FAILS), pytest.raises(StoreDown):
+    chat_id, mine, theirs = await pending(harness), harness.outbox(), harness.outbox()
+    with FaultyCommits(harness.store, FAILS), pytest.raises(StoreDown):
         await mine.claim(chat_id)
-    desk.clock.advance(0.001)
+    harness.clock.advance(0.001)
     assert (await theirs.claim(chat_id)).message is not None
 
     assert (await mine.claim(chat_id)).message is None
@@ -225,23 +225,29 @@ async def test_recovering_from_a_failed_claim_leaves_the_claim_of_another_proces
 
 @pytest.mark.parametrize("pending", [pending_notice, pending_card])
 @pytest.mark.parametrize("outcome", [FLOOD_WAIT, Unknown(silent=False, reason="a captive portal")])
-async def test_repeating_an_outcome_leaves_the_claim_of_another_process(desk: Desk, pending, outcome) -> None:
-    chat_id, mine, theirs = await pending(desk), desk.ledger(), desk.ledger()
+async def test_repeating_an_outcome_leaves_the_claim_of_another_process(
+    harness: Harness, pending, outcome
+) -> None:
+    chat_id, mine, theirs = await pending(harness), harness.outbox(), harness.outbox()
     await mine.claim(chat_id)  # abandoned, so that both outcomes give the next attempt back
-    desk.clock.advance(OPTIONS.abandoned_s)
+    harness.clock.advance(OPTIONS.abandoned_s)
     message = (await mine.claim(chat_id)).message
     assert message is not None
     await mine.settle(message, outcome)
-    desk.clock.advance(0.001)
+    harness.clock.advance(0.001)
     assert (await theirs.claim(chat_id)).message is not None
 
     await mine.settle(message, outcome)
 
-    assert await desk.waiting_in_flight(chat_id)
+    assert await harness.has_claim(chat_id)
 
 
-async def test_repeating_an_outcome_does_not_point_a_card_back_at_its_old_message(desk: Desk) -> None:
-    match, mine, theirs = await solo_match(desk, await desk.person()), desk.ledger(), desk.ledger()
+async def test_repeating_an_outcome_does_not_point_a_card_back_at_its_old_message(harness: Harness) -> None:
+    match, mine, theirs = (
+        await solo_match(harness, await harness.person()),
+        harness.outbox(),
+        harness.outbox(),
+    )
     await match.refresh()
     old = (await mine.claim(match.chat_id)).message
     assert old is not None
@@ -256,27 +262,27 @@ async def test_repeating_an_outcome_does_not_point_a_card_back_at_its_old_messag
     assert (await match.card()).message_id == 12
 
 
-async def test_repeating_a_request_to_move_a_board_does_not_move_it_twice(desk: Desk) -> None:
-    group, match = await shown_match(desk, [await desk.person()])
-    outbox, move, notice_id = desk.ledger(), CatchUp(match.card_id, 0.0, move_to=0), emq.mint("JOB")
+async def test_repeating_a_request_to_move_a_board_does_not_move_it_twice(harness: Harness) -> None:
+    group, match = await shown_match(harness, [await harness.person()])
+    outbox, move, notice_id = harness.outbox(), CatchUp(match.card_id, 0.0, move_to=0), emq.mint("JOB")
     await outbox.catch_up(move, notice_id)
     assert (await outbox.claim(group.id)).message is not None
 
     await outbox.catch_up(move, notice_id)
 
-    assert [(notice.id, notice.sends) for notice in await desk.waiting(group.id)] == [(notice_id, 1)]
+    assert [(notice.id, notice.sends) for notice in await harness.waiting(group.id)] == [(notice_id, 1)]
 
 
 async def test_a_reread_during_a_database_outage_waits_for_the_backoff(
-    desk: Desk, monkeypatch: pytest.MonkeyPatch
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The intake asks for a reread after every uncertain commit."""
     timeouts_s: list[float] = []
-    wait = desk.clock.wait
-    monkeypatch.setattr(desk.clock, "wait", lambda event, s: timeouts_s.append(s) or wait(event, s))
-    desk.store.down = True
+    wait = harness.clock.wait
+    monkeypatch.setattr(harness.clock, "wait", lambda event, s: timeouts_s.append(s) or wait(event, s))
+    harness.store.down = True
 
-    async with desk.running() as notifier:
+    async with harness.running() as notifier:
         await until(lambda: len(timeouts_s) == 1)
         notifier.reread()
         await until(lambda: len(timeouts_s) > 1)
@@ -284,36 +290,38 @@ async def test_a_reread_during_a_database_outage_waits_for_the_backoff(
     assert timeouts_s == [1.0, 1.0]
 
 
-async def test_stopping_releases_a_claim_whose_commit_was_uncertain(desk: Desk) -> None:
-    chat_id = await pending_notice(desk)
+async def test_stopping_releases_a_claim_whose_commit_was_uncertain(harness: Harness) -> None:
+    chat_id = await pending_notice(harness)
 
-    with FaultyCommits(desk.store, LOSES_REPLY) as commits:
-        async with desk.running():
+    with FaultyCommits(harness.store, LOSES_REPLY) as commits:
+        async with harness.running():
             await until(lambda: commits.failing)
 
-    assert [(notice.sends, notice.sending_at) for notice in await desk.waiting(chat_id)] == [(0, None)]
+    assert [(notice.sends, notice.sending_at) for notice in await harness.waiting(chat_id)] == [(0, None)]
 
 
-async def test_stopping_releases_a_claim_whose_request_has_not_started(desk: Desk) -> None:
-    match = await solo_match(desk, await desk.person())
+async def test_stopping_releases_a_claim_whose_request_has_not_started(harness: Harness) -> None:
+    match = await solo_match(harness, await harness.person())
     first = await match.refresh()
     assert first is not None
-    async with desk.running():
-        await desk.settled(first)
+    async with harness.running():
+        await harness.wait_settled(first)
     await match.repost()
-    deletion = desk.tg.hang("deleteMessage")  # of the old card, which precedes the send
+    deletion = harness.tg.hang("deleteMessage")  # of the old card, which precedes the send
 
-    async with desk.running(NO_GRACE):
+    async with harness.running(NO_GRACE):
         await until(lambda: deletion.hits == 1)
 
-    assert [(notice.sends, notice.sending_at) for notice in await desk.waiting(match.chat_id)] == [(0, None)]
+    assert [(notice.sends, notice.sending_at) for notice in await harness.waiting(match.chat_id)] == [
+        (0, None)
+    ]
 
 
-async def test_stopping_records_an_outcome_whose_commit_failed(desk: Desk) -> None:
-    chat_id = await pending_notice(desk)
+async def test_stopping_records_an_outcome_whose_commit_failed(harness: Harness) -> None:
+    chat_id = await pending_notice(harness)
 
-    with FaultyCommits(desk.store, SUCCEEDS + FAILS) as commits:
-        async with desk.running(NO_GRACE):
+    with FaultyCommits(harness.store, SUCCEEDS + FAILS) as commits:
+        async with harness.running(NO_GRACE):
             await until(lambda: commits.failing)
 
-    assert (desk.sent_to(chat_id), await desk.waiting(chat_id)) == (["hello"], [])
+    assert (harness.sent_to(chat_id), await harness.waiting(chat_id)) == (["hello"], [])

@@ -13,13 +13,13 @@ from codemojex.outbound.wakeups import NoticeIntake, Waker, announce, notice_pay
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from tests.emq.core.makers import load_scripts
-from tests.outbound.desk import Desk, until
+from tests.outbound.desk import Harness, until
 from tests.proxy import FaultProxy
 from tests.servers import ServerProcess
 
 
 @contextlib.asynccontextmanager
-async def listening(conn: emq.Connector, queue: str) -> AsyncIterator[list[int]]:
+async def running_intake(conn: emq.Connector, queue: str) -> AsyncIterator[list[int]]:
     """Run a `NoticeIntake`, and yield the list of chats that it has woken."""
     woken: list[int] = []
     intake = NoticeIntake(conn, queue, lambda chats, _: woken.extend(chats))
@@ -32,48 +32,48 @@ async def listening(conn: emq.Connector, queue: str) -> AsyncIterator[list[int]]
 
 
 @contextlib.asynccontextmanager
-async def announcing(lanes: emq.Lanes) -> AsyncIterator[Waker]:
-    announcer = Waker(lanes)
-    run = asyncio.create_task(announcer.run())
+async def running_waker(lanes: emq.Lanes) -> AsyncIterator[Waker]:
+    waker = Waker(lanes)
+    run = asyncio.create_task(waker.run())
     try:
-        yield announcer
+        yield waker
     finally:
-        announcer.stop()
+        waker.stop()
         await run
 
 
-def refs(chats: Sequence[int]) -> list[NoticeRef]:
+def new_refs(chats: Sequence[int]) -> list[NoticeRef]:
     return [NoticeRef(emq.mint("JOB"), chat_id) for chat_id in chats]
 
 
-async def test_an_announced_notice_is_told_without_the_notifier_looking_for_it(
-    desk: Desk, real_server_url: str, queue: str
+async def test_announced_notice_is_delivered_without_polling(
+    harness: Harness, real_server_url: str, queue: str
 ) -> None:
-    ada = await desk.person()
-    async with await emq.connect(real_server_url) as conn, desk.running() as notifier:
+    ada = await harness.person()
+    async with await emq.connect(real_server_url) as conn, harness.running() as notifier:
         await until(lambda: notifier.waiting() == 0)
         intake = NoticeIntake(conn, queue, notifier.wake)
         run = asyncio.create_task(intake.run())
-        async with announcing(emq.Lanes(conn, queue)) as announcer:
-            ref = await desk.tell(ada.id, "hello")
-            announcer.announce([ref])
+        async with running_waker(emq.Lanes(conn, queue)) as waker:
+            ref = await harness.write_text(ada.id, "hello")
+            waker.announce([ref])
 
             await ada.heard("hello")
-            await desk.settled(ref)
-            await until(lambda: _empty(conn, queue))
+            await harness.wait_settled(ref)
+            await until(lambda: _is_empty(conn, queue))
         intake.stop()
         await run
 
 
-async def _empty(conn: emq.Connector, queue: str) -> bool:
+async def _is_empty(conn: emq.Connector, queue: str) -> bool:
     counts = await conn.queue(queue).admin.counts()
     return counts.waiting == counts.active == counts.scheduled == counts.dead == 0
 
 
-async def test_a_job_that_names_no_chat_goes_to_the_dead_and_its_neighbours_wake(
+async def test_malformed_wakeup_is_dead_lettered_and_the_others_are_processed(
     valkey_url: str, queue: str
 ) -> None:
-    async with await emq.connect(valkey_url) as conn, listening(conn, queue) as woken:
+    async with await emq.connect(valkey_url) as conn, running_intake(conn, queue) as woken:
         await emq.Jobs(conn, queue).enqueue_many(
             [
                 (emq.mint("JOB"), notice_payload(5)),
@@ -104,68 +104,66 @@ async def test_a_job_that_names_no_chat_goes_to_the_dead_and_its_neighbours_wake
         (b"", None),
     ],
 )
-def test_a_payload_names_a_chat_or_none(payload: bytes, wakeup: tuple[int, Priority] | None) -> None:
+def test_read_payload_returns_the_chat_and_priority_or_none(
+    payload: bytes, wakeup: tuple[int, Priority] | None
+) -> None:
     assert read_payload(payload) == wakeup
 
 
-async def test_a_storm_of_wake_ups_for_one_chat_wakes_another_with_the_next_claim(
-    valkey_url: str, queue: str
-) -> None:
+async def test_backlog_of_wakeups_for_one_chat_does_not_delay_another(valkey_url: str, queue: str) -> None:
     async with await emq.connect(valkey_url) as conn:
         # One chat has a thousand wake-ups, and a group has one behind them.
         lanes = emq.Lanes(conn, queue)
-        assert await announce(lanes, refs([5] * 1_000))
-        assert await announce(lanes, refs([-1_009_000_000_001]))
+        assert await announce(lanes, new_refs([5] * 1_000))
+        assert await announce(lanes, new_refs([-1_009_000_000_001]))
 
         claims = await lanes.claim_batch(2)
 
         assert [claim.payload for claim in claims] == [notice_payload(5), notice_payload(-1_009_000_000_001)]
 
 
-async def test_wake_ups_outside_of_lanes_that_an_earlier_version_left_wake_their_chats(
+async def test_wakeups_enqueued_without_a_lane_by_an_earlier_version_are_processed(
     valkey_url: str, queue: str
 ) -> None:
     async with await emq.connect(valkey_url) as conn:
         await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), notice_payload(5))
-        assert await announce(emq.Lanes(conn, queue), refs([6]))
+        assert await announce(emq.Lanes(conn, queue), new_refs([6]))
 
-        async with listening(conn, queue) as woken:
+        async with running_intake(conn, queue) as woken:
             await until(lambda: sorted(woken) == [5, 6])
 
 
-async def test_a_burst_cut_in_the_middle_is_announced_again_and_lands_once(
-    valkey_url: str, queue: str
-) -> None:
+async def test_announce_enqueues_each_job_once_when_retried_after_a_cut(valkey_url: str, queue: str) -> None:
     async with FaultProxy(valkey_url) as proxy, await emq.connect(proxy.url) as conn:
         lanes = emq.Lanes(conn, queue)
-        burst = refs(range(1, 802))  # five script calls
+        burst = new_refs(range(1, 802))  # five script calls
         await load_scripts(valkey_url)
         await lanes.depths()
         proxy.cut_after_commands(2)
 
         assert not await announce(lanes, burst)
-        assert 0 < await waking(conn, queue) < 801
+        assert 0 < await count_wakeups(conn, queue) < 801
         assert await announce(lanes, burst)
 
-        assert await waking(conn, queue) == 801
+        assert await count_wakeups(conn, queue) == 801
 
 
-async def test_an_announcer_outlasts_a_queue_that_is_away(own_real_server: ServerProcess, queue: str) -> None:
+async def test_waker_retries_until_the_queue_is_available(own_real_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         lanes = CountedLanes(conn, queue)
-        async with announcing(lanes) as announcer:
+        async with running_waker(lanes) as waker:
             own_real_server.kill()
 
-            announcer.announce(refs([1, 2]))
+            waker.announce(new_refs([1, 2]))
             await until(lambda: lanes.flushes == 2)
             own_real_server.start()
 
-            async def landed() -> bool:
+            async def enqueued() -> bool:
                 with contextlib.suppress(emq.NotSent, emq.Uncertain):
-                    return await waking(conn, queue) == 2
+                    return await count_wakeups(conn, queue) == 2
                 return False
 
-            await until(landed)
+            await until(enqueued)
 
 
 class CountedLanes(emq.Lanes):
@@ -178,48 +176,48 @@ class CountedLanes(emq.Lanes):
         return await super().enqueue_many(items)
 
 
-async def waking(conn: emq.Connector, queue: str) -> int:
+async def count_wakeups(conn: emq.Connector, queue: str) -> int:
     """Return the number of pending wake-ups, in lanes or outside them."""
     return (await conn.queue(queue).admin.counts()).waiting
 
 
-async def test_a_chat_is_announced_once_by_the_latest_of_its_notices(valkey_url: str, queue: str) -> None:
+async def test_waker_enqueues_only_the_latest_notice_of_a_chat(valkey_url: str, queue: str) -> None:
     async with await emq.connect(valkey_url) as conn:
-        announcer = Waker(emq.Lanes(conn, queue))
-        earlier, later = refs([1, 1])
-        announcer.announce([earlier])
-        announcer.announce([later])
+        waker = Waker(emq.Lanes(conn, queue))
+        earlier, later = new_refs([1, 1])
+        waker.announce([earlier])
+        waker.announce([later])
 
-        announcer.stop()
-        await announcer.run()
+        waker.stop()
+        await waker.run()
 
         admin = conn.queue(queue).admin
         assert await admin.job(earlier.id) is None
         assert await admin.job(later.id) is not None
 
 
-async def test_stopping_sends_what_is_left_or_leaves_it_to_the_database(
+async def test_waker_flushes_on_stop_and_returns_even_if_the_queue_is_down(
     own_real_server: ServerProcess, queue: str
 ) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         lanes = emq.Lanes(conn, queue)
-        announcer = Waker(lanes)
-        announcer.announce(refs([1, 2, 3]))
+        waker = Waker(lanes)
+        waker.announce(new_refs([1, 2, 3]))
 
-        announcer.stop()
-        await announcer.run()
+        waker.stop()
+        await waker.run()
 
-        assert await waking(conn, queue) == 3
+        assert await count_wakeups(conn, queue) == 3
 
         # It also returns if the queue is unavailable.
         own_real_server.kill()
-        announcer = Waker(lanes)
-        announcer.announce(refs([4]))
-        announcer.stop()
+        waker = Waker(lanes)
+        waker.announce(new_refs([4]))
+        waker.stop()
         async with asyncio.timeout(60):
-            await announcer.run()
+            await waker.run()
 
 
-async def test_nothing_to_announce_sends_nothing(valkey_url: str, queue: str) -> None:
+async def test_announce_succeeds_with_no_notices(valkey_url: str, queue: str) -> None:
     async with await emq.connect(valkey_url) as conn:
         assert await announce(emq.Lanes(conn, queue), [])

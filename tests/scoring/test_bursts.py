@@ -22,7 +22,7 @@ from tests.play.makers import WRONG, Table, group, rows, seat
 from tests.proxy import FaultProxy
 from tests.system.deployment import until
 
-PATIENCE = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
+FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 
 
 async def admitted(table: Table, count: int) -> list[GuessJob]:
@@ -32,20 +32,22 @@ async def admitted(table: Table, count: int) -> list[GuessJob]:
 
 
 @asynccontextmanager
-async def running(part: Bursts | ScoreWorker | outage_notices.OutageNotifier) -> AsyncIterator[None]:
+async def running(component: Bursts | ScoreWorker | outage_notices.OutageNotifier) -> AsyncIterator[None]:
     """Run a component for the duration of the block, then stop it gracefully."""
-    task = asyncio.create_task(part.run())
+    task = asyncio.create_task(component.run())
     try:
         yield
     finally:
-        part.stop()
+        component.stop()
         await asyncio.wait_for(task, 60)
 
 
-async def every_guess_scored_once(store: Store, conn: emq.Connector, queue: str, ids: Sequence[str]) -> None:
+async def assert_each_guess_scored_once(
+    store: Store, conn: emq.Connector, queue: str, ids: Sequence[str]
+) -> None:
     """Run a worker until all are scored, and check that each was scored by exactly one job."""
-    told: list[object] = []
-    worker = ScoreWorker(GuessLanes(conn, queue), store, told.extend, emq.WorkerOptions(beat_ms=100))
+    announced: list[object] = []
+    worker = ScoreWorker(GuessLanes(conn, queue), store, announced.extend, emq.WorkerOptions(beat_ms=100))
 
     async def all_scored() -> bool:
         found = await rows(store, schema.guesses)
@@ -72,12 +74,12 @@ async def empty(conn: emq.Connector, queue: str) -> bool:
     return counts.waiting + counts.active + counts.scheduled + counts.dead == 0
 
 
-async def waiting(conn: emq.Connector, queue: str) -> int:
+async def count_pending(conn: emq.Connector, queue: str) -> int:
     """Return the number of pending guesses, in lanes or outside them."""
     return (await conn.queue(queue).admin.counts()).waiting
 
 
-class ShortCalls(GuessLanes):
+class SmallChunkLanes(GuessLanes):
     """Enqueues ten guesses per script call, so that a burst of sixty can be cut between calls."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
@@ -94,47 +96,47 @@ CUTS = {
 
 
 @pytest.mark.parametrize("where", CUTS)
-async def test_a_burst_cut_anywhere_goes_again_under_the_same_ids_and_each_guess_is_scored_once(
+async def test_burst_cut_at_any_point_is_resent_and_each_guess_is_scored_once(
     store, real_server_url, queue, where
 ):
     table = await group(store, limits=_many())
     items = await admitted(table, 60)
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
         # Connect and load the script first, so that the cut happens during the burst.
-        await ShortCalls(conn, f"{queue}.other").enqueue_many([GuessJob(emq.mint("JOB"), 1, b"{}")])
-        bursts = Bursts(ShortCalls(conn, queue), store, PATIENCE)
+        await SmallChunkLanes(conn, f"{queue}.other").enqueue_many([GuessJob(emq.mint("JOB"), 1, b"{}")])
+        bursts = Bursts(SmallChunkLanes(conn, queue), store, FAST_RETRIES)
         CUTS[where](proxy)
 
         async with running(bursts):
-            await until(lambda: _landed(store), "every guess is marked as queued")
+            await until(lambda: _all_enqueued(store), "every guess is marked as queued")
 
         assert proxy.counts.cuts == 1
         assert bursts.counts.resent == 60
         assert bursts.counts.enqueued + bursts.counts.duplicate == 60
-        assert await waiting(conn, queue) == 60
+        assert await count_pending(conn, queue) == 60
 
     async with await emq.connect(real_server_url) as conn:
-        await every_guess_scored_once(store, conn, queue, [item.id for item in items])
+        await assert_each_guess_scored_once(store, conn, queue, [item.id for item in items])
 
 
-async def test_a_server_that_is_away_costs_time_and_no_guess(store, real_server_url, queue):
+async def test_guesses_are_enqueued_after_a_queue_outage(store, real_server_url, queue):
     table = await group(store, limits=_many())
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
-        bursts = Bursts(GuessLanes(conn, queue), store, PATIENCE)
+        bursts = Bursts(GuessLanes(conn, queue), store, FAST_RETRIES)
         async with running(bursts):
             await proxy.stop()
             items = await admitted(table, 20)
             bursts.add(items)
-            await until(lambda: _true(bursts.counts.resent >= 40), "the burst has gone again twice")
+            await until(lambda: _true(bursts.counts.resent >= 40), "the burst has been resent twice")
             assert bursts.held() == 20
 
             await proxy.start()
 
-            await until(lambda: _landed(store), "every guess is marked as queued")
-            assert await waiting(conn, queue) == 20
+            await until(lambda: _all_enqueued(store), "every guess is marked as queued")
+            assert await count_pending(conn, queue) == 20
 
 
-async def test_what_does_not_fit_waits_in_its_row_and_memory_stays_bounded(store, valkey_url, queue):
+async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store, valkey_url, queue):
     table = await group(store, limits=_many())
     items = await admitted(table, 90)
     async with await emq.connect(valkey_url) as conn:
@@ -144,21 +146,19 @@ async def test_what_does_not_fit_waits_in_its_row_and_memory_stays_bounded(store
             bursts.add([item])
             assert bursts.held() <= 20
         async with running(bursts):
-            await until(lambda: _landed(store), "every guess is marked as queued")
+            await until(lambda: _all_enqueued(store), "every guess is marked as queued")
 
-        assert await waiting(conn, queue) == 90
+        assert await count_pending(conn, queue) == 90
         assert bursts.counts.enqueued == 90
 
 
-async def test_a_job_that_finished_is_admitted_again_by_the_queue_and_the_game_counts_one_guess(
-    store, server_url, queue
-):
+async def test_guess_enqueued_again_after_completion_is_not_scored_twice(store, server_url, queue):
     table = await seat(store)
     [item] = await admitted(table, 1)
     async with await emq.connect(server_url, remember_ms=0) as conn:  # as the game does
         lanes = GuessLanes(conn, queue)
         assert await lanes.enqueue_many([item]) == [emq.ENQUEUED]
-        await every_guess_scored_once(store, conn, queue, [item.id])
+        await assert_each_guess_scored_once(store, conn, queue, [item.id])
         before = await table.guesses()
 
         verdicts = await lanes.enqueue_many([item])
@@ -172,7 +172,7 @@ async def test_a_job_that_finished_is_admitted_again_by_the_queue_and_the_game_c
         assert len(await rows(store, schema.notices)) == 1
 
 
-async def test_a_job_that_names_no_guess_is_set_aside_and_its_neighbours_go_on(store, real_server_url, queue):
+async def test_job_without_a_guess_is_dead_lettered_and_the_others_are_scored(store, real_server_url, queue):
     table = await seat(store)
     items = await admitted(table, 2)
     async with await emq.connect(real_server_url) as conn:
@@ -191,15 +191,15 @@ async def test_a_job_that_names_no_guess_is_set_aside_and_its_neighbours_go_on(s
         assert worker.counts.missing == 1
 
 
-async def test_the_buffer_refills_itself_from_rows_that_an_earlier_process_left(store, valkey_url, queue):
+async def test_bursts_enqueues_guesses_left_by_an_earlier_process(store, valkey_url, queue):
     # The process that admitted these guesses died before its first flush.
     table = await seat(store)
     items = await admitted(table, 5)
 
     async with await emq.connect(valkey_url) as conn:
-        bursts = Bursts(GuessLanes(conn, queue), store, PATIENCE)
+        bursts = Bursts(GuessLanes(conn, queue), store, FAST_RETRIES)
         async with running(bursts):
-            await until(lambda: _landed(store), "every guess is marked as queued")
+            await until(lambda: _all_enqueued(store), "every guess is marked as queued")
 
         claims = await emq.Lanes(conn, queue).claim_batch(10, lease_ms=60_000)
         lane = emq.group("PLR", table.ada.id)
@@ -217,7 +217,7 @@ async def _true(value: bool) -> bool:
     return value
 
 
-async def _landed(store: Store) -> bool:
+async def _all_enqueued(store: Store) -> bool:
     return not await store.read(lambda tx: enqueued.unqueued(tx, 1))
 
 
@@ -242,7 +242,7 @@ async def _fail(*_: object) -> None:
     raise RuntimeError("a bug")
 
 
-class Refuses:
+class RefusingQueue:
     """A queue that refuses every job permanently, as it would if its user lacked a permission."""
 
     async def enqueue_many(self, jobs: Sequence[GuessJob]) -> list[emq.Verdict]:
@@ -262,7 +262,7 @@ async def test_only_a_transient_refusal_is_resent(store):
     async def resent() -> bool:
         return bursts.counts.enqueued > 0
 
-    bursts = Bursts(RefusesOnce(), store, PATIENCE)
+    bursts = Bursts(RefusesOnce(), store, FAST_RETRIES)
     async with running(bursts):  # it finds both guesses in the database
         await until(resent, "a guess is resent")
 
@@ -270,19 +270,19 @@ async def test_only_a_transient_refusal_is_resent(store):
     assert (bursts.counts.enqueued, bursts.counts.refused) == (1, 1)
 
 
-async def test_players_whose_guesses_the_queue_refuses_are_told_that_they_are_safe(store, monkeypatch):
-    monkeypatch.setattr(outage_notices, "_PATIENCE_S", 0.0)
+async def test_players_are_notified_if_the_queue_refuses_their_guesses(store, monkeypatch):
+    monkeypatch.setattr(outage_notices, "_NOTIFY_AFTER_S", 0.0)
     table = await seat(store)
-    bursts = Bursts(Refuses(), store, PATIENCE)
+    bursts = Bursts(RefusingQueue(), store, FAST_RETRIES)
     assert not bursts.is_troubled()
-    told: list[int] = []
-    notifying = outage_notices.OutageNotifier(store, bursts.is_troubled, told.extend)
+    announced: list[int] = []
+    notifier = outage_notices.OutageNotifier(store, bursts.is_troubled, announced.extend)
 
-    async with running(bursts), running(notifying):
+    async with running(bursts), running(notifier):
         bursts.add(await admitted(table, 1))
 
-        async def reassured() -> bool:
-            return bool(told)
+        async def notified() -> bool:
+            return bool(announced)
 
-        await until(reassured, "the player is told")
+        await until(notified, "the player is notified")
     assert [row.kind for row in await rows(store, schema.notices) if row.kind == "safe"] == ["safe"]

@@ -24,20 +24,20 @@ from tests.play.makers import ADA, MISS, SECRET, WRONG, seat
 from tests.system.deployment import until
 
 FLOOD = 2_000
-SHORT = 600  # enough to fill several batches
+SMALL_FLOOD = 600  # enough to fill several batches
 
 
-def _different(n: int) -> list[str]:
+def _distinct_guesses(n: int) -> list[str]:
     """Return ``n`` distinct wrong guesses."""
-    return ["".join(six) for six in itertools.islice(itertools.permutations(MISS + SECRET, 6), n)]
+    return ["".join(symbols) for symbols in itertools.islice(itertools.permutations(MISS + SECRET, 6), n)]
 
 
 BATCH = 100
-LIFTED = Limits(alone=2 * FLOOD, per_second=0)
+NO_LIMITS = Limits(alone=2 * FLOOD, per_second=0)
 OTHERS = [Person(5_000_000_200 + n, f"Player {n}") for n in range(10)]
 
 
-class InOneLine:
+class FifoQueue:
     """Enqueues all guesses in one FIFO queue, as versions without lanes did."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
@@ -47,7 +47,7 @@ class InOneLine:
         return await self._jobs.enqueue_many([(job.id, job.payload) for job in jobs])
 
 
-class MakesQueue(Protocol):
+class QueueFactory(Protocol):
     def __call__(self, conn: emq.Connector, queue: str) -> Enqueues: ...
 
 
@@ -59,111 +59,116 @@ class Scoring:
     admin: Admin
     batches: list[list[int]] = field(default_factory=list)
 
-    def note(self, refs: Sequence[NoticeRef]) -> None:
+    def record_batch(self, refs: Sequence[NoticeRef]) -> None:
         self.batches.append([ref.chat_id for ref in refs])
 
-    async def queued(self, count: int) -> None:
+    async def wait_enqueued(self, count: int) -> None:
         """Wait until ``count`` guesses are enqueued."""
 
-        async def landed() -> bool:
+        async def enqueued() -> bool:
             return self.bursts.counts.enqueued == count
 
-        await until(landed, f"{count} guesses are in the queue", 200)
+        await until(enqueued, f"{count} guesses are in the queue", 200)
 
-    async def hold(self) -> None:
+    async def pause(self) -> None:
         """Pause the queue and wait for the batch in flight."""
         await self.admin.pause()
 
         async def idle() -> bool:
             return (await self.admin.counts()).active == 0
 
-        await until(idle, "no batch is in hand")
+        await until(idle, "no batch is in flight")
 
-    async def scored(self, count: int) -> None:
+    async def wait_scored(self, count: int) -> None:
         """Wait until ``count`` results have been announced."""
 
-        async def told() -> bool:
+        async def announced() -> bool:
             return sum(map(len, self.batches)) >= count
 
-        await until(told, f"{count} guesses have their score", 200)
+        await until(announced, f"{count} guesses have their score", 200)
 
 
 @asynccontextmanager
-async def scoring(store: Store, url: str, queue: str, make: MakesQueue) -> AsyncIterator[Scoring]:
+async def scoring(store: Store, url: str, queue: str, make: QueueFactory) -> AsyncIterator[Scoring]:
     async with await emq.connect(url) as conn:
-        made = Scoring(Bursts(make(conn, queue), store), conn.queue(queue).admin)
-        worker = ScoreWorker(GuessLanes(conn, queue), store, made.note, emq.WorkerOptions(batch=BATCH))
-        running = [asyncio.create_task(part.run()) for part in (made.bursts, worker)]
+        pipeline = Scoring(Bursts(make(conn, queue), store), conn.queue(queue).admin)
+        worker = ScoreWorker(
+            GuessLanes(conn, queue), store, pipeline.record_batch, emq.WorkerOptions(batch=BATCH)
+        )
+        running = [asyncio.create_task(part.run()) for part in (pipeline.bursts, worker)]
         try:
-            yield made
+            yield pipeline
         finally:
-            made.bursts.stop()
+            pipeline.bursts.stop()
             worker.stop()
             await asyncio.wait_for(asyncio.gather(*running), 60)
 
 
-async def flood_then_others(store: Store, at: Scoring, flood: int) -> int:
+async def flood_then_others(store: Store, pipeline: Scoring, flood: int) -> int:
     """Score part of one player's flood, pause, and enqueue a guess from each of ten other players.
 
     Return the number of batches scored so far.
     """
-    flooder = await seat(store, (ADA,), limits=LIFTED)
-    at.bursts.add(
-        [receipt.item for receipt in await flooder.admit(*((six, ADA) for six in _different(flood)))]
+    flooder = await seat(store, (ADA,), limits=NO_LIMITS)
+    pipeline.bursts.add(
+        [
+            receipt.item
+            for receipt in await flooder.admit(*((symbols, ADA) for symbols in _distinct_guesses(flood)))
+        ]
     )
-    await at.queued(flood)
-    await at.scored(2 * BATCH)
-    await at.hold()
+    await pipeline.wait_enqueued(flood)
+    await pipeline.wait_scored(2 * BATCH)
+    await pipeline.pause()
     for person in OTHERS:
-        table = await seat(store, (person,), limits=LIFTED)
-        at.bursts.add([(await table.guess(MISS, person)).item])
-    await at.queued(flood + len(OTHERS))
-    return len(at.batches)
+        table = await seat(store, (person,), limits=NO_LIMITS)
+        pipeline.bursts.add([(await table.guess(MISS, person)).item])
+    await pipeline.wait_enqueued(flood + len(OTHERS))
+    return len(pipeline.batches)
 
 
-async def test_ten_players_who_guess_behind_a_flood_of_two_thousand_are_all_answered_in_the_next_batch(
+async def test_players_behind_a_flood_are_all_scored_in_the_next_batch(
     store: Store, valkey_url: str, queue: str
 ) -> None:
-    async with scoring(store, valkey_url, queue, GuessLanes) as at:
-        before = await flood_then_others(store, at, FLOOD)
+    async with scoring(store, valkey_url, queue, GuessLanes) as pipeline:
+        before = await flood_then_others(store, pipeline, FLOOD)
 
-        await at.admin.resume()
-        await at.scored(sum(map(len, at.batches)) + BATCH)
+        await pipeline.admin.resume()
+        await pipeline.wait_scored(sum(map(len, pipeline.batches)) + BATCH)
 
         # The flood fills the rest of that batch.
-        told = at.batches[before]
-        assert sorted(set(told)) == [ADA.id, *(person.id for person in OTHERS)]
-        assert all(told.count(person.id) == 1 for person in OTHERS)
-        assert told.count(ADA.id) == BATCH - len(OTHERS)
+        announced = pipeline.batches[before]
+        assert sorted(set(announced)) == [ADA.id, *(person.id for person in OTHERS)]
+        assert all(announced.count(person.id) == 1 for person in OTHERS)
+        assert announced.count(ADA.id) == BATCH - len(OTHERS)
 
 
-async def test_in_one_line_with_the_flood_they_would_wait_for_all_of_it(
+async def test_without_lanes_players_wait_for_the_whole_flood(
     store: Store, valkey_url: str, queue: str
 ) -> None:
-    async with scoring(store, valkey_url, queue, InOneLine) as at:
-        before = await flood_then_others(store, at, SHORT)
+    async with scoring(store, valkey_url, queue, FifoQueue) as pipeline:
+        before = await flood_then_others(store, pipeline, SMALL_FLOOD)
 
-        await at.admin.resume()
-        await at.scored(SHORT + len(OTHERS))
+        await pipeline.admin.resume()
+        await pipeline.wait_scored(SMALL_FLOOD + len(OTHERS))
 
-        assert not any(person.id in batch for person in OTHERS for batch in at.batches[before:-2])
+        assert not any(person.id in batch for person in OTHERS for batch in pipeline.batches[before:-2])
 
 
 @pytest.mark.parametrize("lane", [False, True], ids=["in the one line of before", "in their lanes"])
-async def test_guesses_that_an_earlier_version_queued_are_scored_beside_those_in_lanes(
+async def test_guesses_enqueued_without_a_lane_by_an_earlier_version_are_scored(
     store: Store, valkey_url: str, queue: str, lane: bool
 ) -> None:
     # Three guesses wait outside lanes and three in lanes, and then all six are resent.
-    table = await seat(store, (ADA,), limits=LIFTED)
+    table = await seat(store, (ADA,), limits=NO_LIMITS)
     items = [receipt.item for receipt in await table.admit(*((wrong, ADA) for wrong in WRONG[:6]))]
     async with await emq.connect(valkey_url) as conn:
-        old, new = InOneLine(conn, queue), GuessLanes(conn, queue)
+        old, new = FifoQueue(conn, queue), GuessLanes(conn, queue)
         assert await old.enqueue_many(items[:3]) == [emq.ENQUEUED] * 3
         assert await new.enqueue_many(items[3:]) == [emq.ENQUEUED] * 3
         assert await (new if lane else old).enqueue_many(items) == [emq.DUPLICATE] * 6
 
-    async with scoring(store, valkey_url, queue, GuessLanes) as at:
-        await at.scored(len(items))
+    async with scoring(store, valkey_url, queue, GuessLanes) as pipeline:
+        await pipeline.wait_scored(len(items))
 
         assert all(row.scored_at is not None for row in await table.guesses())
-        assert sum(map(len, at.batches)) == len(items)
+        assert sum(map(len, pipeline.batches)) == len(items)

@@ -25,7 +25,7 @@ from tests.system.test_pausing import LATER, Away, Idle, put
 TOO_LARGE = 2**62
 
 
-async def test_an_id_too_large_for_a_lane_is_refused_at_its_place_in_a_burst(valkey_url, queue):
+async def test_id_too_large_for_a_lane_is_refused_without_failing_its_burst(valkey_url, queue):
     people = [ADA.id, TOO_LARGE, -TOO_LARGE - 1, BO.id]
     jobs = [GuessJob(emq.mint("JOB"), id, b"{}") for id in people]
 
@@ -45,15 +45,13 @@ async def test_an_id_too_large_for_a_lane_is_refused_at_its_place_in_a_burst(val
         assert (await conn.queue(f"{queue}.notify").admin.counts()).waiting == 2
 
 
-async def test_a_guess_that_cannot_be_scored_spends_its_own_attempts_and_not_those_of_its_neighbours(
-    store, valkey_url, queue, monkeypatch
-):
+async def test_guess_that_cannot_be_scored_does_not_fail_its_batch(store, valkey_url, queue, monkeypatch):
     table = await group(store)
     score = scores.score_guess
 
     def fail(secret, symbols):
         if list(symbols) == list(FAR):
-            raise ValueError("a row that nobody can read")
+            raise ValueError("a corrupt row")
         return score(secret, symbols)
 
     monkeypatch.setattr(scores, "score_guess", fail)
@@ -75,16 +73,14 @@ async def test_a_guess_that_cannot_be_scored_spends_its_own_attempts_and_not_tho
         assert (await conn.queue(queue).admin.counts()).dead == 1
 
 
-async def test_a_row_that_somebody_keeps_holds_up_its_own_guess_only(
-    own_postgres_url, valkey_url, queue, monkeypatch
-):
+async def test_locked_row_delays_only_its_own_guess(own_postgres_url, valkey_url, queue, monkeypatch):
     monkeypatch.setattr(postgres, "LOCK_S", 0.2)
-    monkeypatch.setattr(scoring, "_LOCKED_MS", 200)
+    monkeypatch.setattr(scoring, "_LOCKED_RETRY_MS", 200)
     store = open_store(own_postgres_url)
     table = await group(store)
     async with await emq.connect(valkey_url) as conn:
         await put(table, GuessLanes(conn, queue), ADA, BO, ADA)
-        kept = (await table.guesses())[1].id
+        locked_id = (await table.guesses())[1].id
         worker = ScoreWorker(
             GuessLanes(conn, queue), store, lambda refs: None, emq.WorkerOptions(beat_ms=100)
         )
@@ -93,7 +89,7 @@ async def test_a_row_that_somebody_keeps_holds_up_its_own_guess_only(
             return [row.scored_at is not None for row in await table.guesses()] == list(expected)
 
         with psycopg.connect(plain(own_postgres_url)) as other:
-            other.execute("SELECT * FROM guesses WHERE id = %s FOR UPDATE", [kept])
+            other.execute("SELECT * FROM guesses WHERE id = %s FOR UPDATE", [locked_id])
             async with running(worker):
                 await until(lambda: scored(True, False, True), "the neighbours have their score")
                 other.rollback()
@@ -101,7 +97,7 @@ async def test_a_row_that_somebody_keeps_holds_up_its_own_guess_only(
     await store.aclose()
 
 
-async def test_a_game_that_cannot_be_settled_holds_up_no_other_and_no_other_step(store, monkeypatch):
+async def test_game_that_cannot_be_settled_does_not_stop_the_sweep(store, monkeypatch):
     # Two games are cracked but not settled.
     first, second = await seat(store, [ADA]), await seat(store, [BO])
     await first.score(*await first.admit((SECRET, ADA)))
@@ -110,13 +106,13 @@ async def test_a_game_that_cannot_be_settled_holds_up_no_other_and_no_other_step
 
     def fail(tx, game_id, *more, **options):
         if game_id == first.game.id:
-            raise ValueError("a row that nobody can read")
+            raise ValueError("a corrupt row")
         return settle(tx, game_id, *more, **options)
 
     monkeypatch.setattr(settlement, "settle", fail)
     sweeper = Sweeper(store, Away(), lambda refs: None, SweepIntervals(), Idle(), lambda: LATER)
 
-    with pytest.raises(ValueError, match="nobody can read"):
+    with pytest.raises(ValueError, match="a corrupt row"):
         await sweeper.once()
 
     assert sweeper.counts.settled == 1

@@ -12,7 +12,7 @@ from codemojex.store import schema
 from tests.play.makers import ADA, BO, NEAR, group, rows
 
 
-async def test_a_lease_lost_during_the_transaction_keeps_only_that_guess_from_being_written(
+async def test_guess_whose_lease_is_lost_during_the_transaction_is_not_written(
     store, valkey_url, queue, monkeypatch
 ):
     table = await group(store)

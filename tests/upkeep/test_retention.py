@@ -60,21 +60,21 @@ async def _play(table, *guesses, cause=None):
     return table.game
 
 
-async def _tell(store):
-    def tell(tx):
+async def _deliver_all(store):
+    def deliver(tx):
         waiting = outbox.WAITS
         ids = list(tx.execute(select(schema.notices.c.id).where(waiting)).scalars())
         outbox.sent(tx, ids, 5, T0 + timedelta(seconds=9))
         tx.execute(update(schema.guesses).values(enqueued_at=T0))
 
-    await store.transact(tell)
+    await store.transact(deliver)
 
 
-async def _seen(store, now=LATER):
+async def _visible_stats(store, now=LATER):
     """Return everything that /stats and /top show, and the level of the group's next game."""
     today = local_day(now, TZ)
 
-    def look(tx):
+    def read(tx):
         seen = [stats.stats(tx, who.id, today) for who in PEOPLE]
         for period in leaderboards.Period:
             seen.append(leaderboards.board_of_everybody(tx, period, now, TZ, ADA.id))
@@ -83,45 +83,45 @@ async def _seen(store, now=LATER):
         room_id = tx.scalar(select(schema.rooms.c.id).filter_by(chat_id=GROUP))
         return seen, game_options.played_in(tx, room_id)
 
-    return await store.read(look)
+    return await store.read(read)
 
 
-async def _broken(store, now):
+async def _violations(store, now):
     return (await store.read(lambda tx: audit(tx, now))).violations
 
 
-async def test_old_games_are_folded_and_nobody_sees_a_difference(store, monkeypatch):
+async def test_folding_old_games_does_not_change_stats_or_leaderboards(store, monkeypatch):
     # Old solo, group and daily games, one game shared as a challenge, and one that is still open.
-    monkeypatch.setattr(retention, "_MOST_PLAYERS", 2)  # so that the daily needs several steps
-    alone = await seat(store)
-    passed_on = await _play(alone, (NEAR, ADA), (SECRET, ADA))
-    code = await store.transact(lambda tx: challenges.code_of(tx, alone.ada, passed_on, T0, random.Random(1)))
+    monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)  # so that the daily needs several steps
+    solo = await seat(store)
+    shared = await _play(solo, (NEAR, ADA), (SECRET, ADA))
+    code = await store.transact(lambda tx: challenges.code_of(tx, solo.ada, shared, T0, random.Random(1)))
     await _play(await seat(store), (FAR, ADA), (SECRET, ADA))
     await _play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
     last = await _play(await seat(store), (SECRET, ADA))
     day = await puzzle(store)
     await _play(day, (FAR, BO), (SECRET, BO), (SECRET, ADA), (SECRET, CY), cause=EndReason.DAY_OVER)
     await _play(await group(store), (FAR, ADA), (SECRET, BO), (NEAR, CY))
-    last_there = await _play(await group(store), (SECRET, ADA))
-    on = await seat(store, [BO])
-    on.messages = _messages
-    await on.score(*await on.admit((WRONG[1], BO)))
-    await _tell(store)
-    before = await _seen(store)
-    assert await _broken(store, T0 + timedelta(minutes=1)) == []
+    last_in_group = await _play(await group(store), (SECRET, ADA))
+    ongoing = await seat(store, [BO])
+    ongoing.messages = _messages
+    await ongoing.score(*await ongoing.admit((WRONG[1], BO)))
+    await _deliver_all(store)
+    before = await _visible_stats(store)
+    assert await _violations(store, T0 + timedelta(minutes=1)) == []
 
-    keeping = Retention(store, KEPT)
+    cleaner = Retention(store, KEPT)
     for minutes in range(3):
-        await keeping.let_go(LATER + timedelta(minutes=minutes))
+        await cleaner.let_go(LATER + timedelta(minutes=minutes))
 
-    kept = {passed_on.id, last.id, last_there.id, on.game.id}
+    kept = {shared.id, last.id, last_in_group.id, ongoing.game.id}
     assert {row.id for row in await rows(store, schema.games)} == kept
     assert {row.game_id for row in await rows(store, schema.guesses)} == kept
-    assert {row.game_id for row in await rows(store, schema.notices)} == {on.game.id}
-    assert await _seen(store) == before
-    assert await _broken(store, LATER) == []
-    [gone] = await rows(store, schema.deployment)
-    assert (gone.games_folded, gone.guesses_folded) == (4, 10)
+    assert {row.game_id for row in await rows(store, schema.notices)} == {ongoing.game.id}
+    assert await _visible_stats(store) == before
+    assert await _violations(store, LATER) == []
+    [deployment] = await rows(store, schema.deployment)
+    assert (deployment.games_folded, deployment.guesses_folded) == (4, 10)
 
     # The challenge still works, and a privacy deletion also removes the folded results.
     friend = await seat(store, [CY])
@@ -129,19 +129,19 @@ async def test_old_games_are_folded_and_nobody_sees_a_difference(store, monkeypa
     opened = await store.transact(
         lambda tx: challenges.accept(tx, friend.people[CY.id], friend.room, code, LATER, random.Random(1))
     )
-    assert opened.game.commitment == passed_on.commitment
-    await store.transact(lambda tx: forget.forget(tx, on.people[BO.id], "mark", LATER, mint))
+    assert opened.game.commitment == shared.commitment
+    await store.transact(lambda tx: forget.forget(tx, ongoing.people[BO.id], "mark", LATER, mint))
     for table in (schema.sums, schema.points, schema.totals, schema.rating_changes):
         assert {row.player_id for row in await rows(store, table)} == {ADA.id, CY.id}
 
 
-async def test_what_waits_and_what_is_young_stays(store):
+async def test_pending_and_recent_notices_are_kept(store):
     def write(tx):
         old = outbox.write_many(tx, mint, T0, [Draft(ADA.id, "text", {"text": "told"})])
         outbox.sent(tx, [old[0].id], 1, T0)
         outbox.write_many(tx, mint, T0, [Draft(ADA.id, "text", {"text": "waits"})])
-        young = outbox.write_many(tx, mint, LATER, [Draft(ADA.id, "text", {"text": "young"})])
-        outbox.sent(tx, [young[0].id], 1, LATER)
+        recent = outbox.write_many(tx, mint, LATER, [Draft(ADA.id, "text", {"text": "young"})])
+        outbox.sent(tx, [recent[0].id], 1, LATER)
 
     await store.transact(write)
 
@@ -155,20 +155,20 @@ async def test_what_waits_and_what_is_young_stays(store):
     ]
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark_enqueued.parametrize("seed", range(4))
 async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeypatch, seed):
-    monkeypatch.setattr(retention, "_MOST_PLAYERS", 2)
+    monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)
     now = await store.transact(lambda tx: play_history(tx, seed, 45))
-    before = await _seen(store, now)
+    before = await _visible_stats(store, now)
     left = [len(await rows(store, schema.games))]
 
     for days in (40, 10, 1):
         await Retention(store, RetentionTimes(timedelta(days), timedelta(days))).let_go(now)
 
         left.append(len(await rows(store, schema.games)))
-        assert await _seen(store, now) == before
+        assert await _visible_stats(store, now) == before
     assert left[0] > left[1] > left[2] > left[3]
-    assert await _broken(store, now) == []
+    assert await _violations(store, now) == []
 
     # The summaries do not grow with the history.
     rated = sum(row.games for row in await rows(store, schema.sums, scope=EVERYBODY, player_id=ADA.id))
@@ -181,7 +181,7 @@ async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeyp
 async def test_deleted_solo_blind_games_stay_in_the_totals(store):
     for _ in range(3):
         await _play(await seat(store, mode=Mode.BLIND), (NEAR, ADA), (SECRET, ADA))
-    await _tell(store)
+    await _deliver_all(store)
 
     await Retention(store, KEPT).let_go(LATER)
 
@@ -193,7 +193,7 @@ async def test_deleted_solo_blind_games_stay_in_the_totals(store):
 async def test_a_player_keeps_their_level_when_their_last_game_was_never_played(store):
     await _play(await seat(store), (SECRET, ADA))
     await (await seat(store)).settle(EndReason.GAVE_UP)
-    await _tell(store)
+    await _deliver_all(store)
 
     await Retention(store, KEPT).let_go(LATER)
 
@@ -203,7 +203,7 @@ async def test_a_player_keeps_their_level_when_their_last_game_was_never_played(
 async def test_a_game_is_not_deleted_before_its_points_are_counted(store):
     for _ in range(2):
         await _play(await seat(store), (SECRET, ADA))
-    await _tell(store)
+    await _deliver_all(store)
     await store.transact(lambda tx: tx.execute(update(schema.finishes).values(counted=False)))
 
     await Retention(store, KEPT).let_go(LATER)
@@ -215,7 +215,7 @@ async def _old_data(store):
     """Store two games, a failed update and a held update."""
     for _ in range(2):
         await _play(await seat(store), (NEAR, ADA), (SECRET, ADA))
-    await _tell(store)
+    await _deliver_all(store)
     await store.transact(lambda tx: updates.poisoned(tx, 1, "ValueError", "{}", T0))
     await store.transact(lambda tx: updates.poisoned(tx, 2, updates.PUT_OFF, "held", T0))
 

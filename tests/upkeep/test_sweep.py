@@ -44,7 +44,7 @@ async def _mark(table, receipts, seconds):
     await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, ids, table.at(seconds)))
 
 
-async def test_guesses_without_a_queue_mark_are_found_in_order_with_their_payloads(table):
+async def test_unmarked_guesses_are_listed_in_order_with_their_payloads(table):
     receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:4]))
     await _mark(table, receipts[1:2], 2)
 
@@ -55,7 +55,7 @@ async def test_guesses_without_a_queue_mark_are_found_in_order_with_their_payloa
     assert [job.id for job in rest] == [receipts[3].id]
 
 
-async def test_marking_thousands_at_once_works(table):
+async def test_mark_enqueued_accepts_thousands_of_ids(table):
     [receipt] = await table.admit((NEAR, ADA))
     ids = [mint("JOB") for _ in range(2_500)] + [receipt.id]
     await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, ids, table.at(2)))
@@ -74,7 +74,7 @@ async def test_a_queued_guess_without_a_score_is_stuck_after_a_while(table):
     ]  # fmt: skip
 
 
-async def test_a_queued_guess_of_a_paused_player_waits_on_purpose_and_one_never_queued_does_not(store):
+async def test_enqueued_guesses_of_a_paused_player_are_not_stuck(store):
     # Each player has two guesses, of which only the first is enqueued.
     table = await group(store)
     queued = await table.admit((NEAR, ADA), (NEAR, BO))
@@ -87,14 +87,14 @@ async def test_a_queued_guess_of_a_paused_player_waits_on_purpose_and_one_never_
     assert [job.player_id for job in found] == [BO.id, ADA.id, BO.id]
 
 
-async def test_a_guess_that_was_sent_again_is_not_stuck_again_at_once(table):
+async def test_enqueueing_a_guess_again_restarts_its_stuck_timeout(table):
     receipts = await table.admit((NEAR, ADA))
     await _mark(table, receipts, 10)
     await _mark(table, receipts, 100)
     assert await _read(table, sweep.stuck, table.at(50), 10) == []
 
 
-async def test_guesses_behind_ones_that_are_stuck_for_good_are_found_by_asking_on(table):
+async def test_stuck_guesses_can_be_read_in_pages(table):
     # There is more than one page of guesses, and none is ever marked as enqueued.
     receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:5]))
     ids = [receipt.id for receipt in receipts]
@@ -107,8 +107,8 @@ async def test_guesses_behind_ones_that_are_stuck_for_good_are_found_by_asking_o
     assert found == ids
 
 
-async def test_games_with_a_reason_to_end_are_found_each_by_its_reason(store):
-    clock = await seat(store, [ADA], minutes=1)
+async def test_timed_out_cracked_and_exhausted_games_are_due_for_settlement(store):
+    timed = await seat(store, [ADA], minutes=1)
     cracked = await seat(store, [BO])
     exhausted = await seat(store, [CY], limits=Limits(alone=1, per_second=0))
     crowd = await group(store, limits=Limits(group=1, per_second=0))
@@ -116,16 +116,16 @@ async def test_games_with_a_reason_to_end_are_found_each_by_its_reason(store):
     await exhausted.score(*await exhausted.admit((NEAR, CY)))
     await crowd.score(*await crowd.admit((NEAR, ADA)))
 
-    at_once = [cracked.game.id, exhausted.game.id]
-    assert await _read(clock, sweep.unsettled, T0 + timedelta(seconds=59)) == sorted(at_once)
-    assert await _read(clock, sweep.unsettled, T0 + timedelta(seconds=60)) == sorted(
-        [clock.game.id, *at_once]
+    due_now = [cracked.game.id, exhausted.game.id]
+    assert await _read(timed, sweep.unsettled, T0 + timedelta(seconds=59)) == sorted(due_now)
+    assert await _read(timed, sweep.unsettled, T0 + timedelta(seconds=60)) == sorted(
+        [timed.game.id, *due_now]
     )
 
-    for table in (clock, cracked, exhausted):
+    for table in (timed, cracked, exhausted):
         assert await table.settle(seconds=60) is not None
 
-    assert await _read(clock, sweep.unsettled, T0 + timedelta(seconds=60)) == []
+    assert await _read(timed, sweep.unsettled, T0 + timedelta(seconds=60)) == []
 
 
 async def test_a_scored_guess_without_a_notice_gets_one(table):
@@ -137,13 +137,13 @@ async def test_a_scored_guess_without_a_notice_gets_one(table):
     again = await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(61), mint))
     left = await table.store.read(sweep.left_untold)
 
-    told = await rows(table.store, schema.notices)
-    assert [json.loads(row.data)["total"] for row in told] == [560, 240]
-    assert [(ref.id, ref.chat_id) for ref in refs] == [(row.id, ADA.id) for row in told]
+    notices = await rows(table.store, schema.notices)
+    assert [json.loads(row.data)["total"] for row in notices] == [560, 240]
+    assert [(ref.id, ref.chat_id) for ref in refs] == [(row.id, ADA.id) for row in notices]
     assert (again, left) == ([], False)
 
 
-async def test_whoever_takes_no_messages_is_not_looked_at_again_and_again(table):
+async def test_dropped_results_get_no_new_notice(table):
     # The results were dropped, and retention later deleted their notices.
     await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
     await table.store.transact(lambda tx: outbox.drop_chat(tx, ADA.id, "blocked", T0))
@@ -153,17 +153,17 @@ async def test_whoever_takes_no_messages_is_not_looked_at_again_and_again(table)
     assert await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint)) == []
 
 
-async def test_what_was_dropped_is_tried_again_and_what_was_told_is_not(store):
+async def test_retry_restores_dropped_notices_but_not_delivered_or_exhausted_ones(store):
     # Five results, of which one is delivered and one has no attempts left, plus a card, a reminder and a reply whose
     # text is erased when it is dropped.
     table = await seat(store)
     await table.score(*await table.admit(*((wrong, ADA) for wrong in WRONG[:5])))
-    told, spent, *others = [notice.id for notice in await rows(store, schema.notices)]
+    delivered, exhausted, *others = [notice.id for notice in await rows(store, schema.notices)]
     card = await composer(store, table.game.id, ADA.id)
 
     def drop(tx):
-        outbox.sent(tx, [told], None, T0, outbox.ANSWER_LOST)
-        tx.execute(update(schema.notices).where(schema.notices.c.id == spent).values(sends=2))
+        outbox.sent(tx, [delivered], None, T0, outbox.ANSWER_LOST)
+        tx.execute(update(schema.notices).where(schema.notices.c.id == exhausted).values(sends=2))
         drafts = [
             Draft(ADA.id, "reminder", {"day": 1}, player_id=ADA.id),
             Draft(ADA.id, "text", {"text": "Hi"}),
@@ -175,7 +175,7 @@ async def test_what_was_dropped_is_tried_again_and_what_was_told_is_not(store):
 
     newer = await store.transact(drop)
 
-    one = await store.transact(lambda tx: sweep.retry(tx, [], [others[0], told]))
+    one = await store.transact(lambda tx: sweep.retry(tx, [], [others[0], delivered]))
     rest = await store.transact(lambda tx: sweep.retry(tx, [ADA.id], []))
 
     # The card's dropped refresh is merged into its newer one.
@@ -198,7 +198,7 @@ async def test_a_crack_that_is_not_settled_yet_gets_no_notice_from_the_sweep(sto
     assert [row.kind for row in await rows(store, schema.notices)] == ["result", "late", "ended"]
 
 
-async def test_a_late_guess_that_lost_its_notice_is_told_to_be_late(store):
+async def test_late_guess_that_lost_its_notice_gets_a_late_notice(store):
     table = await group(store)
     await table.score(*await table.admit((SECRET, ADA), (NEAR, BO)))
     await table.settle()
@@ -207,19 +207,19 @@ async def test_a_late_guess_that_lost_its_notice_is_told_to_be_late(store):
     assert [row.kind for row in await rows(store, schema.notices)] == ["result", "late"]
 
 
-async def test_a_told_guess_needs_no_notice(table):
+async def test_delivered_guess_gets_no_new_notice(table):
     await table.score(*await table.admit((NEAR, ADA)))
     await table.store.transact(lambda tx: tx.execute(delete(schema.notices)))
     await table.store.transact(lambda tx: tx.execute(update(schema.guesses).values(told_at=T0)))
     assert await table.store.transact(lambda tx: sweep.untold(tx, 10, table.at(60), mint)) == []
 
 
-async def test_chats_with_something_to_be_told_are_found(table):
+async def test_chats_with_pending_notices_are_listed(table):
     await table.score(*await table.admit((NEAR, ADA)))
     assert list(await _read(table, outbox.chats_waiting, 10)) == [ADA.id]
 
 
-async def test_marks_of_updates_are_forgotten_after_a_while(store):
+async def test_old_update_records_are_deleted(store):
     def record(tx):
         for n in range(3):
             updates.record(tx, UpdateKey(n, "message", ADA.id, n), "handled", T0 + timedelta(days=n))
@@ -230,7 +230,7 @@ async def test_marks_of_updates_are_forgotten_after_a_while(store):
     assert [row.update_id for row in await rows(store, schema.updates)] == [1, 2]
 
 
-async def test_what_was_told_to_a_stranger_is_forgotten_once_nothing_waits_for_them(store):
+async def test_data_of_an_unregistered_person_is_erased_once_nothing_is_pending(store):
     # Only the stranger is affected: Ada is a registered player, and a group is not a person.
     drafts = [Draft(chat_id, "text", {"text": "Help!"}) for chat_id in (STRANGER, ADA.id, GROUP)]
 
@@ -256,7 +256,7 @@ async def test_what_was_told_to_a_stranger_is_forgotten_once_nothing_waits_for_t
     assert await rows(store, schema.told_once) == []
 
 
-async def test_strangers_are_looked_for_a_part_at_a_time(store):
+async def test_unregistered_people_are_scanned_in_pages(store):
     # Ada has many updates, and three strangers have one or two each.
     def record(tx):
         players.seen(tx, ADA, T0)
@@ -267,15 +267,15 @@ async def test_strangers_are_looked_for_a_part_at_a_time(store):
 
     await store.transact(record)
 
-    looks, after = [], 0
+    results, after = [], 0
     while after is not None:
-        look = await store.transact(lambda tx, after=after: sweep.forget_strangers(tx, 2, after))
-        looks.append(look)
-        after = look.upto
+        result = await store.transact(lambda tx, after=after: sweep.forget_strangers(tx, 2, after))
+        results.append(result)
+        after = result.last_id
 
     # Each person is examined once.
-    assert sum(look.people for look in looks) == 3
-    assert [look.upto for look in looks] == [
+    assert sum(result.people for result in results) == 3
+    assert [result.last_id for result in results] == [
         sorted([ADA.id, STRANGER, STRANGER + 1, STRANGER + 2])[n] for n in (1, 3)
     ] + [None]
     assert [row.chat_id for row in await rows(store, schema.updates)] == [ADA.id] * 5 + [None] * 4 + [GROUP]
@@ -283,17 +283,17 @@ async def test_strangers_are_looked_for_a_part_at_a_time(store):
 
 async def forget_strangers(store):
     """Run one full scan and return the number of people forgotten."""
-    look = await store.transact(lambda tx: sweep.forget_strangers(tx, 100))
-    assert look.upto is None
-    return look.people
+    result = await store.transact(lambda tx: sweep.forget_strangers(tx, 100))
+    assert result.last_id is None
+    return result.people
 
 
-async def test_what_was_set_aside_goes_after_its_time(store):
+async def test_old_failed_updates_are_deleted(store):
     for days in (0, 2):
         at = T0 + timedelta(days=days)
         await store.transact(lambda tx, at=at: updates.poisoned(tx, 1, "ValueError", "{}", at, ADA.id))
 
-    dropped = await store.transact(lambda tx: retention.forget_poison(tx, T0 + timedelta(days=1)))
+    dropped = await store.transact(lambda tx: retention.delete_old_poison(tx, T0 + timedelta(days=1)))
 
     assert dropped == 1
     assert len(await rows(store, schema.poison)) == 1

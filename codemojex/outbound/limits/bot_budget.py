@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from codemojex.outbound.limits.adaptive_rate import AdaptiveRate
-from codemojex.outbound.limits.rate_limits import Budgets, Pace, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, Rate, TokenBucket
 from codemojex.play.outbox.priority import Priority
 
 
@@ -19,8 +19,11 @@ class BotBudget:
     def __init__(self, budgets: Budgets) -> None:
         self.adaptive = AdaptiveRate()
         self._ceiling = budgets.overall
-        self._overall: Pace | None = None
-        self._own = {Priority.DRAFT: Pace(budgets.drafts), Priority.BULK: Pace(budgets.bulk)}
+        self._overall: TokenBucket | None = None
+        self._by_priority = {
+            Priority.DRAFT: TokenBucket(budgets.drafts),
+            Priority.BULK: TokenBucket(budgets.bulk),
+        }
         self._not_before = dict.fromkeys(Priority, -math.inf)
 
     def limit(self, now: float) -> Rate | None:
@@ -33,9 +36,9 @@ class BotBudget:
     def ready_at(self, priority: Priority) -> float:
         """Return the earliest time at which a message of this priority may be sent."""
         at = self._not_before[priority]
-        for pace in (self._overall, self._own.get(priority)):
-            if pace is not None:
-                at = max(at, pace.ready_at())
+        for bucket in (self._overall, self._by_priority.get(priority)):
+            if bucket is not None:
+                at = max(at, bucket.ready_at())
         return max(at, self.adaptive.backoff.until) if priority is Priority.BULK else at
 
     def spend(self, priority: Priority, now: float) -> None:
@@ -44,17 +47,17 @@ class BotBudget:
         if limit is None:
             self._overall = None
         else:
-            self._overall = self._overall or Pace(limit)
+            self._overall = self._overall or TokenBucket(limit)
             self._overall.rate = limit
             self._overall.spend(now)
-        if priority in self._own:
-            self._own[priority].spend(now)
+        if priority in self._by_priority:
+            self._by_priority[priority].spend(now)
 
     def refund(self, priority: Priority) -> None:
         """Undo a `spend` for which nothing was sent."""
-        for pace in (self._overall, self._own.get(priority)):
-            if pace is not None:
-                pace.refund()
+        for bucket in (self._overall, self._by_priority.get(priority)):
+            if bucket is not None:
+                bucket.refund()
 
     def defer(self, priority: Priority, until: float) -> None:
         """Send nothing of this priority or a lower one before ``until``."""

@@ -41,7 +41,7 @@ class Budgets:
         drafts: the draft edits of one process. Under a heavier load, players see their drafts in toasts only.
         draft_delay_s: how long a draft edit waits, so that the next tap or the result can join it.
         draft_interval_s: the time from any message in a chat to the next draft edit there.
-        board_rest_s: how long a group's board is left alone after it was shown.
+        board_cooldown_s: how long a group's board is left alone after it was shown.
         board_move_s: the least time between two moves of a board that typed guesses cause.
         board_lag_s: how long a board may lack results that were sent as replies, or ignore a request to move again.
         at_once: messages in flight. 500 a second need about 200 at a round trip of 150 ms, including database time.
@@ -55,7 +55,7 @@ class Budgets:
     drafts: Rate = Rate(per_second=50.0, burst=10)
     draft_delay_s: float = 0.3
     draft_interval_s: float = 2.0
-    board_rest_s: float = 3.0
+    board_cooldown_s: float = 3.0
     board_move_s: float = 30.0
     board_lag_s: float = 30.0
     at_once: int = 512
@@ -72,7 +72,7 @@ class Budgets:
             drafts=rate,
             draft_delay_s=0.0,
             draft_interval_s=0.0,
-            board_rest_s=0.0,
+            board_cooldown_s=0.0,
             board_lag_s=0.0,
             shared=False,
         )
@@ -83,7 +83,7 @@ class Budgets:
 
 
 @dataclass(slots=True)
-class Pace:
+class TokenBucket:
     """A token bucket that enforces one rate. Times are the caller's monotonic seconds."""
 
     rate: Rate
@@ -105,10 +105,10 @@ class Pace:
         """Return how many tokens have been spent and not yet refilled; 0 if the bucket is full."""
         return max(0.0, (self._due - now) * self.rate.per_second)
 
-    def join(self, other: Pace) -> None:
+    def merge(self, other: TokenBucket) -> None:
         """Take over the backlog of ``other``, if it is longer than this bucket's."""
         self._due = max(self._due, other._due)
 
-    def forgotten_at(self) -> float:
+    def idle_at(self) -> float:
         """Return the time at which the bucket is full again and can be discarded."""
         return self._due

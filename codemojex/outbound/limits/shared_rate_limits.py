@@ -26,7 +26,7 @@ log = structlog.get_logger(__name__)
 
 
 _PERMITS = Script.of("permits", Path(__file__).with_name("permits.lua").read_text("utf-8"))
-_LIMIT_S = 1.0
+_TIMEOUT_S = 1.0
 # The longest wait with which a permit is granted. It is shorter for drafts and bulk messages, which therefore yield.
 _HORIZON_MS = {Priority.REPLY: 1_000, Priority.DRAFT: 150, Priority.BULK: 150}
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 1.0, 15.0
@@ -76,7 +76,7 @@ class SharedBudgets:
         self._prefix = f"codemojex:{{telegram.{bot_id}}}:"
         self._writes: set[asyncio.Task[Any]] = set()
         self._retry = Retry(_FIRST_PAUSE_S, _LONGEST_PAUSE_S)
-        self._away_until = float("-inf")
+        self._unavailable_until = float("-inf")
 
     async def request(
         self, messages: Sequence[tuple[int, Priority]], limit: Rate | None = None, accepted: float = 0.0
@@ -87,15 +87,24 @@ class SharedBudgets:
             limit: the current limit on all messages, if any.
             accepted: the messages that Telegram has accepted from this process since its last request.
         """
-        if time.monotonic() < self._away_until:
+        if time.monotonic() < self._unavailable_until:
             return None
         names = ["all", "bulk", "throughput", "backoff", *(chat_id for chat_id, _ in messages), ""]
         interval = 0.0 if limit is None else 1000 / limit.per_second
-        args = [accepted, interval, interval * (limit.burst - 1) if limit else 0, *_span(self._budgets.bulk)]
+        args = [
+            accepted,
+            interval,
+            interval * (limit.burst - 1) if limit else 0,
+            *_interval_and_burst_ms(self._budgets.bulk),
+        ]
         for chat_id, priority in messages:
-            args += [*_span(self._budgets.of(chat_id)), _HORIZON_MS[priority], int(priority is Priority.BULK)]
+            args += [
+                *_interval_and_burst_ms(self._budgets.of(chat_id)),
+                _HORIZON_MS[priority],
+                int(priority is Priority.BULK),
+            ]
         keys = [f"{self._prefix}{name}" for name in names]
-        reply = await self._answer(self._conn.run(_PERMITS, keys, [str(arg) for arg in args]))
+        reply = await self._await_reply(self._conn.run(_PERMITS, keys, [str(arg) for arg in args]))
         if reply is None:
             return None
         throughput, backoff_rate, lifted_in_ms, *verdicts = reply
@@ -107,7 +116,7 @@ class SharedBudgets:
 
     def hold(self, chat_id: int, wait_s: float) -> None:
         """Make all processes observe a chat's flood wait. Never waits and never fails."""
-        _, burst_ms = _span(self._budgets.of(chat_id))
+        _, burst_ms = _interval_and_burst_ms(self._budgets.of(chat_id))
         backlog_ms = math.ceil(wait_s * 1000) + burst_ms
         self._write(str(chat_id), str(backlog_ms), backlog_ms)
 
@@ -118,19 +127,19 @@ class SharedBudgets:
     async def close(self) -> None:
         """Wait briefly for unfinished writes."""
         if self._writes:
-            await asyncio.wait(set(self._writes), timeout=_LIMIT_S)
+            await asyncio.wait(set(self._writes), timeout=_TIMEOUT_S)
 
     def _write(self, name: str, value: str, ttl_ms: int) -> None:
         call = self._conn.command("SET", f"{self._prefix}{name}", value, "PX", ttl_ms)
-        write = asyncio.create_task(self._answer(call), name="share a flood wait")
+        write = asyncio.create_task(self._await_reply(call), name="share a flood wait")
         self._writes.add(write)
         write.add_done_callback(self._writes.discard)
 
-    async def _answer(self, call: Awaitable[Any]) -> Any:
+    async def _await_reply(self, call: Awaitable[Any]) -> Any:
         """Return the queue server's reply. On failure, return None and pause further requests."""
         try:
-            async with asyncio.timeout(_LIMIT_S):
-                found = await call
+            async with asyncio.timeout(_TIMEOUT_S):
+                reply = await call
         except (emq.EmqError, TimeoutError) as error:
             if not self._retry.failures:
                 log.warning(
@@ -138,15 +147,15 @@ class SharedBudgets:
                     event_key="rate_limit.local",
                     error=type(error).__name__,
                 )
-            self._away_until = time.monotonic() + self._retry.next_s()
+            self._unavailable_until = time.monotonic() + self._retry.next_s()
             return None
         if self._retry.failures:
             log.info("shared rate limiting restored", event_key="rate_limit.shared")
         self._retry.succeeded()
-        return found
+        return reply
 
 
-def _span(rate: Rate) -> tuple[int, int]:
+def _interval_and_burst_ms(rate: Rate) -> tuple[int, int]:
     """Return a rate's interval between messages and its burst allowance, in ms."""
     interval = math.ceil(1000 / rate.per_second)
     return interval, interval * (rate.burst - 1)

@@ -17,7 +17,7 @@ from codemojex.store.clock import Clock
 
 log = structlog.get_logger(__name__)
 
-_PERMITS_AT_ONCE = 100
+_PERMIT_BATCH_SIZE = 100
 # Replies are claimed this far ahead of their permits, so that no permit goes unused while the database works.
 # Other messages are not, and so they yield to the replies of every process.
 _REPLY_LEAD_S = 0.3
@@ -39,7 +39,7 @@ class Throttle:
         self._clock = clock
         self._shared = shared
         self._unreported = Meter()
-        self._requests: Batcher[tuple[int, Priority], Permit] = Batcher(self._request_all, _PERMITS_AT_ONCE)
+        self._requests: Batcher[tuple[int, Priority], Permit] = Batcher(self._request_all, _PERMIT_BATCH_SIZE)
 
     def rate(self) -> float:
         """Return the messages per second that Telegram currently accepts, from all processes."""

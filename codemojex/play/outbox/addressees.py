@@ -9,7 +9,7 @@ from datetime import datetime
 
 from sqlalchemy import Connection, select
 
-from codemojex.play.people import players as players_
+from codemojex.play.people import players as player_queries
 from codemojex.play.people.languages import DEFAULT, IN_WORDS, language_for
 from codemojex.play.rooms import rooms
 from codemojex.store.records import fetch
@@ -17,7 +17,7 @@ from codemojex.store.schema import chats, players, updates
 from codemojex.store.statements import listed
 
 
-def of(tx: Connection, chat_ids: Collection[int]) -> dict[int, Addressee]:
+def for_chats(tx: Connection, chat_ids: Collection[int]) -> dict[int, Addressee]:
     """Return the addressee of each chat. An unknown chat defaults to English and counts as reachable."""
     return dict.fromkeys(chat_ids, Addressee()) | addressees(tx, chat_ids)
 
@@ -28,13 +28,15 @@ def note_unreachable(tx: Connection, chat_id: int, since: datetime, now: datetim
     If the chat has sent an update since then, it has unblocked the bot and stays reachable.
     """
     if chat_id > 0:
-        heard = select(players.c.id).where(players.c.id == chat_id, players.c.seen_at > since)
+        later_update = select(players.c.id).where(players.c.id == chat_id, players.c.seen_at > since)
     else:
-        heard = select(updates.c.update_id).where(updates.c.chat_id == chat_id, updates.c.seen_at > since)
-    if tx.execute(heard.limit(1)).first() is not None:
+        later_update = select(updates.c.update_id).where(
+            updates.c.chat_id == chat_id, updates.c.seen_at > since
+        )
+    if tx.execute(later_update.limit(1)).first() is not None:
         return
     if chat_id > 0:
-        players_.unreachable(tx, chat_id, now)
+        player_queries.unreachable(tx, chat_id, now)
     else:
         rooms.unreachable(tx, chat_id, now)
 
@@ -72,23 +74,23 @@ class Addressee:
 
 def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
     """Return the addressee of each known chat, using one query for private chats and one for groups."""
-    found: dict[int, Addressee] = {}
+    result: dict[int, Addressee] = {}
     people, groups = [id for id in ids if id > 0], [id for id in ids if id < 0]
     if people:
         for person in fetch(tx, _PEOPLE, {"ids": people}):
             language = person.locale or language_for(person.language)
-            language += IN_WORDS if _listens(person.settings) else ""
-            found[person.id] = Addressee(language, person.unreachable_at is None)
+            language += IN_WORDS if _uses_screen_reader(person.settings) else ""
+            result[person.id] = Addressee(language, person.unreachable_at is None)
     if groups:
         for group in fetch(tx, _GROUPS, {"ids": groups}):
             reachable = group.unreachable_at is None
-            found[group.id] = Addressee(
+            result[group.id] = Addressee(
                 group.locale or DEFAULT, reachable, bool(group.sees_all), group.settings
             )
-    return found
+    return result
 
 
-def _listens(settings: str | None) -> bool:
+def _uses_screen_reader(settings: str | None) -> bool:
     """Return whether a player has turned on screen reader mode; see `preferences.PERSONAL`."""
     return settings is not None and json.loads(settings).get("reader") == "on"
 

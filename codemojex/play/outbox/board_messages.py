@@ -12,21 +12,25 @@ from codemojex.store import schema
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import games, notices
 
-_HERE = notices.c.game_id == bindparam("game"), notices.c.chat_id == bindparam("chat")
-_FIRST = select(func.min(notices.c.message_id)).where(*_HERE, notices.c.card_id.is_not(None))
-_POSTED_AT = select(func.min(notices.c.sent_at)).where(*_HERE, notices.c.message_id == bindparam("message"))
+_IN_GAME_AND_CHAT = notices.c.game_id == bindparam("game"), notices.c.chat_id == bindparam("chat")
+_FIRST_MESSAGE = select(func.min(notices.c.message_id)).where(
+    *_IN_GAME_AND_CHAT, notices.c.card_id.is_not(None)
+)
+_POSTED_AT = select(func.min(notices.c.sent_at)).where(
+    *_IN_GAME_AND_CHAT, notices.c.message_id == bindparam("message")
+)
 
 
 def first_message(tx: Connection, card: Card) -> int | None:
     """Return the id of the first message that showed the board in its chat, or None if there has been none."""
-    first: int | None = tx.execute(_FIRST, {"game": card.game_id, "chat": card.chat_id}).scalar_one()
+    first: int | None = tx.execute(_FIRST_MESSAGE, {"game": card.game_id, "chat": card.chat_id}).scalar_one()
     return first
 
 
 def posted_at(tx: Connection, card: Card) -> datetime | None:
     """Return when the board's current message was sent, or None if that is not recorded."""
-    about = {"game": card.game_id, "chat": card.chat_id, "message": card.message_id}
-    at: datetime | None = tx.execute(_POSTED_AT, about).scalar_one()
+    params = {"game": card.game_id, "chat": card.chat_id, "message": card.message_id}
+    at: datetime | None = tx.execute(_POSTED_AT, params).scalar_one()
     return at
 
 

@@ -15,8 +15,10 @@ from typing import Any, NamedTuple
 from codemojex.game.keyboards import Keyboard
 
 MOST_BYTES = 64  # Telegram's limit for callback data
-_A_ROW = 6
-_FORM = re.compile(r"g:([1-9]\d{0,18}):(\d{1,2}|del|clear|submit|page|last|hint):(\d{1,9}|-)(:x)?", re.ASCII)
+_MAX_ROW_WIDTH = 6
+_TAP_PATTERN = re.compile(
+    r"g:([1-9]\d{0,18}):(\d{1,2}|del|clear|submit|page|last|hint):(\d{1,9}|-)(:x)?", re.ASCII
+)
 
 
 class Action(StrEnum):
@@ -32,7 +34,7 @@ class Action(StrEnum):
 
 USED = "primary"
 """The ``style`` of a key whose symbol is in the draft or pinned. Telegram shows it in blue."""
-_READY = "success"  # green
+_READY_STYLE = "success"  # green
 
 
 class Tap(NamedTuple):
@@ -103,10 +105,10 @@ def tap_data(tap: Tap) -> str:
 
 def read_tap(data: str | None) -> Tap | None:
     """Decode callback data, or return None if it does not belong to a card's button."""
-    found = _FORM.fullmatch(data or "")
-    if found is None:
+    match = _TAP_PATTERN.fullmatch(data or "")
+    if match is None:
         return None
-    game, key, version, removes = found.groups()
+    game, key, version, removes = match.groups()
     if int(game) >= 2**63 or (removes and not key.isdigit()):
         return None
     pressed = int(key) if key.isdigit() else Action(key)
@@ -131,13 +133,13 @@ def key_rows(
         complete: the draft can be submitted.
     """
     symbols = [
-        button(char, Tap(game_id, place, version, char in removable), USED if char in used else None)
-        for place, char in enumerate(keyboard.chars)
+        button(char, Tap(game_id, index, version, char in removable), USED if char in used else None)
+        for index, char in enumerate(keyboard.chars)
     ]
     actions = [
         button("⌫", Tap(game_id, Action.DELETE, version)),
         button("🗑", Tap(game_id, Action.CLEAR, version)),
-        button("✅", Tap(game_id, Action.SUBMIT, version), _READY if complete else None),
+        button("✅", Tap(game_id, Action.SUBMIT, version), _READY_STYLE if complete else None),
     ]
     return {"inline_keyboard": [*_rows(symbols), actions]}
 
@@ -155,5 +157,5 @@ def button(label: str, tap: Tap, style: str | None = None) -> dict[str, str]:
 
 def _rows(buttons: Sequence[dict[str, str]]) -> list[Sequence[dict[str, str]]]:
     # Use as few rows as possible and balance their lengths: eight buttons make two rows of four.
-    width = -(-len(buttons) // -(-len(buttons) // _A_ROW))
+    width = -(-len(buttons) // -(-len(buttons) // _MAX_ROW_WIDTH))
     return [buttons[start : start + width] for start in range(0, len(buttons), width)]

@@ -46,11 +46,11 @@ from codemojex.store.statements import listed, pair_looked_up, upsert
 
 KIND = "card"  # the kind of a notice that sends or edits a card
 # Notice data: send the card as a new message that replaces its current one.
-ANEW = {"anew": True}
+REPOST = {"anew": True}
 LAST = {"last": True}  # notice data: the game is over, so this is the card's final update
 
 # This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
-_WAITING = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
+_NEVER_SENT = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
 
 
 class CardKind(StrEnum):
@@ -84,7 +84,7 @@ class Card(NamedTuple):
 
 def asks_to_repost(notice: Notice) -> bool:
     """Return whether a notice requests that its card be sent as a new message."""
-    return notice.kind == KIND and notice.data.items() >= ANEW.items()
+    return notice.kind == KIND and notice.data.items() >= REPOST.items()
 
 
 def is_final(notice: Notice) -> bool:
@@ -94,12 +94,12 @@ def is_final(notice: Notice) -> bool:
 
 def board_card(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> int:
     """Return the id of a game's board in a group, creating the card if necessary. Nothing is sent."""
-    return _make(tx, CardKind.BOARD, chat_id, thread_id, game_id, None).id
+    return _get_or_create(tx, CardKind.BOARD, chat_id, thread_id, game_id, None).id
 
 
 def post_card(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> Card:
     """Return a daily puzzle's post in a group, creating the card if necessary. Nothing is sent."""
-    return _make(tx, CardKind.POST, chat_id, thread_id, game_id, None)
+    return _get_or_create(tx, CardKind.POST, chat_id, thread_id, game_id, None)
 
 
 def deal(
@@ -119,7 +119,7 @@ def deal(
         fresh: this transaction opened the game, so the card cannot have a pending notice.
     """
     card = _composer(tx, game_id, player_id, topic)
-    refs = (_notify if fresh else _repost)(tx, mint, now, [card], ANEW)
+    refs = (_write_notices if fresh else _repost)(tx, mint, now, [card], REPOST)
     return refs[0] if refs else None
 
 
@@ -141,7 +141,7 @@ def redraw(
     priority: Priority = Priority.REPLY,
 ) -> NoticeRef | None:
     """Request an in-place update of a player's composer. If its message is gone, it is sent to ``topic``."""
-    refs = _notify(tx, mint, now, [_composer(tx, game_id, player_id, topic)], priority=priority)
+    refs = _write_notices(tx, mint, now, [_composer(tx, game_id, player_id, topic)], priority=priority)
     return refs[0] if refs else None
 
 
@@ -158,7 +158,7 @@ def refresh(
     Args:
         thread_id: where to send the card if it has no message yet; by default, its room's topic.
     """
-    refs = _notify(tx, mint, now, _the(tx, card_id, thread_id), priority=priority)
+    refs = _write_notices(tx, mint, now, _by_id(tx, card_id, thread_id), priority=priority)
     return refs[0] if refs else None
 
 
@@ -166,7 +166,7 @@ def repost(
     tx: Connection, mint: Mint, now: datetime, card_id: int, thread_id: int | None = None
 ) -> NoticeRef | None:
     """Request that a card be sent as a new message, in ``thread_id`` or else in its room's topic."""
-    refs = _repost(tx, mint, now, _the(tx, card_id, thread_id))
+    refs = _repost(tx, mint, now, _by_id(tx, card_id, thread_id))
     return refs[0] if refs else None
 
 
@@ -180,8 +180,8 @@ def refresh_games(
     """Request an update of the cards of these games, except the composers of the (game, player) pairs in ``skip``."""
     if not game_ids:
         return []
-    these = [card for card in _of_games(tx, game_ids) if (card.game_id, card.player_id) not in skip]
-    return _notify(tx, mint, now, these)
+    targets = [card for card in _of_games(tx, game_ids) if (card.game_id, card.player_id) not in skip]
+    return _write_notices(tx, mint, now, targets)
 
 
 def refresh_composers(
@@ -189,13 +189,13 @@ def refresh_composers(
 ) -> list[NoticeRef]:
     """Request an update of the composers of these (player, game) pairs, except those that are only reserved."""
     rows = fetch(tx, _OF_SEATS, {"seats": seats}) if seats else ()
-    return _notify(tx, mint, now, [_in_its_topic(as_card(row)) for row in rows])
+    return _write_notices(tx, mint, now, [_in_its_topic(as_card(row)) for row in rows])
 
 
 def refresh_all(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[int]) -> list[NoticeRef]:
     """Request an update of these cards."""
-    these = [as_card(row) for row in tx.execute(_OF_IDS, {"ids": card_ids})]
-    return _notify(tx, mint, now, these)
+    targets = [as_card(row) for row in tx.execute(_OF_IDS, {"ids": card_ids})]
+    return _write_notices(tx, mint, now, targets)
 
 
 def turn_to(
@@ -206,7 +206,7 @@ def turn_to(
     Page 1 has the newest guesses.
     """
     here = [card for card in _of_games(tx, [game_id]) if card.chat_id == chat_id]
-    return _notify(tx, mint, now, here, {"page": page})
+    return _write_notices(tx, mint, now, here, {"page": page})
 
 
 def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int]) -> list[NoticeRef]:
@@ -215,9 +215,9 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
     A card that was never shown is still sent, because it has the commitment that players check the secret against. An
     ordinary refresh also removes the buttons of a player who has no guesses left.
     """
-    these = [_in_its_topic(card) for card in _of_games(tx, game_ids)]
-    _withdraw(tx, [card for card in these if card.shown_at is not None])
-    return _notify(tx, mint, now, these, LAST)
+    targets = [_in_its_topic(card) for card in _of_games(tx, game_ids)]
+    _withdraw(tx, [card for card in targets if card.shown_at is not None])
+    return _write_notices(tx, mint, now, targets, LAST)
 
 
 def _in_its_topic(card: Card) -> Card:
@@ -228,19 +228,19 @@ def _in_its_topic(card: Card) -> Card:
 def _composer(tx: Connection, game_id: int, player_id: int, topic: int) -> Card:
     """Return a player's only composer for a game, creating it if necessary, addressed to ``topic``."""
     # The id of a private chat equals its user's id.
-    card = _make(tx, CardKind.COMPOSER, player_id, 0, game_id, player_id)
+    card = _get_or_create(tx, CardKind.COMPOSER, player_id, 0, game_id, player_id)
     return card._replace(thread_id=topic)
 
 
-def _make(
+def _get_or_create(
     tx: Connection, kind: CardKind, chat_id: int, thread_id: int, game_id: int, player_id: int | None
 ) -> Card:
     values = {"kind": kind, "chat_id": chat_id, "thread_id": thread_id, "game_id": game_id}
-    created = tx.execute(_create(tx.dialect.name), {**values, "player_id": player_id})
+    created = tx.execute(_upsert_card(tx.dialect.name), {**values, "player_id": player_id})
     return as_card(created.one())
 
 
-def found(tx: Connection, condition: ColumnElement[bool]) -> list[Card]:
+def find(tx: Connection, condition: ColumnElement[bool]) -> list[Card]:
     """Return the cards that match ``condition``, ordered by chat.
 
     Notifiers lock cards in this order. Code that requests refreshes must do the same, to avoid deadlocks.
@@ -249,9 +249,9 @@ def found(tx: Connection, condition: ColumnElement[bool]) -> list[Card]:
     return [as_card(row) for row in tx.execute(query)]
 
 
-def _the(tx: Connection, card_id: int, thread_id: int | None) -> list[Card]:
-    these = [as_card(row) for row in tx.execute(_BY_ID, {"card": card_id})]
-    return these if thread_id is None else [card._replace(thread_id=thread_id) for card in these]
+def _by_id(tx: Connection, card_id: int, thread_id: int | None) -> list[Card]:
+    targets = [as_card(row) for row in tx.execute(_BY_ID, {"card": card_id})]
+    return targets if thread_id is None else [card._replace(thread_id=thread_id) for card in targets]
 
 
 def _of_games(tx: Connection, game_ids: Collection[int]) -> list[Card]:
@@ -267,11 +267,11 @@ def as_card(row: AnyRow) -> Card:
 _card_fields = attrgetter(*Card._fields)
 
 
-def _notify(
+def _write_notices(
     tx: Connection,
     mint: Mint,
     now: datetime,
-    these: Sequence[Card],
+    targets: Sequence[Card],
     data: dict[str, Any] | None = None,
     priority: Priority = Priority.REPLY,
 ) -> list[NoticeRef]:
@@ -279,28 +279,32 @@ def _notify(
 
     An existing pending notice is locked until this transaction ends, so its sender sees this transaction's changes.
     """
-    rows = [_notice(card, mint("JOB"), now, data or {}) | {"priority": priority.value} for card in these]
+    rows = [
+        _notice_row(card, mint("JOB"), now, data or {}) | {"priority": priority.value} for card in targets
+    ]
     if not rows:
         return []
-    waiting = set(tx.execute(put(tx.dialect.name, anew=data is not None), rows).scalars())
-    return [NoticeRef(row["id"], row["chat_id"], priority) for row in rows if row["id"] in waiting]
+    pending_ids = set(
+        tx.execute(upsert_notice(tx.dialect.name, replace_data=data is not None), rows).scalars()
+    )
+    return [NoticeRef(row["id"], row["chat_id"], priority) for row in rows if row["id"] in pending_ids]
 
 
 def _repost(
-    tx: Connection, mint: Mint, now: datetime, these: Sequence[Card], data: dict[str, Any] = ANEW
+    tx: Connection, mint: Mint, now: datetime, targets: Sequence[Card], data: dict[str, Any] = REPOST
 ) -> list[NoticeRef]:
-    _withdraw(tx, these)
-    return _notify(tx, mint, now, these, data)
+    _withdraw(tx, targets)
+    return _write_notices(tx, mint, now, targets, data)
 
 
-def _withdraw(tx: Connection, these: Sequence[Card]) -> None:
+def _withdraw(tx: Connection, targets: Sequence[Card]) -> None:
     """Delete the pending notices of these cards, except those that may already have been sent."""
-    ids = [card.id for card in these]
+    ids = [card.id for card in targets]
     if ids:
         tx.execute(_WITHDRAW, {"cards": ids})
 
 
-def _notice(card: Card, id: str, now: datetime, data: dict[str, Any]) -> dict[str, Any]:
+def _notice_row(card: Card, id: str, now: datetime, data: dict[str, Any]) -> dict[str, Any]:
     return {
         "id": id,
         "chat_id": card.chat_id,
@@ -336,103 +340,105 @@ _OF_SEATS = (
     .order_by(cards.c.chat_id, cards.c.id)
 )
 _OF_IDS = select(cards).where(listed(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
-_WITHDRAW = delete(notices).where(listed(notices.c.card_id, "cards"), text(_WAITING))
+_WITHDRAW = delete(notices).where(listed(notices.c.card_id, "cards"), text(_NEVER_SENT))
 
 
 @cache
-def _create(dialect: str) -> Any:
-    made = upsert(dialect, cards)
-    same = {"kind": made.excluded.kind}
-    here = ["kind", "chat_id", "thread_id", "game_id"]
-    return made.on_conflict_do_update(index_elements=here, set_=same).returning(cards)
+def _upsert_card(dialect: str) -> Any:
+    insert = upsert(dialect, cards)
+    no_change = {"kind": insert.excluded.kind}
+    key = ["kind", "chat_id", "thread_id", "game_id"]
+    return insert.on_conflict_do_update(index_elements=key, set_=no_change).returning(cards)
 
 
 @cache
-def put(dialect: str, *, anew: bool = False) -> Any:
+def upsert_notice(dialect: str, *, replace_data: bool = False) -> Any:
     """Build the upsert that inserts a card's notice or locks its pending one.
 
-    With ``anew``, the pending notice also takes the new data and thread.
+    With ``replace_data``, the pending notice also takes the new data and thread.
     """
-    put = upsert(dialect, notices)
-    changed = {"data": put.excluded.data, "thread_id": put.excluded.thread_id} if anew else {}
+    insert = upsert(dialect, notices)
+    changed = {"data": insert.excluded.data, "thread_id": insert.excluded.thread_id} if replace_data else {}
     # The card's content has changed, so a sender that could not render it tries again.
-    again = {"unreadable_by": literal_column("0"), **changed}
-    waiting = put.on_conflict_do_update(index_elements=["card_id"], index_where=text(_WAITING), set_=again)
-    return waiting.returning(notices.c.id)
+    values = {"unreadable_by": literal_column("0"), **changed}
+    statement = insert.on_conflict_do_update(
+        index_elements=["card_id"], index_where=text(_NEVER_SENT), set_=values
+    )
+    return statement.returning(notices.c.id)
 
 
-CARRIED = ("result", "late")  # kinds of notices that are delivered as part of their game's card
+SHOWN_ON_CARD = ("result", "late")  # kinds of notices that are delivered as part of their game's card
 
 
-class Waiting(NamedTuple):
+class PendingNotice(NamedTuple):
     """A pending notice and the card that displays it, or None if it is a separate message."""
 
     notice: Notice
     card: Card | None
 
 
-def waiting_each(tx: Connection, chat_ids: Collection[int], most: int) -> dict[int, list[Waiting]]:
+def waiting_each(tx: Connection, chat_ids: Collection[int], limit: int) -> dict[int, list[PendingNotice]]:
     """Return the pending notices of each chat, oldest first.
 
     Args:
-        most: the maximum number of notices to read. A chat whose list may be incomplete is omitted, and the caller must
-            read it separately.
+        limit: the maximum number of notices to read. A chat whose list may be incomplete is omitted, and the caller
+            must read it separately.
     """
-    about = {"chats": sorted(chat_ids), "most": most}
-    rows = fetch(tx, _WAITING_EACH, about)
-    whole = [id for id in chat_ids if len(rows) < most or id < rows[-1].chat_id]
-    found: dict[int, list[Waiting]] = {id: [] for id in whole}
+    params = {"chats": sorted(chat_ids), "most": limit}
+    rows = fetch(tx, _PENDING_BY_CHAT, params)
+    complete = [id for id in chat_ids if len(rows) < limit or id < rows[-1].chat_id]
+    pending: dict[int, list[PendingNotice]] = {id: [] for id in complete}
     for row in rows:
-        if row.chat_id in found:
-            found[row.chat_id].append(Waiting(as_notice(row), _shown(row)))
-    return found
+        if row.chat_id in pending:
+            pending[row.chat_id].append(PendingNotice(as_notice(row), _joined_card(row)))
+    return pending
 
 
-def _shown(row: AnyRow) -> Card | None:
+def _joined_card(row: AnyRow) -> Card | None:
     """Return the card that was joined to a notice's row, if any."""
     if row.shown_id is None:
         return None
-    id, kind, *others = _beside(row)
+    id, kind, *others = _joined_card_fields(row)
     return Card(id, CardKind(kind), *others)
 
 
-_beside = attrgetter(*(f"shown_{name}" for name in Card._fields))
+_joined_card_fields = attrgetter(*(f"shown_{name}" for name in Card._fields))
 
 
-def waited_for(tx: Connection, chat_id: int) -> list[Card]:
+def with_pending_notices(tx: Connection, chat_id: int) -> list[Card]:
     """Return a chat's cards for the games that have pending notices in that chat."""
-    return [as_card(row) for row in tx.execute(_WAITED_FOR, {"chat": chat_id})]
+    return [as_card(row) for row in tx.execute(_WITH_PENDING_NOTICES, {"chat": chat_id})]
 
 
 def shown_by(card: Card) -> ColumnElement[bool]:
     """Build the condition for the notices that a card displays: its refreshes and its game's results."""
-    result = notices.c.kind.in_(CARRIED) & (notices.c.game_id == card.game_id)
+    result = notices.c.kind.in_(SHOWN_ON_CARD) & (notices.c.game_id == card.game_id)
     return or_(notices.c.card_id == card.id, result)
 
 
-def apart_from(these: Collection[Card]) -> ColumnElement[bool]:
+def not_shown_by(targets: Collection[Card]) -> ColumnElement[bool]:
     """Build the condition for the notices that none of these cards displays."""
-    of_card = notices.c.card_id.in_([card.id for card in these])
-    of_game = notices.c.kind.in_(CARRIED) & notices.c.game_id.in_([card.game_id for card in these])
+    of_card = notices.c.card_id.in_([card.id for card in targets])
+    of_game = notices.c.kind.in_(SHOWN_ON_CARD) & notices.c.game_id.in_([card.game_id for card in targets])
     return func.coalesce(of_card, false()).is_(False) & func.coalesce(of_game, false()).is_(False)
 
 
-def _waiting_each() -> AnySelect:
-    beside = [cards.c[name].label(f"shown_{name}") for name in Card._fields]
+def _select_pending_by_chat() -> AnySelect:
+    card_columns = [cards.c[name].label(f"shown_{name}") for name in Card._fields]
     # Listing every kind lets the database use the index that starts with that column.
-    here = cards.c.kind.in_(list(CardKind)) & (cards.c.chat_id == notices.c.chat_id)
-    shows = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(CARRIED))
+    same_chat = cards.c.kind.in_(list(CardKind)) & (cards.c.chat_id == notices.c.chat_id)
+    shows = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(SHOWN_ON_CARD))
     return (
-        select(notices, *beside)
-        .outerjoin(cards, here & (cards.c.game_id == notices.c.game_id) & shows)
+        select(notices, *card_columns)
+        .outerjoin(cards, same_chat & (cards.c.game_id == notices.c.game_id) & shows)
         .where(listed(notices.c.chat_id, "chats"), SENDABLE)
         .order_by(notices.c.chat_id, notices.c.id)
         .limit(bindparam("most"))
     )
 
 
-_WAITING_EACH = _waiting_each()
-_WAITED_FOR = (
+_PENDING_BY_CHAT = _select_pending_by_chat()
+_WITH_PENDING_NOTICES = (
     select(cards)
     .where(cards.c.kind.in_(list(CardKind)), cards.c.chat_id == bindparam("chat"))
     .where(
@@ -464,9 +470,9 @@ def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Ca
     """
     shown_at = {card.id: card.shown_at for card in seen}
     rows = fetch(tx, _LOCK, {"ids": list(shown_at)})
-    mine = {row.id: as_card(row) for row in rows if row.shown_at == shown_at[row.id]}
-    tx.execute(_CLAIM, {"ids": list(mine), "now": now})
-    return {id: card._replace(shown_at=now) for id, card in mine.items()}
+    claimed = {row.id: as_card(row) for row in rows if row.shown_at == shown_at[row.id]}
+    tx.execute(_CLAIM, {"ids": list(claimed), "now": now})
+    return {id: card._replace(shown_at=now) for id, card in claimed.items()}
 
 
 # Always lock cards in chat order, to avoid deadlocks.
@@ -474,7 +480,7 @@ _LOCK = _OF_IDS.with_for_update(key_share=True)
 _CLAIM = update(cards).where(listed(cards.c.id, "ids")).values(shown_at=bindparam("now"))
 
 
-class Shown(NamedTuple):
+class Delivery(NamedTuple):
     """The message and topic in which a card was delivered. The message id is None if it is unknown."""
 
     card: int
@@ -483,13 +489,13 @@ class Shown(NamedTuple):
     thread: int
 
 
-def shown(tx: Connection, these: Sequence[Shown], now: datetime) -> None:
+def mark_shown(tx: Connection, deliveries: Sequence[Delivery], now: datetime) -> None:
     """Record that cards were delivered. A card that has since moved to another chat is left unchanged."""
-    if these:
-        tx.execute(_SHOWN, [{**each._asdict(), "now": now} for each in these])
+    if deliveries:
+        tx.execute(_MARK_SHOWN, [{**each._asdict(), "now": now} for each in deliveries])
 
 
-_SHOWN = (
+_MARK_SHOWN = (
     update(cards)
     .where(cards.c.id == bindparam("card"), cards.c.chat_id == bindparam("chat"))
     .values(
@@ -500,10 +506,10 @@ _SHOWN = (
 )
 
 
-def vanished(tx: Connection, card_id: int, message_id: int) -> None:
+def mark_vanished(tx: Connection, card_id: int, message_id: int) -> None:
     """Record that a card's message is gone, so that the card is sent again without the usual cooldown."""
-    there = (cards.c.id == card_id) & (cards.c.message_id == message_id)
-    tx.execute(update(cards).where(there).values(message_id=None, shown_at=None))
+    current = (cards.c.id == card_id) & (cards.c.message_id == message_id)
+    tx.execute(update(cards).where(current).values(message_id=None, shown_at=None))
 
 
 def withdraw(tx: Connection, ids: Sequence[str]) -> None:
@@ -511,19 +517,19 @@ def withdraw(tx: Connection, ids: Sequence[str]) -> None:
     tx.execute(delete(notices).where(notices.c.id.in_(ids), notices.c.card_id.is_not(None)))
 
 
-def give_back(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: datetime) -> None:
+def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: datetime) -> None:
     """Undo a claim on card notices that were certainly not sent. A newer pending notice takes their place.
 
     Args:
         attempt, claimed_at: identify the claim, as for `outbox.release`.
     """
     taken = tx.execute(_TAKE_UNSENT, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at})
-    _put_back(tx, taken, {"sends": attempt - 1, "sending_at": None})
+    _reinsert(tx, taken, {"sends": attempt - 1, "sending_at": None})
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
     """Make dropped card notices pending again. If a card has a newer pending notice, they are merged."""
-    _put_back(tx, tx.execute(_TAKE_DROPPED, {"ids": ids}), {"failure": None, "failed_at": None})
+    _reinsert(tx, tx.execute(_TAKE_DROPPED, {"ids": ids}), {"failure": None, "failed_at": None})
 
 
 _TAKE = delete(notices).where(listed(notices.c.id, "ids"), notices.c.card_id.is_not(None)).returning(notices)
@@ -531,6 +537,8 @@ _TAKE_UNSENT = _TAKE.where(CLAIMED)
 _TAKE_DROPPED = _TAKE.where(DROPPED)
 
 
-def _put_back(tx: Connection, taken: Result[*tuple[Any, ...]], changed: dict[str, Any]) -> None:
-    for mapping in taken.mappings().all():
-        tx.execute(put(tx.dialect.name, anew=mapping["data"] != dumped({})), {**mapping, **changed})
+def _reinsert(tx: Connection, deleted: Result[*tuple[Any, ...]], changes: dict[str, Any]) -> None:
+    for mapping in deleted.mappings().all():
+        tx.execute(
+            upsert_notice(tx.dialect.name, replace_data=mapping["data"] != dumped({})), {**mapping, **changes}
+        )

@@ -24,7 +24,7 @@ def first_time(tx: Connection, chat_id: int, subject: str, now: datetime) -> boo
         subject: a key of at most 64 characters. Use `subject_for` for a fact about one player in a group.
     """
     values = {"chat_id": chat_id, "subject": subject, "told_at": now}
-    return tx.execute(_tell(tx.dialect.name), values).one_or_none() is not None
+    return tx.execute(_insert_once(tx.dialect.name), values).one_or_none() is not None
 
 
 def is_recorded(tx: Connection, chat_id: int, subject: str) -> bool:
@@ -50,5 +50,5 @@ def subject_for(subject: str, player_id: int) -> str:
 
 
 @cache
-def _tell(dialect: str) -> Any:
+def _insert_once(dialect: str) -> Any:
     return upsert(dialect, told_once).on_conflict_do_nothing().returning(told_once.c.subject)

@@ -11,7 +11,7 @@ from codemojex.play.outbox.once import first_time
 from codemojex.play.outbox.outbox import Draft, Mint, NoticeRef
 from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import guesses
-from codemojex.store.schema import told_once as told
+from codemojex.store.schema import told_once as recorded
 
 _SUBJECT = "safe:"
 
@@ -28,7 +28,7 @@ def notify_outage(
         older_than: guesses admitted after this time are ignored, because they may still be in flight.
         limit: the maximum number of chats. The next call handles the rest.
     """
-    waiting = (
+    delayed = (
         select(guesses.c.chat_id, guesses.c.thread_id)
         .add_columns(func.min(guesses.c.id).label("oldest"), func.count().label("guesses"))
         .where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.scored_at.is_(None))
@@ -36,9 +36,11 @@ def notify_outage(
         .group_by(guesses.c.chat_id, guesses.c.thread_id)
         .subquery()
     )
-    knows = exists().where(told.c.chat_id == waiting.c.chat_id, told.c.subject == _SUBJECT + waiting.c.oldest)
+    notified = exists().where(
+        recorded.c.chat_id == delayed.c.chat_id, recorded.c.subject == _SUBJECT + delayed.c.oldest
+    )
     drafts = []
-    for row in tx.execute(select(waiting).where(~knows).order_by(waiting.c.oldest).limit(limit)):
+    for row in tx.execute(select(delayed).where(~notified).order_by(delayed.c.oldest).limit(limit)):
         if first_time(tx, row.chat_id, f"{_SUBJECT}{row.oldest}", now):
             drafts.append(Draft(row.chat_id, "safe", {"guesses": row.guesses}, thread_id=row.thread_id))
     return outbox.write_many(tx, mint, now, drafts)

@@ -29,7 +29,7 @@ Mint = Callable[[str], str]
 
 MOST_SENDS = 2
 """The maximum number of times a notice is sent. It is resent only if the first send may have been lost."""
-ONCE = ("reminder",)
+NEVER_RESENT = ("reminder",)
 """Kinds that are never resent, because losing one is better than repeating it."""
 ANSWER_LOST = "answer lost"
 UNREADABLE = "unreadable"
@@ -40,7 +40,7 @@ WAITS = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
 SENDABLE = WAITS & (notices.c.unreadable_by == literal_column("0"))
 """The notice is pending, and no sender has failed to render it."""
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
-SPENT = (notices.c.sends >= MOST_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(ONCE))
+EXHAUSTED = (notices.c.sends >= MOST_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(NEVER_RESENT))
 CLAIMED = (notices.c.sends == bindparam("attempt")) & (notices.c.sending_at == bindparam("claimed_at"))
 """The notice is still under a given claim. Every way to end a claim clears ``sending_at``."""
 
@@ -110,7 +110,7 @@ class Notice(NamedTuple):
     @property
     def spent(self) -> bool:
         """Whether the notice has used up its send attempts."""
-        return self.sends >= (1 if self.kind in ONCE else MOST_SENDS)
+        return self.sends >= (1 if self.kind in NEVER_RESENT else MOST_SENDS)
 
 
 def write(
@@ -140,12 +140,12 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
     rows = [_row(draft, mint("JOB"), now) for draft in drafts]
     if not rows:
         return []
-    written = set(tx.execute(_write(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
+    written = set(tx.execute(_insert_notices(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
     pairs = zip(rows, drafts, strict=True)
     if newer := [row["id"] for row, draft in pairs if not version_0_2.can_read(draft.kind, draft.data)]:
         _hide_from_version_0_2(tx, newer, now)
     if shown := [row["id"] for row in rows if row["sent_at"] and row["guess_id"]]:
-        tx.execute(_told(tx.dialect.name), {"ids": shown, "now": now})
+        tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": shown, "now": now})
     return [
         NoticeRef(row["id"], row["chat_id"], Priority(row["priority"]))
         for row in rows
@@ -156,9 +156,9 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[Draft
 def _hide_from_version_0_2(tx: Connection, ids: Sequence[str], now: datetime) -> None:
     """Keep notices from senders that would drop them. The sweep then restores them as text; see `unreadable`."""
     if version_0_2.is_sending(tx):
-        for part in chunks(ids):
-            these = update(notices).where(notices.c.id.in_(part), WAITS)
-            tx.execute(these.values(failure=UNREADABLE, failed_at=now))
+        for chunk in chunks(ids):
+            statement = update(notices).where(notices.c.id.in_(chunk), WAITS)
+            tx.execute(statement.values(failure=UNREADABLE, failed_at=now))
 
 
 def dumped(data: Mapping[str, Any]) -> str:
@@ -169,9 +169,9 @@ def dumped(data: Mapping[str, Any]) -> str:
 _ENCODER = json.JSONEncoder(ensure_ascii=False)  # `json.dumps` would create one for each call
 
 
-def waiting(tx: Connection, chat_id: int, limit: int, *which: ColumnElement[bool]) -> list[Notice]:
+def waiting(tx: Connection, chat_id: int, limit: int, *conditions: ColumnElement[bool]) -> list[Notice]:
     """Return up to ``limit`` pending notices of a chat that match the conditions, oldest first."""
-    query = select(notices).where(notices.c.chat_id == chat_id, SENDABLE, *which).order_by(notices.c.id)
+    query = select(notices).where(notices.c.chat_id == chat_id, SENDABLE, *conditions).order_by(notices.c.id)
     return [as_notice(row) for row in tx.execute(query.limit(limit))]
 
 
@@ -203,7 +203,7 @@ def bulk_room(tx: Connection) -> int:
     return MAX_PENDING_BULK - tx.execute(select(func.count()).select_from(pending.subquery())).scalar_one()
 
 
-def in_doubt(tx: Connection) -> bool:
+def any_in_doubt(tx: Connection) -> bool:
     """Return whether any pending notice was sent before and may have arrived."""
     return (
         tx.execute(select(notices.c.id).where(SENDABLE, notices.c.sends > 0).limit(1))
@@ -211,16 +211,16 @@ def in_doubt(tx: Connection) -> bool:
 
 
 @cache
-def _write(dialect: str) -> Any:
-    row = given(dialect, "notices", **{name: notices.c[name].type for name in _WRITTEN})
+def _insert_notices(dialect: str) -> Any:
+    row = given(dialect, "notices", **{name: notices.c[name].type for name in _INSERTED_COLUMNS})
     row["created_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite would parse ON CONFLICT as part of a join.
-    these = select(*row.values()).where(true())
-    inserted = upsert(dialect, notices).from_select(list(row), these)
+    source = select(*row.values()).where(true())
+    inserted = upsert(dialect, notices).from_select(list(row), source)
     return inserted.on_conflict_do_nothing(index_elements=["guess_id"]).returning(notices.c.id)
 
 
-_WRITTEN = (
+_INSERTED_COLUMNS = (
     "id",
     "chat_id",
     "thread_id",
@@ -255,16 +255,16 @@ def _row(draft: Draft, id: str, now: datetime) -> dict[str, Any]:
 
 def as_notice(row: AnyRow) -> Notice:
     """Convert a row of `notices` to a `Notice`."""
-    id, chat_id, thread_id, kind, data, *others = _in_order(row)
+    id, chat_id, thread_id, kind, data, *others = _notice_fields(row)
     return Notice(id, chat_id, thread_id, kind, json.loads(data), *others)
 
 
-_in_order = attrgetter(*Notice._fields)
+_notice_fields = attrgetter(*Notice._fields)
 
 
 # A notice with no player or game may contain a name, but a privacy deletion cannot find it. Its data is therefore
 # erased once it is sent or dropped.
-_KEPT = case(
+_RETAINED_DATA = case(
     (notices.c.player_id.is_(None) & notices.c.game_id.is_(None), literal_column("'{}'")),
     else_=notices.c.data,
 )
@@ -278,13 +278,15 @@ def sending(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notic
         another process and must not be sent.
     """
     seen = list(seen)
-    taken: set[str] = set()
+    claimed_ids: set[str] = set()
     for sends in sorted({notice.sends for notice in seen}):
-        for part in chunks(sorted(notice.id for notice in seen if notice.sends == sends)):
-            about = {"ids": part, "seen": sends, "next": sends + 1, "now": now}
-            claimed = tx.execute(_claim(tx.dialect.name), about)
-            taken.update(claimed.scalars().all())
-    return [notice._replace(sends=notice.sends + 1, sending_at=now) for notice in seen if notice.id in taken]
+        for chunk in chunks(sorted(notice.id for notice in seen if notice.sends == sends)):
+            params = {"ids": chunk, "seen": sends, "next": sends + 1, "now": now}
+            claimed = tx.execute(_update_claimed(tx.dialect.name), params)
+            claimed_ids.update(claimed.scalars().all())
+    return [
+        notice._replace(sends=notice.sends + 1, sending_at=now) for notice in seen if notice.id in claimed_ids
+    ]
 
 
 def sent(
@@ -301,26 +303,30 @@ def sent(
         message_id: the id of that message, or None if Telegram's response was lost.
         failure: a problem to record even though the notices count as delivered, such as `ANSWER_LOST`.
     """
-    for part in chunks(ids):
+    for chunk in chunks(ids):
         tx.execute(
             update(notices)
-            .where(notices.c.id.in_(part), notices.c.sent_at.is_(None))
-            .values(sent_at=now, sending_at=None, message_id=message_id, failure=failure, data=_KEPT)
+            .where(notices.c.id.in_(chunk), notices.c.sent_at.is_(None))
+            .values(sent_at=now, sending_at=None, message_id=message_id, failure=failure, data=_RETAINED_DATA)
         )
-        tx.execute(_told(tx.dialect.name), {"ids": part, "now": now})
+        tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": chunk, "now": now})
 
 
-def sent_all(tx: Connection, told: Mapping[str, int | None], now: datetime) -> set[str]:
+def mark_all_delivered(tx: Connection, message_ids: Mapping[str, int | None], now: datetime) -> set[str]:
     """Mark notices and their guesses as delivered, and return the ids of the notices that were not marked before.
 
     Args:
-        told: the id of each notice's message, or None if Telegram's response does not name it.
+        message_ids: the id of each notice's message, or None if Telegram's response does not name it.
     """
     marked: set[str] = set()
-    for ids in chunks(sorted(told)):
-        these = [{"notice": id, "message": told[id]} for id in ids]
-        marked.update(tx.execute(_sent(tx.dialect.name), {"told": these, "now": now}).scalars().all())
-        tx.execute(_told(tx.dialect.name), {"ids": ids, "now": now})
+    for ids in chunks(sorted(message_ids)):
+        rows = [{"notice": id, "message": message_ids[id]} for id in ids]
+        marked.update(
+            tx.execute(_update_notices_delivered(tx.dialect.name), {"deliveries": rows, "now": now})
+            .scalars()
+            .all()
+        )
+        tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": ids, "now": now})
     return marked
 
 
@@ -342,14 +348,14 @@ def lock(tx: Connection, ids: Sequence[str]) -> None:
     tx.execute(_LOCK, {"ids": ids})
 
 
-def failed(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, refused: bool = False) -> None:
+def drop(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, refused: bool = False) -> None:
     """Drop notices that can never be delivered. Their guesses are marked as dropped, not as delivered.
 
     Args:
         refused: Telegram has just refused them, so this attempt did not arrive and is not counted.
     """
-    for part in chunks(ids):
-        _drop(tx, notices.c.id.in_(part), failure, now, refused=refused)
+    for chunk in chunks(ids):
+        _drop(tx, notices.c.id.in_(chunk), failure, now, refused=refused)
 
 
 def drop_chat(
@@ -371,56 +377,63 @@ def retry(tx: Connection, ids: Sequence[str]) -> None:
 
     Use `cards.retry` for card notices. The count of earlier sends is preserved.
     """
-    for part in chunks(sorted(ids)):
-        these = _in_turn(tx.dialect.name, _THESE, notices.c.id, *_BY_CARD), DROPPED
-        again = update(notices).where(*these).values(failure=None, failed_at=None)
-        told = tx.execute(again.returning(notices.c.guess_id), {"ids": part}).scalars()
-        guess_ids = sorted(id for id in told if id is not None)
+    for chunk in chunks(sorted(ids)):
+        conditions = _with_lock_order(tx.dialect.name, _IN_IDS, notices.c.id, *_LOCK_ORDER), DROPPED
+        reset = update(notices).where(*conditions).values(failure=None, failed_at=None)
+        linked_ids = tx.execute(reset.returning(notices.c.guess_id), {"ids": chunk}).scalars()
+        guess_ids = sorted(id for id in linked_ids if id is not None)
         lock_guess_ids(tx, guess_ids)
         tx.execute(update(guesses).where(guesses.c.id.in_(guess_ids)).values(dropped_at=None))
 
 
 def _drop(
-    tx: Connection, which: ColumnElement[bool], failure: str, now: datetime, *, refused: bool = False
+    tx: Connection, condition: ColumnElement[bool], failure: str, now: datetime, *, refused: bool = False
 ) -> int:
     """Drop the pending notices that match the condition, and return how many there were.
 
     Their guesses are marked as dropped too, or the sweep would scan them forever.
     """
-    values: dict[str, Any] = {"failure": failure, "failed_at": now, "sending_at": None, "data": _KEPT}
+    values: dict[str, Any] = {
+        "failure": failure,
+        "failed_at": now,
+        "sending_at": None,
+        "data": _RETAINED_DATA,
+    }
     if refused:
         values["sends"] = notices.c.sends - 1
-    dropped = update(notices).where(which, WAITS).values(values)
+    dropped = update(notices).where(condition, WAITS).values(values)
     rows = tx.execute(dropped.returning(notices.c.guess_id, notices.c.broadcast_id)).all()
-    for part in chunks(sorted(row.guess_id for row in rows if row.guess_id is not None)):
-        lock_guess_ids(tx, part)
-        tx.execute(_DROPPED, {"ids": part, "now": now})
+    for chunk in chunks(sorted(row.guess_id for row in rows if row.guess_id is not None)):
+        lock_guess_ids(tx, chunk)
+        tx.execute(_MARK_GUESSES_DROPPED, {"ids": chunk, "now": now})
     # Counted here, because retention deletes the notices.
     for id, count in Counter(row.broadcast_id for row in rows if row.broadcast_id is not None).items():
         tx.execute(_ADD_FAILURES, {"broadcast": id, "failures": count})
     return len(rows)
 
 
-def _in_turn(
-    dialect: str, which: ColumnElement[bool], id: ColumnElement[str], *order: ColumnElement[Any]
+def _with_lock_order(
+    dialect: str, condition: ColumnElement[bool], id: ColumnElement[str], *order: ColumnElement[Any]
 ) -> ColumnElement[bool]:
     """Build a condition for an update that makes PostgreSQL lock the rows in a fixed order, to avoid deadlocks."""
     if dialect == "sqlite":
-        return which
-    locked = select(id).where(which).order_by(*order, id).with_for_update(key_share=True)
+        return condition
+    locked = select(id).where(condition).order_by(*order, id).with_for_update(key_share=True)
     return id.in_(locked.correlate(None))
 
 
-_THESE = listed(notices.c.id, "ids")
-_BY_CARD = notices.c.chat_id, notices.c.card_id  # the order in which card refreshes lock notices
+_IN_IDS = listed(notices.c.id, "ids")
+_LOCK_ORDER = notices.c.chat_id, notices.c.card_id  # the order in which card refreshes lock notices
 
 
 @cache
-def _claim(dialect: str) -> Any:
+def _update_claimed(dialect: str) -> Any:
     return (
         update(notices)
         .where(
-            _in_turn(dialect, _THESE, notices.c.id, *_BY_CARD), notices.c.sends == bindparam("seen"), WAITS
+            _with_lock_order(dialect, _IN_IDS, notices.c.id, *_LOCK_ORDER),
+            notices.c.sends == bindparam("seen"),
+            WAITS,
         )
         .values(sends=bindparam("next"), sending_at=bindparam("now"))
         .returning(notices.c.id)
@@ -428,24 +441,26 @@ def _claim(dialect: str) -> Any:
 
 
 @cache
-def _told(dialect: str) -> Any:
-    theirs = guesses.c.id.in_(select(notices.c.guess_id).where(_THESE, notices.c.guess_id.is_not(None)))
+def _update_guesses_delivered(dialect: str) -> Any:
+    of_notices = guesses.c.id.in_(select(notices.c.guess_id).where(_IN_IDS, notices.c.guess_id.is_not(None)))
     return (
         update(guesses)
-        .where(_in_turn(dialect, theirs, guesses.c.id), guesses.c.told_at.is_(None))
+        .where(_with_lock_order(dialect, of_notices, guesses.c.id), guesses.c.told_at.is_(None))
         .values(told_at=bindparam("now"))
     )
 
 
-_RELEASE = update(notices).where(_THESE, CLAIMED).values(sends=bindparam("arrived"), sending_at=None)
-_LOCK = select(notices.c.id).where(_THESE).order_by(*_BY_CARD, notices.c.id).with_for_update(key_share=True)
+_RELEASE = update(notices).where(_IN_IDS, CLAIMED).values(sends=bindparam("arrived"), sending_at=None)
+_LOCK = (
+    select(notices.c.id).where(_IN_IDS).order_by(*_LOCK_ORDER, notices.c.id).with_for_update(key_share=True)
+)
 
 _ADD_FAILURES = (
     update(broadcasts)
     .where(broadcasts.c.id == bindparam("broadcast"))
     .values(failed=broadcasts.c.failed + bindparam("failures"))
 )
-_DROPPED = (
+_MARK_GUESSES_DROPPED = (
     update(guesses)
     .where(listed(guesses.c.id, "ids"), guesses.c.told_at.is_(None))
     .values(dropped_at=bindparam("now"))
@@ -453,12 +468,12 @@ _DROPPED = (
 
 
 @cache
-def _sent(dialect: str) -> Any:
-    row = given(dialect, "told", notice=JobId, message=TelegramId())
-    told = {"sent_at": bindparam("now"), "sending_at": None, "message_id": row["message"], "failure": None}
+def _update_notices_delivered(dialect: str) -> Any:
+    row = given(dialect, "deliveries", notice=JobId, message=TelegramId())
+    values = {"sent_at": bindparam("now"), "sending_at": None, "message_id": row["message"], "failure": None}
     return (
         update(notices)
         .where(notices.c.id == row["notice"], notices.c.sent_at.is_(None))
-        .values(**told, data=_KEPT)
+        .values(**values, data=_RETAINED_DATA)
         .returning(notices.c.id)
     )

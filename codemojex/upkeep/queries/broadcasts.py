@@ -22,7 +22,7 @@ from codemojex.store.schema import AnyRow, broadcasts, notices, players, rooms, 
 
 SETTING = "news"
 """The setting with which a player opts out."""
-_EVERYBODY = 1 << 40
+_NO_LIMIT = 1 << 40
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,28 +51,28 @@ class Broadcast:
         return self.queued - self.failed - self.pending
 
 
-def begin(tx: Connection, words: Mapping[str, str], now: datetime) -> bool:
+def begin(tx: Connection, texts: Mapping[str, str], now: datetime) -> bool:
     """Start a broadcast at the next sweep. Return False if another one is running.
 
     Args:
-        words: the message in each supported language, as Telegram HTML.
+        texts: the message in each supported language, as Telegram HTML.
     """
     if is_going_on(tx):
         return False
     tx.execute(
-        broadcasts.insert().values(words=json.dumps(words, ensure_ascii=False), asked_at=now, failed=0)
+        broadcasts.insert().values(words=json.dumps(texts, ensure_ascii=False), asked_at=now, failed=0)
     )
     return True
 
 
 def stop(tx: Connection, now: datetime) -> bool:
     """Cancel the running broadcast, or return False if there is none. Queued messages are still sent."""
-    return bool(tx.execute(update(broadcasts).where(_GOES_ON).values(ended_at=now)).rowcount)
+    return bool(tx.execute(update(broadcasts).where(_IS_RUNNING).values(ended_at=now)).rowcount)
 
 
 def is_going_on(tx: Connection) -> bool:
     """Return whether a broadcast has messages left to queue."""
-    return tx.execute(select(broadcasts.c.id).where(_GOES_ON).limit(1)).first() is not None
+    return tx.execute(select(broadcasts.c.id).where(_IS_RUNNING).limit(1)).first() is not None
 
 
 def is_due(tx: Connection) -> bool:
@@ -99,8 +99,8 @@ def not_queued(tx: Connection) -> int:
 
 def reach(tx: Connection, after: int = 0) -> dict[str, int]:
     """Count the recipients with ids above ``after``, by language."""
-    people = tx.execute(_REACHABLE, {"after": after, "limit": _EVERYBODY})
-    return dict(Counter(_language(who) for who in people if _wants_news(who)))
+    recipients = tx.execute(_REACHABLE, {"after": after, "limit": _NO_LIMIT})
+    return dict(Counter(_language(player) for player in recipients if _wants_news(player)))
 
 
 def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
@@ -108,30 +108,32 @@ def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
     row = tx.execute(_NEXT).one_or_none()
     if row is None or not (limit := outbox.bulk_room(tx)):
         return []
-    words: dict[str, str] = json.loads(row.words)
-    people = tx.execute(_REACHABLE, {"after": row.after, "limit": limit}).all()
+    texts: dict[str, str] = json.loads(row.words)
+    recipients = tx.execute(_REACHABLE, {"after": row.after, "limit": limit}).all()
     drafts = [
-        Draft(who.id, "text", {"text": words[_language(who)]}, priority=Priority.BULK, broadcast_id=row.id)
-        for who in people
-        if _wants_news(who)
+        Draft(
+            player.id, "text", {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
+        )
+        for player in recipients
+        if _wants_news(player)
     ]
-    moved = {"after": people[-1].id if people else row.after, "told": row.told + len(drafts)}
-    ended = {} if len(people) == limit else {"ended_at": now}
-    tx.execute(update(broadcasts).where(broadcasts.c.id == row.id).values(**moved, **ended))
+    progress = {"after": recipients[-1].id if recipients else row.after, "told": row.told + len(drafts)}
+    ended = {} if len(recipients) == limit else {"ended_at": now}
+    tx.execute(update(broadcasts).where(broadcasts.c.id == row.id).values(**progress, **ended))
     return outbox.write_many(tx, mint, now, drafts)
 
 
-def _language(who: AnyRow) -> str:
-    return str(who.locale or language_for(who.language))
+def _language(player: AnyRow) -> str:
+    return str(player.locale or language_for(player.language))
 
 
-def _wants_news(who: AnyRow) -> bool:
-    return who.settings is None or json.loads(who.settings).get(SETTING) != "off"
+def _wants_news(player: AnyRow) -> bool:
+    return player.settings is None or json.loads(player.settings).get(SETTING) != "off"
 
 
-_GOES_ON = broadcasts.c.ended_at.is_(None)
+_IS_RUNNING = broadcasts.c.ended_at.is_(None)
 _NEXT = (
-    select(broadcasts).where(_GOES_ON).order_by(broadcasts.c.id).limit(1).with_for_update(skip_locked=True)
+    select(broadcasts).where(_IS_RUNNING).order_by(broadcasts.c.id).limit(1).with_for_update(skip_locked=True)
 )
 # A bot can write only to people who have written to it in private. That chat has the person's id. It has a room
 # once they have started or played there; until then, only their recent updates show that it exists.

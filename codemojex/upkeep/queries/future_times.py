@@ -36,12 +36,12 @@ def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
 def _restart_timers(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     timed = games.c.state == IS_OPEN, games.c.closes_at > future, games.c.opened_at > future
     query = select(games.c.id, games.c.opened_at, games.c.closes_at).where(*timed).limit(limit)
-    found = tx.execute(query.with_for_update(skip_locked=True, key_share=True)).all()
-    for game in found:
+    timed_games = tx.execute(query.with_for_update(skip_locked=True, key_share=True)).all()
+    for game in timed_games:
         restarted = {"opened_at": now, "closes_at": now + (game.closes_at - game.opened_at)}
         tx.execute(update(games).where(games.c.id == game.id).values(restarted))
         changes.note(tx, changes.game(game.id))
-    return len(found)
+    return len(timed_games)
 
 
 def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
@@ -56,26 +56,30 @@ def _redate_guesses(tx: Connection, now: datetime, future: datetime, limit: int)
 def _redate_notices(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     """Let the notifier find these messages if their wake-up was lost."""
     query = select(notices.c.id).where(WAITS, notices.c.created_at > future).limit(limit)
-    these = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
-    return tx.execute(update(notices).where(these).values(created_at=now)).rowcount
+    selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
+    return tx.execute(update(notices).where(selected).values(created_at=now)).rowcount
 
 
 def _recheck_reminders(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
     """Make these reminders due for a check, which works out their proper time."""
     query = select(reminders.c.player_id).where(reminders.c.due_at > future + _NEXT_DAY).limit(limit)
-    these = reminders.c.player_id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
-    return tx.execute(update(reminders).where(these).values(due_at=now)).rowcount
+    selected = reminders.c.player_id.in_(
+        query.with_for_update(skip_locked=True, key_share=True).correlate(None)
+    )
+    return tx.execute(update(reminders).where(selected).values(due_at=now)).rowcount
 
 
 def _start_rounds(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
-    late = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future + PAUSE
-    these = schedules.c.room_id.in_(select(schedules.c.room_id).where(*late).limit(limit).correlate(None))
-    return tx.execute(update(schedules).where(*late, these).values(due_at=now)).rowcount
+    too_far_ahead = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future + PAUSE
+    selected = schedules.c.room_id.in_(
+        select(schedules.c.room_id).where(*too_far_ahead).limit(limit).correlate(None)
+    )
+    return tx.execute(update(schedules).where(*too_far_ahead, selected).values(due_at=now)).rowcount
 
 
 def _replan_posts(tx: Connection, now: datetime, future: datetime, limit: int, tz: str) -> int:
-    late = schedules.c.kind == ScheduleKind.DAILY, schedules.c.due_at > future + _NEXT_DAY
-    room_ids = sorted(tx.scalars(select(schedules.c.room_id).where(*late).limit(limit)))
+    too_far_ahead = schedules.c.kind == ScheduleKind.DAILY, schedules.c.due_at > future + _NEXT_DAY
+    room_ids = sorted(tx.scalars(select(schedules.c.room_id).where(*too_far_ahead).limit(limit)))
     for room_id in room_ids:
         if room := rooms.room(tx, room_id):
             plan_daily(tx, room, now, tz)

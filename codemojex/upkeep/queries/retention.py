@@ -62,8 +62,8 @@ from codemojex.store.statements import listed, upsert
 
 Key = TypeVar("Key", int, str)
 
-_A_DAY = timedelta(days=1)
-_MOST_PLAYERS = 20
+_ONE_DAY = timedelta(days=1)
+_PLAYERS_PER_STEP = 20
 """The players of one game to fold in one step. A daily puzzle with thousands of players takes many steps."""
 
 
@@ -74,7 +74,7 @@ class Step(Generic[Key]):
     Attributes:
         gone: the number of rows or games deleted.
         after: the key after which the next step continues.
-        more: there may be more expired rows after that key.
+        increments: there may be more expired rows after that key.
         guesses: guesses deleted with the games.
     """
 
@@ -92,7 +92,7 @@ def forget_updates(tx: Connection, older_than: datetime, limit: int) -> int:
     return tx.execute(_UPDATES, {"before": older_than, "limit": limit}).rowcount
 
 
-def forget_poison(tx: Connection, older_than: datetime) -> int:
+def delete_old_poison(tx: Connection, older_than: datetime) -> int:
     """Delete failed updates recorded before ``older_than`` and return how many.
 
     Held updates share the table and are kept, because they still have to be processed. So is a failed update that
@@ -111,11 +111,11 @@ def forget_notices(tx: Connection, older_than: datetime, limit: int, after: str 
     """
     rows = tx.execute(_NOTICES, {"after": after, "limit": limit}).all()
     old = [row for row in rows if row.created_at < older_than]
-    gone = [row.id for row in old if row.settled]
-    if gone:
-        tx.execute(_FORGET, {"ids": gone})
+    ids = [row.id for row in old if row.settled]
+    if ids:
+        tx.execute(_DELETE_NOTICES, {"ids": ids})
         note_gone(tx, notices_since=older_than)
-    return Step(len(gone), old[-1].id if old else after, len(old) == limit)
+    return Step(len(ids), old[-1].id if old else after, len(old) == limit)
 
 
 def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0) -> Step[int]:
@@ -127,44 +127,51 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
     old = [row for row in rows if row.opened_at < older_than]
     # Skip games that another process is folding.
     ready = list(tx.execute(_LOCK, {"games": [row.id for row in old if row.ready]}).all())
-    whole, guesses_gone = [], 0
+    game_ids, guesses_deleted = [], 0
     crowded: int | None = None
     for game in ready:
-        some = tx.execute(_SOME, {"game": game.id, "winner": game.winner_id or 0}).scalars().all()
-        if len(some) == _MOST_PLAYERS:
-            guesses_gone += _fold(tx, older_than, [game.id], some)
+        player_ids = (
+            tx.execute(_NEXT_PLAYERS, {"game": game.id, "winner": game.winner_id or 0}).scalars().all()
+        )
+        if len(player_ids) == _PLAYERS_PER_STEP:
+            guesses_deleted += _fold(tx, older_than, [game.id], player_ids)
             crowded = game.id
             break
-        whole.append(game.id)
-    if whole:
-        guesses_gone += _fold(tx, older_than, whole)
+        game_ids.append(game.id)
+    if game_ids:
+        guesses_deleted += _fold(tx, older_than, game_ids)
     if ready:
-        days_since = (older_than + _A_DAY).date().isoformat()  # a day's margin covers every time zone
-        note_gone(tx, days_since=days_since, games=len(whole), guesses=guesses_gone)
+        days_since = (older_than + _ONE_DAY).date().isoformat()  # a day's margin covers every time zone
+        note_gone(tx, days_since=days_since, games=len(game_ids), guesses=guesses_deleted)
     if crowded is not None:
-        return Step(len(whole), crowded - 1, more=True, guesses=guesses_gone)
-    return Step(len(whole), old[-1].id if old else after, len(old) == limit, guesses_gone)
+        return Step(len(game_ids), crowded - 1, more=True, guesses=guesses_deleted)
+    return Step(len(game_ids), old[-1].id if old else after, len(old) == limit, guesses_deleted)
 
 
 def _fold(
     tx: Connection, older_than: datetime, game_ids: Sequence[int], player_ids: Collection[int] | None = None
 ) -> int:
     """Fold these games, or only the given players' rows in them, and return the number of guesses deleted."""
-    about = {"games": game_ids, "players": player_ids}
-    some = player_ids is not None
-    finishers = select(finishes.c.player_id).where(_there(finishes, some=some), finishes.c.player_id > 0)
-    affected = set(tx.execute(finishers, about).scalars())
+    params = {"games": game_ids, "players": player_ids}
+    by_player = player_ids is not None
+    finishers = select(finishes.c.player_id).where(
+        _in_games(finishes, by_player=by_player), finishes.c.player_id > 0
+    )
+    affected = set(tx.execute(finishers, params).scalars())
     trend.preserve(tx, game_ids, affected)
     points.expire(tx, affected, older_than)
-    for add in _add(tx.dialect.name, some=some):
-        tx.execute(add, about)
-    gone = [(statement.table, tx.execute(statement, about).rowcount) for statement in _go(some=some)]
-    return sum(rows for table, rows in gone if table is guesses)
+    for upsert_sum in _sum_upserts(tx.dialect.name, by_player=by_player):
+        tx.execute(upsert_sum, params)
+    counts = [
+        (statement.table, tx.execute(statement, params).rowcount)
+        for statement in _delete_statements(by_player=by_player)
+    ]
+    return sum(rows for table, rows in counts if table is guesses)
 
 
 def _settled() -> ColumnElement[bool]:
-    is_on = exists().where(games.c.id == notices.c.game_id, games.c.state == IS_OPEN)
-    return and_(~WAITS, ~is_on)
+    is_open = exists().where(games.c.id == notices.c.game_id, games.c.state == IS_OPEN)
+    return and_(~WAITS, ~is_open)
 
 
 _NOTICES = (
@@ -173,7 +180,7 @@ _NOTICES = (
     .order_by(notices.c.id)
     .limit(bindparam("limit"))
 )
-_FORGET = delete(notices).where(listed(notices.c.id, "ids"))
+_DELETE_NOTICES = delete(notices).where(listed(notices.c.id, "ids"))
 _UPDATES = delete(updates).where(
     updates.c.update_id.in_(
         select(updates.c.update_id)
@@ -184,7 +191,7 @@ _UPDATES = delete(updates).where(
 )
 
 
-def _ready() -> ColumnElement[bool]:
+def _can_fold() -> ColumnElement[bool]:
     """Build the condition for a game that can be folded: it has expired, and its rows are no longer needed."""
     later = games.alias("later")
 
@@ -197,7 +204,7 @@ def _ready() -> ColumnElement[bool]:
         later.c.state == IS_CLOSED,
         was_played(later) | ~was_played(games),  # the last played game sets the level of the next one
     )
-    untold = guesses.c.told_at.is_(None) & guesses.c.dropped_at.is_(None)
+    undelivered = guesses.c.told_at.is_(None) & guesses.c.dropped_at.is_(None)
     return and_(
         games.c.state == IS_CLOSED,
         games.c.closed_at < bindparam("before"),
@@ -205,13 +212,13 @@ def _ready() -> ColumnElement[bool]:
         games.c.challenge_id.is_(None),
         ~exists().where(challenges.c.game_id == games.c.id),
         ~exists().where(notices.c.game_id == games.c.id, WAITS),
-        ~exists().where(guesses.c.game_id == games.c.id, untold),
+        ~exists().where(guesses.c.game_id == games.c.id, undelivered),
         ~exists().where(finishes.c.game_id == games.c.id, UNCOUNTED),
     )
 
 
 _GAMES = (
-    select(games.c.id, games.c.opened_at, _ready().label("ready"))
+    select(games.c.id, games.c.opened_at, _can_fold().label("ready"))
     .where(games.c.id > bindparam("after"))
     .order_by(games.c.id)
     .limit(bindparam("limit"))
@@ -223,48 +230,51 @@ _LOCK = (
     .with_for_update(skip_locked=True)
 )
 # Fold the winner last, because without the winning guess the remaining guesses would imply a different result.
-_SOME = (
+_NEXT_PLAYERS = (
     select(guesses.c.player_id)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id != bindparam("winner"))
     .distinct()
     .order_by(guesses.c.player_id)
-    .limit(_MOST_PLAYERS)
+    .limit(_PLAYERS_PER_STEP)
 )
 
 
-def _there(table: Table, *, some: bool) -> ColumnElement[bool]:
+def _in_games(table: Table, *, by_player: bool) -> ColumnElement[bool]:
     """Build the condition for the rows of the given games, optionally restricted to the given players."""
-    here = listed(table.c.game_id, "games")
-    return and_(here, listed(table.c.player_id, "players")) if some else here
+    of_games = listed(table.c.game_id, "games")
+    return and_(of_games, listed(table.c.player_id, "players")) if by_player else of_games
 
 
 @cache
-def _add(dialect: str, *, some: bool) -> Sequence[Any]:
+def _sum_upserts(dialect: str, *, by_player: bool) -> Sequence[Any]:
     """Build the upserts that add finishes to their players' sums on the global and group leaderboards."""
-    these = _there(finishes, some=some) & (finishes.c.player_id > 0)
+    condition = _in_games(finishes, by_player=by_player) & (finishes.c.player_id > 0)
     return [
-        _sum(
-            dialect, literal_column(str(EVERYBODY)), finishes.c.cracked, these & finishes.c.moved.is_not(None)
+        _sum_upsert(
+            dialect,
+            literal_column(str(EVERYBODY)),
+            finishes.c.cracked,
+            condition & finishes.c.moved.is_not(None),
         ),
-        _sum(
+        _sum_upsert(
             dialect,
             func.max(rooms.c.chat_id),
             finishes.c.won,
-            these & rooms.c.kind.in_(SHARED),
+            condition & rooms.c.kind.in_(SHARED),
             rooms.c.chat_id,
         ),
     ]
 
 
-def _sum(
+def _sum_upsert(
     dialect: str,
     scope: ColumnElement[Any],
     won: ColumnElement[bool],
-    these: ColumnElement[bool],
+    condition: ColumnElement[bool],
     *by: ColumnElement[Any],
 ) -> Any:
-    took = case((finishes.c.cracked, finishes.c.guesses), else_=literal_column("0"))
-    key = (finishes.c.player_id, games.c.level, took)
+    guesses_taken = case((finishes.c.cracked, finishes.c.guesses), else_=literal_column("0"))
+    key = (finishes.c.player_id, games.c.level, guesses_taken)
     summed = (
         func.count(),
         func.sum(case((won, 1), else_=0)),
@@ -275,27 +285,27 @@ def _sum(
         .select_from(finishes)
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
-        .where(these)
+        .where(condition)
         .group_by(*by, *key)
         .order_by(*by, *key)
     )
-    put = upsert(dialect, sums).from_select([column.name for column in sums.c], rows)
-    more = {name: sums.c[name] + put.excluded[name] for name in ("games", "wins", "moved")}
-    return put.on_conflict_do_update(index_elements=list(sums.primary_key.columns), set_=more)
+    insert = upsert(dialect, sums).from_select([column.name for column in sums.c], rows)
+    increments = {name: sums.c[name] + insert.excluded[name] for name in ("games", "wins", "moved")}
+    return insert.on_conflict_do_update(index_elements=list(sums.primary_key.columns), set_=increments)
 
 
 @cache
-def _go(*, some: bool) -> Sequence[Delete]:
+def _delete_statements(*, by_player: bool) -> Sequence[Delete]:
     """Build the statements that delete games' rows, ordered so that referencing rows are deleted first."""
-    return list(_deleted(some=some))
+    return list(_build_deletes(by_player=by_player))
 
 
-def _deleted(*, some: bool) -> Iterator[Delete]:
-    told = select(guesses.c.id).where(_there(guesses, some=some))
-    theirs = select(cards.c.id).where(_there(cards, some=some))
-    yield delete(notices).where(notices.c.guess_id.in_(told))
-    yield delete(entrants).where(entrants.c.card_id.in_(theirs))
+def _build_deletes(*, by_player: bool) -> Iterator[Delete]:
+    guess_ids = select(guesses.c.id).where(_in_games(guesses, by_player=by_player))
+    card_ids = select(cards.c.id).where(_in_games(cards, by_player=by_player))
+    yield delete(notices).where(notices.c.guess_id.in_(guess_ids))
+    yield delete(entrants).where(entrants.c.card_id.in_(card_ids))
     for table in (notices, cards, hints, pins, notes, votes, drafts, coachings, finishes, guesses):
-        yield delete(table).where(_there(table, some=some))
-    if not some:
+        yield delete(table).where(_in_games(table, by_player=by_player))
+    if not by_player:
         yield delete(games).where(listed(games.c.id, "games"))

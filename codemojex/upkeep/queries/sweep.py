@@ -29,7 +29,16 @@ from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle.scores import RESULTS, app_boards, result_drafts, stored_result
 from codemojex.play.outbox import addressees, cards, outbox
-from codemojex.play.outbox.outbox import ANSWER_LOST, DROPPED, ONCE, SENDABLE, SPENT, WAITS, Mint, NoticeRef
+from codemojex.play.outbox.outbox import (
+    ANSWER_LOST,
+    DROPPED,
+    EXHAUSTED,
+    NEVER_RESENT,
+    SENDABLE,
+    WAITS,
+    Mint,
+    NoticeRef,
+)
 from codemojex.play.people.pseudonyms import LOWEST_CHAT
 from codemojex.play.results.standings import standings
 from codemojex.play.rooms.rooms import RoomKind
@@ -52,16 +61,16 @@ FORGOTTEN = "forgotten"
 
 
 @dataclass(frozen=True, slots=True)
-class Forgotten:
+class ForgetResult:
     """The result of one call to `forget_strangers`.
 
     Attributes:
         people: the number of people whose data was erased.
-        upto: the last id that was examined, or None if the scan is complete.
+        last_id: the last id that was examined, or None if the scan is complete.
     """
 
     people: int
-    upto: int | None
+    last_id: int | None
 
 
 def stuck(
@@ -88,23 +97,25 @@ def stuck(
     return read_jobs(tx, lost)
 
 
-def unscored(tx: Connection, admitted_before: datetime, limit: int, after_id: str = "") -> list[GuessJob]:
+def unscored_guesses(
+    tx: Connection, admitted_before: datetime, limit: int, after_id: str = ""
+) -> list[GuessJob]:
     """Return unscored guesses admitted before ``admitted_before``, in id order, starting after ``after_id``."""
     waiting = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.admitted_at < admitted_before
     return read_jobs(tx, select_jobs(limit).where(*waiting, guesses.c.id > after_id))
 
 
-def scored_of(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
+def scored_by_id(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
     """Return whether each guess has been scored, omitting ids that do not belong to a guess."""
     query = select(guesses.c.id, guesses.c.scored_at.is_not(None).label("scored"))
-    found = {}
-    for part in chunks(ids):
-        rows = tx.execute(query.where(guesses.c.id.in_(part)))
-        found.update({row.id: bool(row.scored) for row in rows})
-    return found
+    scored = {}
+    for chunk in chunks(ids):
+        rows = tx.execute(query.where(guesses.c.id.in_(chunk)))
+        scored.update({row.id: bool(row.scored) for row in rows})
+    return scored
 
 
-def _unsettled() -> AnySelect:
+def _select_unsettled() -> AnySelect:
     """Build the query for open games that have timed out, are past their day, are cracked or are out of guesses.
 
     A crack does not end a daily puzzle, which continues for the other players.
@@ -127,7 +138,7 @@ def _unsettled() -> AnySelect:
     return select(games.c.id).where(games.c.state == IS_OPEN, reason)
 
 
-_UNSETTLED = _unsettled()
+_UNSETTLED = _select_unsettled()
 
 
 def unsettled(tx: Connection, now: datetime, tz: str = "UTC") -> list[int]:
@@ -136,9 +147,9 @@ def unsettled(tx: Connection, now: datetime, tz: str = "UTC") -> list[int]:
     Args:
         tz: DAILY_TZ, the time zone in which a daily puzzle ends.
     """
-    found = tx.execute(_UNSETTLED, {"now": now, "oldest_day": daily.oldest_day(now, tz)})
+    game_ids = tx.execute(_UNSETTLED, {"now": now, "oldest_day": daily.oldest_day(now, tz)})
     # Sort here, because with ORDER BY, SQLite would scan all games by id instead of only the open ones.
-    return sorted(found.scalars())
+    return sorted(game_ids.scalars())
 
 
 def left_untold(tx: Connection) -> bool:
@@ -163,8 +174,8 @@ def untold(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[Notice
     if not results:
         return []
     ids = [result.id for result in results]
-    tables = standings(tx, {result.game_id for result in results}, ids)
-    refs = outbox.write_many(tx, mint, now, result_drafts(results, tables))
+    rankings = standings(tx, {result.game_id for result in results}, ids)
+    refs = outbox.write_many(tx, mint, now, result_drafts(results, rankings))
     return refs + cards.refresh_games(tx, mint, now, app_boards(results))
 
 
@@ -176,38 +187,40 @@ _WITHOUT_NOTICE = (
 )
 
 
-def count_told(tx: Connection, limit: int) -> int:
+def mark_sent_guesses_delivered(tx: Connection, limit: int) -> int:
     """Mark up to ``limit`` guesses as delivered whose notices were already sent, and return how many."""
     sent = notices.c.guess_id == guesses.c.id, notices.c.sent_at.is_not(None)
-    untold = is_waiting(), guesses.c.scored_at.is_not(None)
-    found = select(guesses.c.id).where(*untold, exists().where(*sent)).order_by(guesses.c.id).limit(limit)
-    ids = list(tx.execute(found).scalars())
+    undelivered = is_waiting(), guesses.c.scored_at.is_not(None)
+    query = (
+        select(guesses.c.id).where(*undelivered, exists().where(*sent)).order_by(guesses.c.id).limit(limit)
+    )
+    ids = list(tx.execute(query).scalars())
     sent_at = select(notices.c.sent_at).where(*sent).scalar_subquery()
-    for part in chunks(ids):
-        lock_guess_ids(tx, part)
-        these = guesses.c.id.in_(part), guesses.c.told_at.is_(None)
-        tx.execute(update(guesses).where(*these).values(told_at=sent_at))
+    for chunk in chunks(ids):
+        lock_guess_ids(tx, chunk)
+        selected = guesses.c.id.in_(chunk), guesses.c.told_at.is_(None)
+        tx.execute(update(guesses).where(*selected).values(told_at=sent_at))
     return len(ids)
 
 
 def drop_forgotten(tx: Connection, limit: int, now: datetime) -> int:
     """Drop up to ``limit`` pending notices to forgotten players, and return how many."""
-    found = select(notices.c.id).where(WAITS, notices.c.chat_id < LOWEST_CHAT).limit(limit)
-    ids = sorted(tx.execute(found).scalars())
-    outbox.failed(tx, ids, FORGOTTEN, now)
+    query = select(notices.c.id).where(WAITS, notices.c.chat_id < LOWEST_CHAT).limit(limit)
+    ids = sorted(tx.execute(query).scalars())
+    outbox.drop(tx, ids, FORGOTTEN, now)
     return len(ids)
 
 
-def release(tx: Connection, now: datetime) -> int:
+def expire_future_claims(tx: Connection, now: datetime) -> int:
     """Backdate claims that are dated in the future so that they count as expired, and return how many."""
-    these = WAITS & (notices.c.sending_at > now + PATIENCE)
-    return tx.execute(update(notices).where(these).values(sending_at=now - PATIENCE)).rowcount
+    selected = WAITS & (notices.c.sending_at > now + PATIENCE)
+    return tx.execute(update(notices).where(selected).values(sending_at=now - PATIENCE)).rowcount
 
 
-def give_up(tx: Connection, limit: int, now: datetime) -> int:
+def close_exhausted(tx: Connection, limit: int, now: datetime) -> int:
     """Mark notices as delivered if their last allowed attempt got no response in time, and return how many."""
-    spent = WAITS & SPENT & (notices.c.sending_at < now - PATIENCE)
-    ids = sorted(tx.execute(select(notices.c.id).where(spent).limit(limit)).scalars())
+    exhausted = WAITS & EXHAUSTED & (notices.c.sending_at < now - PATIENCE)
+    ids = sorted(tx.execute(select(notices.c.id).where(exhausted).limit(limit)).scalars())
     outbox.sent(tx, ids, None, now, ANSWER_LOST)
     return len(ids)
 
@@ -229,27 +242,29 @@ class RetryResult:
 
 def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]) -> RetryResult:
     """Retry the dropped notices that belong to these chats or have these ids."""
-    these = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
-    worded = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dumped({}))
-    fresh = worded & ~SPENT & notices.c.kind.not_in(ONCE) & (notices.c.chat_id >= LOWEST_CHAT)
-    columns = notices.c.id, notices.c.chat_id, notices.c.card_id, fresh.label("fresh")
-    found = tx.execute(select(*columns).where(DROPPED, these).order_by(notices.c.id)).all()
-    about = addressees.of(tx, {row.chat_id for row in found})
-    there = [row for row in found if row.fresh and about[row.chat_id].reachable]
-    outbox.retry(tx, [row.id for row in there if row.card_id is None])
-    cards.retry(tx, [row.id for row in there if row.card_id is not None])
-    over = sum(not row.fresh for row in found)
-    return RetryResult(len(there), len(found) - len(there) - over, over)
+    selected = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
+    has_content = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dumped({}))
+    retryable = (
+        has_content & ~EXHAUSTED & notices.c.kind.not_in(NEVER_RESENT) & (notices.c.chat_id >= LOWEST_CHAT)
+    )
+    columns = notices.c.id, notices.c.chat_id, notices.c.card_id, retryable.label("fresh")
+    rows = tx.execute(select(*columns).where(DROPPED, selected).order_by(notices.c.id)).all()
+    chats = addressees.for_chats(tx, {row.chat_id for row in rows})
+    to_retry = [row for row in rows if row.fresh and chats[row.chat_id].reachable]
+    outbox.retry(tx, [row.id for row in to_retry if row.card_id is None])
+    cards.retry(tx, [row.id for row in to_retry if row.card_id is not None])
+    not_retryable = sum(not row.fresh for row in rows)
+    return RetryResult(len(to_retry), len(rows) - len(to_retry) - not_retryable, not_retryable)
 
 
-def overdue(tx: Connection, limit: int, now: datetime) -> list[NoticeRef]:
+def overdue_notices(tx: Connection, limit: int, now: datetime) -> list[NoticeRef]:
     """Return up to ``limit`` notices that have been pending for longer than `NOTICE_PATIENCE`."""
     late = SENDABLE & (notices.c.created_at < now - NOTICE_PATIENCE)
     rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(late).limit(limit))
     return [NoticeRef(row.id, row.chat_id) for row in rows]
 
 
-def forget_strangers(tx: Connection, limit: int, after: int = 0) -> Forgotten:
+def forget_strangers(tx: Connection, limit: int, after: int = 0) -> ForgetResult:
     """Delete the messages sent to people who are not registered players, and anonymize their updates.
 
     These people have asked to be forgotten, or have only asked for help. A person with pending notices is skipped until
@@ -257,33 +272,33 @@ def forget_strangers(tx: Connection, limit: int, after: int = 0) -> Forgotten:
 
     Args:
         limit: the maximum number of people to examine, in id order.
-        after: examine only higher ids. Pass `Forgotten.upto` to get the next page.
+        after: examine only higher ids. Pass `Forgotten.last_id` to get the next page.
     """
-    looked = list(tx.execute(_WRITERS, {"after": after, "limit": limit}))
-    strangers = [row.id for row in looked if row.stranger]
-    for part in chunks(strangers):
-        over = or_(notices.c.sent_at.is_not(None), notices.c.failure.is_not(None))
-        tx.execute(delete(notices).where(notices.c.chat_id.in_(part), OF_OTHERS, over))
-        tx.execute(delete(told_once).where(told_once.c.chat_id.in_(part)))
-        unmarked = {"chat_id": None, "message_id": None}
-        tx.execute(update(updates).where(updates.c.chat_id.in_(part)).values(**unmarked))
-    return Forgotten(len(strangers), looked[-1].id if len(looked) == limit else None)
+    rows = list(tx.execute(_RECENT_CHATS, {"after": after, "limit": limit}))
+    unregistered = [row.id for row in rows if row.unregistered]
+    for chunk in chunks(unregistered):
+        finished = or_(notices.c.sent_at.is_not(None), notices.c.failure.is_not(None))
+        tx.execute(delete(notices).where(notices.c.chat_id.in_(chunk), OF_OTHERS, finished))
+        tx.execute(delete(told_once).where(told_once.c.chat_id.in_(chunk)))
+        anonymized = {"chat_id": None, "message_id": None}
+        tx.execute(update(updates).where(updates.c.chat_id.in_(chunk)).values(**anonymized))
+    return ForgetResult(len(unregistered), rows[-1].id if len(rows) == limit else None)
 
 
-def _writers() -> AnySelect:
+def _select_recent_chats() -> AnySelect:
     """Build the query for recent private chats, flagging those with no player row and no pending notices.
 
     The recursive query makes one index lookup per chat, however many updates the chat has.
     """
     first = select(func.min(updates.c.chat_id).label("id"), literal(1).label("nth"))
     chat = first.where(updates.c.chat_id > bindparam("after")).cte("chat", recursive=True)
-    behind = select(func.min(updates.c.chat_id)).where(updates.c.chat_id > chat.c.id).scalar_subquery()
-    further = select(behind, chat.c.nth + 1).where(chat.c.id.is_not(None), chat.c.nth < bindparam("limit"))
-    chat = chat.union_all(further)
+    next_id = select(func.min(updates.c.chat_id)).where(updates.c.chat_id > chat.c.id).scalar_subquery()
+    step = select(next_id, chat.c.nth + 1).where(chat.c.id.is_not(None), chat.c.nth < bindparam("limit"))
+    chat = chat.union_all(step)
     known = exists().where(players.c.id == chat.c.id)
-    waits = exists().where(notices.c.chat_id == chat.c.id, outbox.WAITS)
-    found = select(chat.c.id, (~known & ~waits).label("stranger")).where(chat.c.id.is_not(None))
-    return found.order_by(chat.c.nth)
+    has_pending = exists().where(notices.c.chat_id == chat.c.id, outbox.WAITS)
+    query = select(chat.c.id, (~known & ~has_pending).label("unregistered")).where(chat.c.id.is_not(None))
+    return query.order_by(chat.c.nth)
 
 
-_WRITERS = _writers()
+_RECENT_CHATS = _select_recent_chats()

@@ -5,47 +5,47 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.outbound.limits.rate_limits import Budgets, Pace, Rate
+from codemojex.outbound.limits.rate_limits import Budgets, Rate, TokenBucket
 
 
-def greedy(pace: Pace, start: float, count: int) -> list[float]:
+def earliest_send_times(bucket: TokenBucket, start: float, count: int) -> list[float]:
     """Return the send times of ``count`` messages if each is sent as early as the limit allows."""
     times, now = [], start
     for _ in range(count):
-        now = max(now, pace.ready_at())
-        pace.spend(now)
+        now = max(now, bucket.ready_at())
+        bucket.spend(now)
         times.append(now)
     return times
 
 
-def most_within(times: list[float], window_s: float) -> int:
+def max_in_window(times: list[float], window_s: float) -> int:
     return max(sum(1 for t in times if start <= t < start + window_s) for start in times)
 
 
-def test_a_quiet_private_chat_takes_three_messages_at_once_and_then_one_a_second() -> None:
-    times = greedy(Pace(Budgets().private), 100.0, 6)
+def test_private_chat_allows_a_burst_of_three_then_one_message_a_second() -> None:
+    times = earliest_send_times(TokenBucket(Budgets().private), 100.0, 6)
 
     assert times == [100.0, 100.0, 100.0, 101.0, 102.0, 103.0]
 
 
-def test_a_group_never_sees_more_than_twenty_messages_in_a_minute() -> None:
-    times = greedy(Pace(Budgets().of(-1001)), 0.0, 100)
+def test_group_gets_at_most_twenty_messages_a_minute() -> None:
+    times = earliest_send_times(TokenBucket(Budgets().of(-1001)), 0.0, 100)
 
-    assert most_within(times, 60.0) <= 20
+    assert max_in_window(times, 60.0) <= 20
 
 
 def test_bulk_messages_stay_under_25_a_second() -> None:
-    times = greedy(Pace(Budgets().bulk), 0.0, 300)
+    times = earliest_send_times(TokenBucket(Budgets().bulk), 0.0, 300)
 
-    assert most_within(times, 1.0) < 25
+    assert max_in_window(times, 1.0) < 25
     assert times[-1] < 300 / 19
 
 
-def test_silence_is_saved_up_only_to_the_burst() -> None:
-    pace = Pace(Rate(per_second=1.0, burst=3))
-    greedy(pace, 0.0, 3)
+def test_idle_time_refills_the_bucket_only_up_to_the_burst() -> None:
+    bucket = TokenBucket(Rate(per_second=1.0, burst=3))
+    earliest_send_times(bucket, 0.0, 3)
 
-    times = greedy(pace, 1_000.0, 4)
+    times = earliest_send_times(bucket, 1_000.0, 4)
 
     assert times == [1_000.0, 1_000.0, 1_000.0, 1_001.0]
 
@@ -55,12 +55,12 @@ def test_silence_is_saved_up_only_to_the_burst() -> None:
     pauses=st.lists(st.floats(0, 20), min_size=1, max_size=60),
 )
 def test_no_window_ever_exceeds_burst_plus_rate_times_its_length(rate: Rate, pauses: list[float]) -> None:
-    pace, now, times = Pace(rate), 0.0, []
+    bucket, now, times = TokenBucket(rate), 0.0, []
 
     for pause in pauses:
-        now = max(now + pause, pace.ready_at())
-        pace.spend(now)
+        now = max(now + pause, bucket.ready_at())
+        bucket.spend(now)
         times.append(now)
 
     for window_s in (1.0, 10.0, 60.0):
-        assert most_within(times, window_s) <= rate.burst + rate.per_second * window_s + 1e-6
+        assert max_in_window(times, window_s) <= rate.burst + rate.per_second * window_s + 1e-6

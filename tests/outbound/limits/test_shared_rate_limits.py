@@ -20,26 +20,28 @@ from codemojex.outbound.messages import Delayed
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
-from tests.outbound.desk import Desk, SteeredClock, at_work
+from tests.outbound.desk import Harness, SteeredClock, run_notifiers
 from tests.proxy import FaultProxy
 
 BUDGETS = Budgets()
 
 
 @contextlib.asynccontextmanager
-async def sharing(url: str, count: int, bot_id: int | None = None) -> AsyncIterator[list[SharedBudgets]]:
+async def shared_limits(
+    url: str, count: int, bot_id: int | None = None
+) -> AsyncIterator[list[SharedBudgets]]:
     """Yield the shared limits of ``count`` processes with one token, each on its own connection."""
     bot_id = bot_id or time.time_ns()
     async with contextlib.AsyncExitStack() as stack:
-        found = []
+        limits = []
         for _ in range(count):
             conn = await stack.enter_async_context(await emq.connect(url))
-            found.append(SharedBudgets(conn, bot_id, BUDGETS))
-            stack.push_async_callback(found[-1].close)
-        yield found
+            limits.append(SharedBudgets(conn, bot_id, BUDGETS))
+            stack.push_async_callback(limits[-1].close)
+        yield limits
 
 
-async def ask(shared: SharedBudgets, chat_id: int) -> Permit:
+async def request_permit(shared: SharedBudgets, chat_id: int) -> Permit:
     grant = await shared.request([(chat_id, Priority.REPLY)])
     assert grant is not None
     return grant.permits[0]
@@ -53,13 +55,13 @@ async def test_processes_share_the_bot_wide_limits(
     real_server_url: str, priority: Priority, limit: Rate | None
 ) -> None:
     chats, permits = itertools.count(1), []
-    async with sharing(real_server_url, 3) as processes:
-        began = time.monotonic()
+    async with shared_limits(real_server_url, 3) as processes:
+        started_at = time.monotonic()
         for shared in processes * 2:
             grant = await shared.request([(next(chats), priority) for _ in range(100)], limit)
             assert grant is not None
             permits += [permit for permit in grant.permits if permit.granted]
-        took_s = time.monotonic() - began
+        took_s = time.monotonic() - started_at
 
     rate, horizon_s = limit or BUDGETS.bulk, max(permit.wait_s for permit in permits)
     assert horizon_s * rate.per_second <= len(permits)
@@ -67,34 +69,34 @@ async def test_processes_share_the_bot_wide_limits(
 
 
 @pytest.mark.parametrize("chat_id", [7, -1007])
-async def test_a_chat_gets_from_many_what_it_gets_from_one(real_server_url: str, chat_id: int) -> None:
-    async with sharing(real_server_url, 4) as all_of_them:
+async def test_chat_limit_holds_across_processes(real_server_url: str, chat_id: int) -> None:
+    async with shared_limits(real_server_url, 4) as processes:
         # Each process requests permits until one is refused.
-        began, granted = time.monotonic(), 0
-        for each in all_of_them:
-            while (await ask(each, chat_id)).granted:
+        started_at, granted = time.monotonic(), 0
+        for each in processes:
+            while (await request_permit(each, chat_id)).granted:
                 granted += 1
-        took_s = time.monotonic() - began
+        took_s = time.monotonic() - started_at
 
     rate = BUDGETS.of(chat_id)
     assert rate.burst <= granted <= rate.burst + rate.per_second * took_s
 
 
-async def test_a_flood_wait_that_one_is_told_is_kept_by_all(real_server_url: str) -> None:
-    async with sharing(real_server_url, 2) as (told, other):
-        told.hold(7, 30.0)
-        await told.close()
+async def test_flood_wait_in_one_process_applies_to_all(real_server_url: str) -> None:
+    async with shared_limits(real_server_url, 2) as (first, other):
+        first.hold(7, 30.0)
+        await first.close()
 
-        permit = await ask(other, 7)
+        permit = await request_permit(other, 7)
         assert 0 < permit.wait_s <= 30.0
         assert (permit.granted, permit.bot_wide) == (False, False)
-        assert await ask(other, 8) == Permit()
+        assert await request_permit(other, 8) == Permit()
 
 
 async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_another(
     real_server_url: str,
 ) -> None:
-    async with sharing(real_server_url, 2) as processes:
+    async with shared_limits(real_server_url, 2) as processes:
         first, second = (Throttle(BotBudget(BUDGETS), SteeredClock(), shared) for shared in processes)
         for chat_id in range(100):
             first.accepted(chat_id)
@@ -112,38 +114,46 @@ async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_anothe
         await second.close()
 
 
-async def test_four_notifiers_stay_below_one_ceiling(desk: Desk, real_server_url: str) -> None:
+async def test_four_notifiers_stay_below_one_ceiling(harness: Harness, real_server_url: str) -> None:
     # Telegram refuses more than 30 messages a second.
-    people = [await desk.person(f"P{n}") for n in range(50)]
-    refs = await desk.tell_all([(person.id, "hello") for person in people])
-    desk.tg._api.budgets = TelegramBudgets(time.time, global_limit=30)
+    people = [await harness.person(f"P{n}") for n in range(50)]
+    refs = await harness.write_texts([(person.id, "hello") for person in people])
+    harness.tg._api.budgets = TelegramBudgets(time.time, global_limit=30)
 
-    async with sharing(real_server_url, 4, desk.bot.id) as all_of_them:
+    async with shared_limits(real_server_url, 4, harness.bot.id) as processes:
         options = NotifierOptions(Budgets(overall=Rate.smooth(25)))
-        notifiers = [desk.notifier(options, clock=Clock(), shared=each) for each in all_of_them]
-        async with at_work(*notifiers):
-            await desk.settled(*refs)
+        notifiers = [harness.notifier(options, clock=Clock(), shared=each) for each in processes]
+        async with run_notifiers(*notifiers):
+            await harness.wait_settled(*refs)
 
-    assert [request for request in desk.tg.requests if request.status == 429] == []
+    assert [request for request in harness.tg.requests if request.status == 429] == []
     assert sum(notifier.counts.messages for notifier in notifiers) == 50
 
 
-async def test_a_queue_server_that_is_away_stops_no_message(desk: Desk, real_server_url: str) -> None:
-    ada = await desk.person()
+async def test_messages_are_delivered_while_the_queue_server_is_unavailable(
+    harness: Harness, real_server_url: str
+) -> None:
+    ada = await harness.person()
     proxy = FaultProxy(real_server_url)
     await proxy.start()
-    async with sharing(proxy.url, 1, desk.bot.id) as (shared,), at_work(desk.notifier(shared=shared)):
+    async with (
+        shared_limits(proxy.url, 1, harness.bot.id) as (shared,),
+        run_notifiers(harness.notifier(shared=shared)),
+    ):
         await proxy.close()
-        ref = await desk.tell(ada.id, "hello")
+        ref = await harness.write_text(ada.id, "hello")
 
-        desk.clock.advance(60.0)
-        await desk.settled(ref)
+        harness.clock.advance(60.0)
+        await harness.wait_settled(ref)
 
 
 async def test_budgets_recover_when_the_queue_servers_clock_steps_back(real_server_url: str) -> None:
     bot_id, limit = time.time_ns(), Rate.smooth(27)
     messages = [(7, Priority.REPLY), (8, Priority.BULK), (9, Priority.REPLY)]
-    async with sharing(real_server_url, 1, bot_id) as [shared], await emq.connect(real_server_url) as conn:
+    async with (
+        shared_limits(real_server_url, 1, bot_id) as [shared],
+        await emq.connect(real_server_url) as conn,
+    ):
         shared.hold(9, 30)
         shared.back_off(27, 90)
         await shared.close()

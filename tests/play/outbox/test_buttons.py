@@ -19,14 +19,14 @@ TAPS = st.builds(
 
 
 @given(TAPS)
-def test_a_button_is_read_as_it_was_written_and_fits(tap: Tap) -> None:
+def test_tap_data_round_trips_and_fits_the_size_limit(tap: Tap) -> None:
     data = tap_data(tap)
     assert len(data.encode()) <= MOST_BYTES
     assert read_tap(data) == tap
 
 
 @given(st.text())
-def test_nothing_else_is_a_button_and_nothing_raises(data: str) -> None:
+def test_read_tap_never_raises_on_arbitrary_text(data: str) -> None:
     tap = read_tap(data)
     assert tap is None or tap_data(tap) == data or data.startswith("g:")
 
@@ -49,7 +49,7 @@ def test_nothing_else_is_a_button_and_nothing_raises(data: str) -> None:
         "s:1:0:0",
     ],
 )
-def test_what_is_no_button_of_a_game_is_none(data: str | None) -> None:
+def test_read_tap_returns_none_for_malformed_data(data: str | None) -> None:
     assert read_tap(data) is None
 
 
@@ -70,6 +70,6 @@ def test_a_keyboard_has_equal_rows_of_at_most_six_symbols_and_the_actions_below(
     assert taps == [Tap(7, Action.DELETE, None), Tap(7, Action.CLEAR, None), Tap(7, Action.SUBMIT, None)]
 
 
-def test_a_button_that_would_not_fit_is_refused() -> None:
+def test_tap_data_rejects_oversized_data() -> None:
     with pytest.raises(ValueError, match="64 bytes"):
         tap_data(Tap(10**70, 0, 0))

@@ -21,20 +21,20 @@ async def table(store):
 
 async def notify_outage(table, seconds: float, limit: int = 10) -> list[int]:
     """Return the chats notified at this time. A guess counts as delayed after three seconds."""
-    now, late = table.at(seconds), table.at(seconds - 3)
-    refs = await table.store.transact(lambda tx: outage_notices.notify_outage(tx, mint, now, late, limit))
+    now, cutoff = table.at(seconds), table.at(seconds - 3)
+    refs = await table.store.transact(lambda tx: outage_notices.notify_outage(tx, mint, now, cutoff, limit))
     return [ref.chat_id for ref in refs]
 
 
-async def test_a_guess_that_waits_is_told_of_once_however_often_somebody_looks(table):
+async def test_chat_with_a_delayed_guess_is_notified_once(table):
     await table.guess(seconds=1)
 
-    told = [await notify_outage(table, seconds) for seconds in (2, 5, 6, 60)]
+    notified = [await notify_outage(table, seconds) for seconds in (2, 5, 6, 60)]
 
-    assert told == [[], [ADA.id], [], []]
+    assert notified == [[], [ADA.id], [], []]
 
 
-async def test_guesses_that_come_later_in_the_same_outage_are_not_told_of_again(table):
+async def test_later_guesses_in_the_same_outage_cause_no_second_notice(table):
     await table.guess(seconds=1)
     await notify_outage(table, 5)
 
@@ -43,7 +43,7 @@ async def test_guesses_that_come_later_in_the_same_outage_are_not_told_of_again(
     assert await notify_outage(table, 20) == []
 
 
-async def test_the_next_outage_is_told_of_again(table):
+async def test_chat_is_notified_again_in_the_next_outage(table):
     # The first outage ends.
     first = await table.guess(seconds=1)
     await notify_outage(table, 5)
@@ -55,20 +55,20 @@ async def test_the_next_outage_is_told_of_again(table):
     assert await notify_outage(table, 40) == [ADA.id]
 
 
-async def test_guesses_that_were_scored_meanwhile_are_not_told_of(table):
+async def test_scored_guess_causes_no_notice(table):
     await table.score(await table.guess(seconds=1), seconds=2)
 
     assert await notify_outage(table, 10) == []
 
 
-async def test_more_chats_than_fit_come_with_the_next_look(table):
+async def test_chats_beyond_the_limit_are_notified_by_the_next_call(table):
     for n in range(3):
         await table.guess(f"{NEAR[n:]}{NEAR[:n]}", seconds=1, chat_id=GROUP + n)
 
-    told = [await notify_outage(table, 5, limit=2) for _ in range(3)]
+    notified = [await notify_outage(table, 5, limit=2) for _ in range(3)]
 
-    assert [len(chats) for chats in told] == [2, 1, 0]
-    assert sorted(told[0] + told[1]) == sorted(GROUP + n for n in range(3))
+    assert [len(chats) for chats in notified] == [2, 1, 0]
+    assert sorted(notified[0] + notified[1]) == sorted(GROUP + n for n in range(3))
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ async def test_more_chats_than_fit_come_with_the_next_look(table):
         ("ru", "Твоя попытка сохранена", "Твои попытки сохранены"),
     ],
 )
-async def test_what_they_are_told_counts_their_guesses(table, language, one, more):
+async def test_notice_text_agrees_with_the_number_of_guesses(table, language, one, more):
     texts = texts_in(language)
     await table.guess(seconds=1)
     await table.guess(NEAR[::-1], seconds=1)
