@@ -62,7 +62,7 @@ async def test_work_planned_in_the_future_becomes_due_as_usual(store, now, monke
     assert now <= due_at[ScheduleKind.DAILY] <= now + timedelta(days=1)
 
 
-@pytest.mark_enqueued.parametrize("behind", [timedelta(0), LEAP], ids=["in time", "with an unconfirmed jump"])
+@pytest.mark.parametrize("behind", [timedelta(0), LEAP], ids=["in time", "with an unconfirmed jump"])
 async def test_work_planned_at_the_present_time_is_left_alone(store, now, monkeypatch, behind):
     await plan_everything(store, now, monkeypatch)
 

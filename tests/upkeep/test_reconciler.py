@@ -257,7 +257,7 @@ DAMAGE: dict[str, tuple[Callable[[Harness], Awaitable[None]], set[str]]] = {
 }
 
 
-@pytest.mark_enqueued.parametrize("damage", DAMAGE)
+@pytest.mark.parametrize("damage", DAMAGE)
 async def test_audit_reports_damage_and_one_sweep_repairs_it(harness: Harness, damage: str) -> None:
     cause, violations = DAMAGE[damage]
     assert await harness.audit() == set()

@@ -155,7 +155,7 @@ async def test_pending_and_recent_notices_are_kept(store):
     ]
 
 
-@pytest.mark_enqueued.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(4))
 async def test_stats_and_leaderboards_are_the_same_after_deletion(store, monkeypatch, seed):
     monkeypatch.setattr(retention, "_PLAYERS_PER_STEP", 2)
     now = await store.transact(lambda tx: play_history(tx, seed, 45))

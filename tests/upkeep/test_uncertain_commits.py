@@ -38,7 +38,7 @@ async def notice_kinds(store: Store) -> list[str]:
     return sorted(row.kind for row in await rows(store, schema.notices))
 
 
-@pytest.mark_enqueued.parametrize("script", [*SCRIPTS, "LLLL", ".F.F", ".L"])
+@pytest.mark.parametrize("script", [*SCRIPTS, "LLLL", ".F.F", ".L"])
 async def test_a_winning_guess_is_scored_and_settled_once(store, valkey_url, queue, script, monkeypatch):
     monkeypatch.setattr("codemojex.scoring.worker._FIRST_WAIT_S", 0.001)
     table = await seat(store)
@@ -55,7 +55,7 @@ async def test_a_winning_guess_is_scored_and_settled_once(store, valkey_url, que
     assert len(await rows(store, schema.finishes)) == 1
 
 
-@pytest.mark_enqueued.parametrize("script", SCRIPTS)
+@pytest.mark.parametrize("script", SCRIPTS)
 async def test_the_coach_answers_once_and_does_not_give_up(store, valkey_url, queue, script, monkeypatch):
     monkeypatch.setattr("codemojex.coach.worker._OUTAGE_RETRY_MS", 0)
     monkeypatch.setattr("codemojex.coach.worker._HEARTBEAT_MS", 20)
@@ -73,7 +73,7 @@ async def test_the_coach_answers_once_and_does_not_give_up(store, valkey_url, qu
     assert await notice_kinds(store) == ["answer"]
 
 
-@pytest.mark_enqueued.parametrize("script", SCRIPTS)
+@pytest.mark.parametrize("script", SCRIPTS)
 async def test_an_export_is_written_once(store, script):
     await seat(store)
     await store.transact(lambda tx: requests.ask(tx, Request(ADA.id, RequestKind.EXPORT), T0))
@@ -87,7 +87,7 @@ async def test_an_export_is_written_once(store, script):
     assert await notice_kinds(store) == ["document"]
 
 
-@pytest.mark_enqueued.parametrize("fault", ["F", "L"])
+@pytest.mark.parametrize("fault", ["F", "L"])
 async def test_a_broadcast_is_queued_once(store, valkey_url, queue, fault):
     await seat(store)
     await store.transact(lambda tx: broadcasts.begin(tx, {"en": "news"}, T0))
