@@ -1,4 +1,4 @@
-"""Flows have the plugin's fixtures; their engines share what they compile."""
+"""Setup for the flow tests, which use the plugin's fixtures and share one SQL compilation cache."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ compiled.share()
 
 @pytest.fixture
 def game_setup(request: pytest.FixtureRequest, game_setup: Setup) -> Setup:
-    """Most flows tell guesses apart by their points, on a keyboard with six symbols to miss with: `/new` opens that.
+    """Make `/new` start a hard classic game, in which guesses differ by points and a guess can miss entirely.
 
-    What it opens for players, those flows are about that say ``@pytest.mark.game(usual="")``.
+    Tests of the real defaults opt out with ``@pytest.mark.game(usual="")``.
     """
     chosen = any("usual" in mark.kwargs for mark in request.node.iter_markers("game"))
     return game_setup if chosen else replace(game_setup, usual="hard classic")

@@ -1,4 +1,4 @@
-"""People who play at random, everywhere at once, and never hold back."""
+"""Simulated players who take random actions in every kind of room."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _QUESTIONS = (
 
 @dataclass
 class Roamers:
-    """Ada, Bo and Ира in a group, in a forum topic and in a room of Ada's; Cy alone; each with the daily."""
+    """Ada, Bo and Ира share a group, a forum topic and Ada's room; Cy plays solo. All of them can play the daily."""
 
     game: Game
     dice: random.Random
@@ -31,7 +31,7 @@ class Roamers:
     steps: dict[str, int] = field(default_factory=dict)
 
     async def gather(self) -> None:
-        """Bring everybody together."""
+        """Create the players and their rooms."""
         for name, language in (("Ada", "en"), ("Bo", "en"), ("Ира", "ru")):
             self.seats.append(await self.game.person(name, language=language))
             await self.seats[-1].starts()
@@ -52,7 +52,7 @@ class Roamers:
         await self.seats[-1].says("/new")
 
     async def step(self) -> None:
-        """Somebody does something."""
+        """Have a random player take a random action."""
         seat, act = self.dice.choice(self.seats), self._act()
         self.steps[act.__name__] = self.steps.get(act.__name__, 0) + 1
         await act(seat)
@@ -66,7 +66,7 @@ class Roamers:
         return self.dice.choices(list(acts), weights=list(acts.values()))[0]
 
     async def guesses(self, seat: Participant) -> None:
-        """As near as can be, or anything."""
+        """Send a near miss or a random guess."""
         symbols, secret = await self._playing(seat)
         guess = list(secret) if self.dice.random() < 0.5 else self.dice.sample(symbols, len(secret))
         if "".join(guess) == secret:
@@ -75,7 +75,7 @@ class Roamers:
         await seat.guesses(guess)
 
     async def composes(self, seat: Participant) -> None:
-        """With buttons; whatever stands on those that are seen."""
+        """Tap random emoji buttons, and sometimes delete, clear or submit."""
         keys = [each for each in seat.chat.buttons if len(each) == 1 and each not in "⌫🗑✅"]
         for key in self.dice.sample(keys, min(len(keys), self.dice.randint(1, 6))):
             if key in seat.chat.buttons:
@@ -84,59 +84,59 @@ class Roamers:
             await seat.presses(self.dice.choice("⌫🗑✅"))
 
     async def asks(self, seat: Participant) -> None:
-        """Any question."""
+        """Send a random command or message."""
         await seat.says(self.dice.choice(_QUESTIONS))
 
     async def begins(self, seat: Participant) -> None:
-        """A game of any kind."""
+        """Start a game with random options."""
         options = [self.dice.choice(each) for each in (_LEVELS, _MODES, _THEMES)]
         await seat.says(" ".join(["/new", *options, *self.dice.choice([[], ["5"]])]))
 
     async def begins_the_daily(self, seat: Participant) -> None:
-        """Everybody plays it in private."""
+        """Start the daily puzzle in the player's private chat."""
         await seat.alone.says("/daily")
 
     async def pins(self, seat: Participant) -> None:
-        """A symbol somewhere."""
+        """Pin a random symbol at a random position."""
         symbols, _ = await self._playing(seat)
         await seat.says(f"/pin {self.dice.randint(1, 6)} {self.dice.choice(symbols)}")
 
     async def hints(self, seat: Participant) -> None:
-        """A hint."""
+        """Ask for a hint."""
         await seat.says("/hint")
 
     async def gives_up(self, seat: Participant) -> None:
-        """Or votes for it."""
+        """Give up, or vote to."""
         await seat.says("/giveup yes")
 
     async def cracks(self, seat: Participant) -> None:
-        """The secret itself, where there is one."""
+        """Guess the secret of an open game."""
         await seat.guesses((await self._playing(seat))[1])
 
     async def challenges(self, seat: Participant) -> None:
-        """Pass the last code on, in any look; somebody else plays it."""
+        """Share the last game in a random format, and have a random player open the challenge."""
         await seat.alone.says(self.dice.choice(["/share", "/share words", "/share picture"]))
         link = re.search(r"start=(c_\w+)", seat.alone.last)
         if link is not None:
             await self.dice.choice(self.seats).alone.starts(link[1])
 
     async def asks_inline(self, seat: Participant) -> None:
-        """See what the bot offers, and send some of it."""
+        """Make an inline query and send one of its results."""
         await seat.sends_inline(self.dice.choice(await seat.asks_inline()))
 
     async def lets_time_pass(self, seat: Participant) -> None:
-        """Minutes, or a day."""
+        """Advance the clock by some minutes or a day."""
         await self.game.pass_time(minutes=self.dice.choice([1, 6, 16, 24 * 60]))
 
     async def errs(self, seat: Participant) -> None:
-        """What is no guess, or an edit of the last message."""
+        """Send an invalid guess."""
         symbols, secret = await self._playing(seat)
         await seat.says(
             self.dice.choice([secret[:-1], secret[:-1] + secret[0], secret + symbols[-1], "🦴" * 6])
         )
 
     async def _playing(self, seat: Participant) -> tuple[str, str]:
-        """Keyboard and secret of a game this guess may be for: of the chat, else of the newest room."""
+        """Return the keyboard and secret of a random open game that the player's guess may reach, or a placeholder."""
         open_ = [each for each in self.game.games if each.open and _may_reach(each, seat.chat)]
         played = self.dice.choice(open_) if open_ else None
         return ("🍎🍌🍇🍓🍒🍍🍋🍉", "🍎🍌🍇🍓🍒🍉") if played is None else (played.keyboard, played.secret)

@@ -1,4 +1,4 @@
-"""Pins and hints: what is kept in place, what is named, and what it costs."""
+"""Pins and hints, and what hints cost."""
 
 from __future__ import annotations
 
@@ -9,11 +9,10 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
 async def test_pins_fill_their_positions(game):
-    """Pins fill their positions until the game ends, and the merged guess is validated."""
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎", "/pin 3 🍇")
 
-    # when: four symbols for the other places, then six of which two give way
+    # Four symbols fill the unpinned positions. Of six symbols, the pins override two.
     await ada.guesses("🍌🍓🍒🍋")
     await ada.guesses("🥝🍌🍑🍓🍒🍍")
 
@@ -43,7 +42,7 @@ async def test_a_pin_that_cannot_be_is_refused(game, command, said):
     await ada.says(command)
     await ada.guesses("🍌🍇🍓🍒🍍")
 
-    # then: only the first pin stands
+    # Only the first pin took effect.
     assert [each.symbols for each in await ada.chat.guessed()] == ["🍌🍇🍎🍓🍒🍍"]
     assert ada.saw(said)
 
@@ -106,7 +105,7 @@ async def test_in_a_group_a_hint_is_told_in_private(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
-    # when: Bo has never started the bot, Ada has
+    # Ada has started the bot, but Bo has not.
     await group.bo.says("/hint")
     unknown = group.last
     await group.ada.alone.starts()

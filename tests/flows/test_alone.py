@@ -1,4 +1,4 @@
-"""Alone with the bot: guesses and what is said to them, the ways a game ends, and the proof afterwards."""
+"""Solo games: guesses and their results, the ways a game ends, and verifying the commitment."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ MISS = "🥝🍑🍋🍉🍈🍐"  # 0
 
 
 async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
-    """Classic mode reports the total, percentage, best and rank, but no per-position marks."""
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -31,7 +30,6 @@ async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
 
 
 async def test_six_right_end_the_game_and_show_the_secret(game):
-    """The earliest admitted correct guess wins and ends the game. Later guesses do not count."""
     bo = await game.person("Bo")
     await bo.says("/new")
     await bo.guesses(NEAR)
@@ -45,7 +43,6 @@ async def test_six_right_end_the_game_and_show_the_secret(game):
 
 
 async def test_giving_up_alone_asks_once_and_then_ends_the_game(game):
-    """A solo player confirms /giveup. With several players it takes a majority, and an admin has one vote."""
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
@@ -112,7 +109,6 @@ async def test_there_is_one_game_at_a_time(game):
 
 
 async def test_the_commitment_shown_at_the_start_is_that_of_the_secret_shown_at_the_end(game):
-    """The commitment is shown at the start, and the secret and nonce at the end."""
     ada = await game.person("Ada")
     await ada.says("/new")
     short = re.search(r"\b[0-9a-f]{16}\b", ada.last)
@@ -162,7 +158,6 @@ async def test_an_open_game_cannot_be_verified(game):
     ],
 )
 async def test_what_is_no_guess_is_refused_with_the_reason_and_costs_nothing(game, text, reason):
-    """A guess needs one distinct keyboard symbol per position. A refusal names the reason and position."""
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -187,7 +182,6 @@ async def test_a_guess_may_be_written_in_many_ways(game, text):
 
 @pytest.mark.game(guesses_per_second=1, guesses_burst=3)
 async def test_a_flood_is_slowed_down_and_told_once(game):
-    """The limit is one guess per second. A flood gets one warning."""
     ada = await game.person("Ada")
     await ada.says("/new")
 

@@ -1,4 +1,4 @@
-"""What an operator says to everybody reaches who wants to hear it, in their language, once."""
+"""An operator's broadcast reaches each subscribed player once, in their language."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Telegram's budgets: a storm in a group is shown within them, and nobody else waits for it."""
+"""Telegram's rate limits: a burst of guesses in a group stays within them and delays no other chat."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ async def test_sixty_guesses_at_once_are_all_scored_and_shown_and_a_guess_elsewh
     orders = itertools.islice(itertools.permutations("🍋🍉🥝🍑🍈🍐"), 60)
     guesses = ["".join(order) for order in orders]
 
-    # when: everybody guesses three times, and Eve in the middle of it
+    # Each player guesses three times, and Eve guesses halfway through.
     async with game.hurry():
         for n, guess in enumerate(guesses):
             await group[names[n % 20]].guesses(guess)
@@ -32,7 +32,7 @@ async def test_sixty_guesses_at_once_are_all_scored_and_shown_and_a_guess_elsewh
                 await eve.guesses(NEAR)
         await eve.sees("560/600")
 
-    # then: her answer was there before the storm was shown to its end
+    # Eve was answered before the group's last result was shown.
     answered = next(each for each in eve.chat.events if each.message and "560/600" in each.message.text)
     assert answered.at < group.events[-1].at
     assert [each.points is not None for each in await group.guessed()] == [True] * 60

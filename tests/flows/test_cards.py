@@ -1,4 +1,4 @@
-"""The living card: one message a game and chat, where it is in sight, with keys on it alone, to the end of the game."""
+"""The card: one message per game and chat, which stays in view and is the only one with emoji keys."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ KEYS = "✅"
 
 
 def cards(chat) -> list[str]:
-    """The messages of a chat that take guesses."""
+    """Return the texts of the messages that have emoji keys."""
     return [each.text for each in chat.messages if each.callback_data(KEYS)]
 
 
@@ -22,7 +22,7 @@ async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
     await ada.says("/new pegs")
     first = ada.chat.messages[-1].message_id
 
-    # when: it is edited with one message below it, and sent again with two
+    # The card is edited while one message is below it, and sent again once there are two.
     seen = []
     for guess in (NEAR, FAR, MISS, WRONG[5]):
         await ada.guesses(guess)
@@ -46,7 +46,6 @@ async def test_the_card_comes_back_when_it_is_asked_for(game):
     refused = ada.last
     await ada.presses("/board")
 
-    # then: and there is one
     assert f"{NEAR} ▰▰▰▰▱ 560" in back
     assert "in progress" in refused
     assert cards(ada.chat) == [ada.last] == [back]
@@ -76,7 +75,7 @@ async def test_the_end_leaves_the_card_without_keys_and_says_what_comes_next(gam
 
 
 async def test_in_a_group_every_guess_is_a_page_away_and_all_are_shown_at_the_end(game):
-    # given: more than a card shows
+    # More guesses than fit on one page.
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     async with game.hurry():
@@ -114,7 +113,7 @@ async def test_friends_in_a_room_see_each_others_progress_at_once(game):
 
 @pytest.mark.parametrize(("where", "boards"), [("alone", 2), ("group", 1)])
 async def test_nothing_superseded_stays_with_keys(game, where, boards):
-    # given: a card that has become too old to be deleted
+    # Telegram refuses to delete the card, as it does for old messages.
     group = await game.group("Fruit", "Ada")
     ada = group.ada if where == "group" else group.ada.alone
     await ada.says("/new 1440" if where == "group" else "/new")

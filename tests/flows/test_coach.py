@@ -1,4 +1,4 @@
-"""The coach: what could have been known, after a game and within it; from a player's own answers alone."""
+"""The coach: tips during a game and reviews after it, based only on the player's own results."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     await ada.says("/new hard pegs")
     await ada.guesses(FAR)
 
-    # when: she is asked whether it is worth her rating, and the answer takes the question's place
+    # A tip forfeits a rating gain, so she must confirm. The tip replaces the question.
     await ada.says("/coach")
     asked = len(ada.chat.messages)
     await ada.presses("No, thanks")
@@ -28,7 +28,7 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     assert "your results." in ada.last
     assert len(ada.chat.messages) == asked + 1
 
-    # when: she has agreed, and is not asked again
+    # Having agreed once, she is not asked again.
     await ada.guesses(NEAR)
     await ada.says("/coach")
     again = ada.last
@@ -40,7 +40,7 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     assert all(guess in ada.last for guess in (FAR, NEAR, ada.chat.secret))
     over = ada.chat.played.id
     await ada.says("/new")
-    for ask in (ada.says(f"/coach {over}"), ada.forges("/coach")):  # as the button under an end does
+    for ask in (ada.says(f"/coach {over}"), ada.forges("/coach")):  # the second is the ending's button
         said = len(ada.chat.messages)
         await ask
         assert "Possible codes before" in ada.last
@@ -64,7 +64,7 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
     assert ada.last.startswith("🔐 Hard level · 11 guesses left")
     assert FAR in ada.last
 
-    # when: a look back has a button that does the same
+    # A review has a button that starts a game too.
     await ada.guesses(ada.chat.games[0].secret)
     await ada.presses("🧠 Review my game")
     await ada.presses("🔁 Play again")
@@ -87,13 +87,13 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
     assert "only coach after the game" in group.last
     assert "No coaching during the daily" in ada.last
 
-    # when: an admin allows it in the group, where it costs nobody anything
+    # An admin allows coaching in the group, whose games are unrated.
     await group.olga.says("/settings coach on")
     await group.ada.says("/coach")
     assert "privately" in group.last
     assert "your results." in ada.last
 
-    # when: both are over for her; the group hears nothing of it, and Bo has never written to the bot
+    # She finishes both games. Reviews go to private chats, and Bo has never started the bot.
     daily = next(each for each in game.games if each.kind == "daily")
     await ada.guesses(daily.secret)
     await ada.says("/coach")
@@ -123,7 +123,6 @@ async def test_a_blind_game_leaves_nothing_to_know(game):
 
 
 async def test_a_question_that_the_queue_has_lost_is_answered_and_only_once(game):
-    # given: a question lies in the queue, and nobody is handed it
     ada = await game.person("Ada")
     await ada.says("/new normal pegs")
     await ada.guesses(FAR, ada.chat.secret)
@@ -137,7 +136,7 @@ async def test_a_question_that_the_queue_has_lost_is_answered_and_only_once(game
         await ada.says("/coach")
         await until_none(lacks_the_question)
 
-        # when: the server forgets it, and Ada asks again
+        # The queue loses the request, and Ada asks again.
         await queue.admin.drain(lanes=True)
         await ada.says("/coach")
         await until_none(lacks_the_question)

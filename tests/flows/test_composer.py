@@ -1,4 +1,4 @@
-"""The composer: a guess put together with buttons, alone and in a group, and what is pressed too late or twice."""
+"""Composing a guess with buttons, solo and in a group, including stale, repeated and forged presses."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 
 async def test_a_guess_is_put_together_with_buttons(game):
-    """The composer has six symbols per row, shows the draft and pins, and offers delete, clear and submit."""
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -68,7 +67,7 @@ async def test_a_second_tap_on_submit_is_answered_and_counts_once(game):
         await ada.presses(button)
     seen = ada.chat.messages[-1]
 
-    # when: the same buttons twice, faster than an answer comes
+    # Both taps arrive before the bot has answered the first.
     async with game.hurry():
         await ada.presses("✅", on=seen)
         await ada.presses("✅", on=seen)
@@ -87,7 +86,7 @@ async def test_buttons_of_an_earlier_guess_are_old(game):
 
     assert "already sent" in answer
     assert "560/600" in "\n".join(ada.chat.texts)
-    assert "Your guess: ⬜" in ada.last  # the composer came again below the result
+    assert "Your guess: ⬜" in ada.last  # the draft is empty again
 
 
 async def test_pins_are_shown_and_filled_in(game):
@@ -105,7 +104,6 @@ async def test_in_a_group_everybody_has_a_guess_of_their_own_and_nobody_sees_it(
     await group.ada.says("/new")
     board = await group.board()
 
-    # when: they tap in turns
     for ada, bo in zip(NEAR, "🍍🍒🍓🍇🍌🍎", strict=True):
         await group.ada.presses(ada)
         toast = await group.bo.presses(bo)
@@ -161,7 +159,7 @@ async def test_data_that_no_button_had_is_answered_and_changes_nothing(game, dat
 
 
 async def test_nobody_plays_in_a_game_of_others(game):
-    # given: Ada's own game, and a group in which Cy is not
+    # Cy belongs neither to the group nor to Ada's solo game.
     ada, cy = await game.person("Ada"), await game.person("Cy")
     group = await game.group("Fruit", "Bo")
     await group.bo.says("/new")
@@ -195,18 +193,18 @@ async def test_an_answer_that_comes_too_late_harms_nobody(game):
 
 
 async def test_a_draft_is_its_players_alone(game):
-    # given: Ada's guess is almost complete
+    # Ada's draft lacks only its last symbol.
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     for button in group.secret[:5]:
         await group.ada.presses(button)
 
-    # when: Bo forges what would end it, change it and send it
+    # Bo forges the presses that would complete, edit and submit it.
     played = group.played
     for key in ("5", "del", "clear", "submit"):
         await group.bo.forges(f"g:{played.id}:{key}:-")
 
-    # then: he has touched his own
+    # They affected only his own draft.
     assert await group.guessed() == []
     await group.ada.presses(group.secret[5])
     await group.ada.presses("✅")

@@ -1,4 +1,4 @@
-"""The puzzle of the day: one code for everybody, days by the local date of a message, streaks and what is shared."""
+"""The daily puzzle: one code for all players, day boundaries, streaks and sharing."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ pytestmark = pytest.mark.game(at=NOON)
 
 
 async def begins(game, name, **about):
-    """Somebody begins the puzzle of the day."""
+    """Create a player and start the daily puzzle."""
     seat = await game.person(name, **about)
     await seat.says("/daily")
     return seat
 
 
 def missing(played) -> str:
-    """A guess with the symbols that are not in the secret, and the first of the secret where there are too few."""
+    """Return a wrong guess made of the symbols that are not in the secret, padded with the secret's first ones."""
     others = "".join(symbol for symbol in played.keyboard if symbol not in played.secret)
     return (others + played.secret)[: len(played.secret)]
 
 
 def misses(played, n: int) -> list[str]:
-    """So many guesses with those symbols, each in another order."""
+    """Return ``n`` permutations of that wrong guess."""
     return ["".join(guess) for guess in itertools.islice(itertools.permutations(missing(played)), n)]
 
 
@@ -49,7 +49,7 @@ async def test_everybody_has_the_same_secret_ten_guesses_and_pegs(game):
 
 
 async def test_on_saturdays_and_sundays_it_is_bigger(game):
-    # given: from Tuesday on
+    # The clock starts on a Tuesday.
     levels, big = [], []
 
     for _ in range(7):
@@ -107,7 +107,7 @@ async def test_it_closes_ten_minutes_after_its_day_and_who_was_not_through_is_to
 
 
 async def test_a_message_of_yesterday_counts_for_yesterday_while_it_may_be_on_its_way(game):
-    """The day is the local date of the message's own timestamp, also on days of 23 or 25 hours."""
+    """A guess belongs to the day of its message's timestamp, not to the day on which it arrives."""
     ada = await begins(game, "Ada")
     played = game.games[0]
     await game.pass_time(hours=12, minutes=5)
@@ -151,7 +151,6 @@ async def test_who_was_through_with_it_is_not_told_the_next_day_that_it_is_over(
 
 
 async def test_a_game_that_is_refused_leaves_guesses_with_the_puzzle(game):
-    # given: a game of her own is on, and she is in the daily
     ada = await game.person("Ada")
     await ada.says("/new hard animals", "/daily")
 
@@ -175,7 +174,7 @@ async def test_a_new_game_takes_the_guesses_and_says_so(game):
 
 
 async def test_a_game_that_friends_begin_meanwhile_says_that_guesses_are_for_the_puzzle(game):
-    # given: Bo, in a room with Ada, is in the daily
+    # Bo shares a room with Ada, and is playing the daily.
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
     code = ada.last.split("/join ")[1][:6]
@@ -204,7 +203,7 @@ async def test_a_day_after_the_other_makes_a_streak_and_days_left_out_end_it(gam
         days.append(ada.last)
         await game.pass_time(days=1)
 
-    # when: two days pass without a guess
+    # Two days pass without a guess.
     await game.pass_time(days=2)
     await ada.says("/daily")
     await ada.guesses(game.games[-1].secret)

@@ -16,7 +16,7 @@ TREES = frozenset(
 )
 
 KEYS = frozenset(f"g:#:{key}" for key in ("#:#", "#:#:x", "del:#", "clear:#", "submit:#", "last:#"))
-"""They work alike on every board, so only the situations that name them press them."""
+"""These keys work the same on every board, so they are pressed only in the situations that list them."""
 
 pytestmark = pytest.mark.game(usual="", secret=SECRET, dice=3)
 

@@ -1,4 +1,4 @@
-"""Whatever costs something has a pace: a flood is told once, and nobody else notices it."""
+"""Rate limits: every costly request has one, a flood gets one warning, and other players are unaffected."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from tests.flows.test_links import friends
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FLOOD = "Wait a moment"
 
-# So slow that no flow outlasts it: what is left after the first few is refused.
+# The bucket barely refills during a test, so everything after the initial burst is refused.
 pytestmark = pytest.mark.game(acts_per_second=0.01)
 
 
 def told(seat) -> int:
-    """How often the bot has said that these are too many."""
+    """Return the number of flood warnings that the player has received."""
     return sum(FLOOD in text for text in seat.chat.texts)
 
 
@@ -52,7 +52,7 @@ async def test_what_waited_at_telegram_is_no_flood(game):
     ada = await game.person("Ada")
     then = game.clock() - timedelta(minutes=1)
 
-    # when: a minute of commands arrives at once
+    # A minute's backlog of commands arrives at once.
     for n in range(20):
         await ada.says("/ping", at=then + timedelta(seconds=3 * n))
 
@@ -73,7 +73,6 @@ async def test_codes_of_rooms_cannot_be_tried_one_after_the_other(game):
     assert told(mallory) == 1
     assert not (await game.person("Ada")).saw("joined your room")
 
-    # and when
     await game.pass_time(hours=6)
     await mallory.says(f"/join {code}")
 
@@ -99,7 +98,7 @@ async def test_what_is_no_guess_is_explained_some_times_only(game, text):
 
     assert told(ada) == 1
     assert len(ada.chat.messages) <= 12
-    # and a guess has a pace of its own
+    # Valid guesses have a separate limit.
     await ada.guesses(NEAR)
     assert "560/600" in "\n".join(ada.chat.texts)
 

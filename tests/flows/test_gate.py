@@ -1,4 +1,4 @@
-"""Who is let in: the banned are not, and during maintenance everybody waits."""
+"""Bans and maintenance mode."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"
 
 
 async def _change(game, change):
-    """Do what the command does, and have the bot look at it now instead of within two seconds."""
+    """Apply an operator's change, and make the bot read it now instead of at its next poll."""
     await game.app.store.transact(lambda tx: change(tx, game.clock()))
     intake = game.app.watched.bot.intake
     async with intake._turn:
@@ -35,7 +35,7 @@ async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
     [told] = ada.alone.chat.texts
     assert "banned" in told
 
-    # and: to be forgotten is no way back, to be unbanned is
+    # Deleting her data does not lift the ban; unbanning does.
     await ada.alone.says("/privacy forget yes")
     assert "deleted" in ada.alone.last
     await ada.guesses(NEAR)

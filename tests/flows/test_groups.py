@@ -1,4 +1,4 @@
-"""In a group: one board for everybody, who wins, who may end it, and what the bot listens to."""
+"""Group games: the shared board, winning, giving up, and which messages count as guesses."""
 
 from __future__ import annotations
 
@@ -26,7 +26,6 @@ async def test_bo_cracks_it(game):
 
 
 async def test_the_bot_greets_a_group_and_says_how_to_guess(game):
-    """With privacy mode on, /guess and replies to the board work. The greeting explains how to turn it off."""
     group = await game.group("Fruit", "Ada")
 
     assert "or just send emojis" in group.last
@@ -92,7 +91,6 @@ async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new")
 
-    # when: all three at once
     async with game.hurry():
         await asyncio.gather(
             group.bo.guesses(group.secret), group.ada.guesses(group.secret), group.cy.guesses(NEAR)
@@ -109,7 +107,7 @@ async def test_ranks_go_by_best_then_by_who_was_first(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy", "Di")
     await group.ada.says("/new")
 
-    # when: Ada reaches 560 first, Bo as well but later; Cy less, Di nothing
+    # Ada reaches 560 before Bo does. Cy scores less, and Di scores nothing.
     await group.ada.guesses(FAR)
     await group.bo.guesses(MISS)
     await group.ada.guesses(NEAR)
@@ -126,7 +124,7 @@ async def test_ranks_go_by_best_then_by_who_was_first(game):
 
 
 async def test_a_majority_gives_up(game):
-    # given: three who have guessed, and one who only watches
+    # Three players guess, and Di only watches.
     group = await game.group("Fruit", "Ada", "Bo", "Cy", "Di")
     await group.ada.says("/new")
     for seat in (group.ada, group.bo, group.cy):
@@ -147,7 +145,7 @@ async def test_a_majority_gives_up(game):
     assert group.played.closed_reason == "gave_up"
     assert group.saw("You all gave up")
 
-    # and: a button that is left of it says nothing about the next game
+    # A leftover vote button does not affect the next game.
     await group.ada.says("/new")
     await group.ada.presses("🏳️ Give up 1/2", on=vote)
     assert group.played.open
@@ -192,7 +190,7 @@ async def test_with_privacy_mode_on_the_command_and_replies_to_the_board_count(g
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
-    # when: plain emojis never reach the bot
+    # In privacy mode, plain emojis never reach the bot.
     await group.bo.guesses(FAR)
     await group.bo.says(f"/guess {NEAR}")
     await group.ada.replies(FAR)
@@ -201,7 +199,6 @@ async def test_with_privacy_mode_on_the_command_and_replies_to_the_board_count(g
 
 
 async def test_the_board_says_what_works_here(game):
-    # given: privacy mode is off
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says("/new")
@@ -220,7 +217,6 @@ async def test_a_bot_that_was_made_an_admin_says_that_six_emojis_are_enough(game
     await group.ada.guesses(FAR)
     board = await group.board()
 
-    # then: what it says is true
     assert "tap the buttons or send 6 different emojis" in board
     assert FAR in board
 
@@ -269,7 +265,6 @@ async def test_what_is_plainly_a_guess_counts_but_a_remark_about_one_does_not(ga
 
 @pytest.mark.game(privacy=True)
 async def test_a_command_may_name_the_bot(game):
-    """A command may be addressed to this bot or to another one."""
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says("/new@codemojex_bot pegs")
@@ -315,7 +310,7 @@ async def test_the_board_shows_what_the_mode_shows(game, mode):
 
 
 async def test_a_long_board_stays_one_message(game):
-    # given: more players than a message shows, with names of the longest kind
+    # More players than fit in one message, all with very long names.
     names = [f"{n:02d}" + "🦄<&>" * 12 for n in range(60)]
     group = await game.group("Crowd", *names)
     await group[names[0]].says("/new")

@@ -1,4 +1,4 @@
-"""Nothing a player can see, no job and no log line gives an open game's secret away."""
+"""An open game's secret appears in no message, job or log line."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed)
     leaks = await scan.look()
     for n in range(STEPS):
         if n % 10 == 9:
-            # Every tenth time the jobs are looked at while they wait.
+            # On every tenth step, pause the workers so that pending jobs are scanned too.
             async with game.paused():
                 for _ in range(4):
                     await roamers.guesses(roamers.dice.choice(roamers.seats))
@@ -45,7 +45,7 @@ async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed)
 
 
 def spelt(code: str, secret: str) -> str:
-    """The names of the symbols in a language."""
+    """Return the names of the secret's symbols in a language."""
     return ", ".join(str(symbols.name(language.language(code), char)) for char in secret)
 
 
@@ -61,7 +61,7 @@ PLANTED = {
 
 
 def planted(form, played) -> str:
-    """A text that gives the secret away."""
+    """Return a text that leaks the secret in the given form."""
     return PLANTED[form](played).replace("~", "\\u").replace('"secret": "', '"secret": "\\u')
 
 

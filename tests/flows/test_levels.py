@@ -1,4 +1,4 @@
-"""Levels to climb, as players meet them: where `/new` begins and goes on, the choice by buttons, words of one's own."""
+"""Levels: the default for `/new`, replacing or queueing a game, and choosing options by button or by word."""
 
 from __future__ import annotations
 
@@ -11,12 +11,11 @@ pytestmark = pytest.mark.game(usual="", secret=None, dice=3)
 
 
 def kind(played) -> tuple[str, str, int]:
-    """What a game is like: its level, its mode, and how long its code is."""
+    """Return a game's level, mode and code length."""
     return played.level, played.mode, len(played.secret)
 
 
 async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_played_last(game):
-    """/new starts in pegs mode at the first level, and later at the level played last."""
     ada = await game.person("Ada")
 
     await ada.says("/new")
@@ -32,7 +31,7 @@ async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_
     assert ada.saw("You cracked it in 2 guesses")
     assert kind(ada.chat.played) == ("normal", "pegs", 6)
 
-    # and where they type letters, those of the next game are the same
+    # The terminal's key letters match the level of the next game.
     await ada.says("/giveup")
     assert len((await CurrentGame.of(game.app, ada.person, Wishes())).keys()) == 8
 
@@ -52,7 +51,6 @@ async def test_a_group_begins_at_the_first_level_too_and_what_somebody_plays_the
 
 
 async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
-    """A solo player has no clock and one game at a time, which they may replace."""
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(ada.chat.secret[1:] + ada.chat.secret[0])
@@ -67,12 +65,12 @@ async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
     assert (before.closed_reason, now.open) == ("gave_up", True)
     assert (kind(now), now.theme) == (("easy", "pegs", 5), "animals")
 
-    # when: they crack it, play on, and think of something harder before they have guessed
+    # She wins, plays again, and picks a harder level before guessing.
     await ada.guesses(now.secret)
     await ada.presses("🔁 Play again")
     await ada.presses("⬆️ Normal level")
 
-    # then: nothing is asked, since nothing is lost
+    # A game without guesses is replaced without confirmation.
     assert [each.closed_reason for each in ada.chat.games][2:] == ["replaced", None]
     assert ada.chat.played.level == "normal"
 
@@ -96,7 +94,6 @@ async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(gam
 
 
 async def test_levels_and_modes_are_chosen_with_buttons(game):
-    """Level and mode are chosen with buttons, or with words in the player's language."""
     ada = await game.person("Ada")
 
     await ada.says("/new ?")

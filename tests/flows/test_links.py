@@ -1,4 +1,4 @@
-"""Rooms joined by a code: one secret, everybody in their own chat, names and bests but never guesses."""
+"""Friends' rooms: members play one secret in their own chats, and see each other's results but not guesses."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
 async def friends(game, *names):
-    """Ada's room, with everybody named in it; the code."""
+    """Create Ada's room, add the named players, and return its join code."""
     ada = await game.person("Ada")
     await ada.says("/invite")
     code = re.search(r"start=r_([2-9A-HJ-NP-Z]{6})", ada.last)[1]
@@ -23,7 +23,6 @@ async def friends(game, *names):
 
 
 async def test_friends_play_one_secret_in_their_own_chats(game):
-    """Friends join by code or link. They see each other's names and best results, but not guesses."""
     await friends(game, "Bo", "Cy")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
 
@@ -175,7 +174,7 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     await ada.says("/invite")
     here = ada.last
 
-    # when: three of them are wanted, and the third comes
+    # Ada sets the game to start at three players, and the third one joins.
     await ada.presses("👥 3")
     waits, chosen = ada.last, ada.chat.buttons
     refused = await bo.forges("/invite 2")
@@ -186,13 +185,13 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     assert "once 3 players have joined" in waits
     assert "✓ 👥 3" in chosen
     assert "longest-standing" in refused
-    assert ada.saw("3 of 3 players") is False  # it has begun
+    assert ada.saw("3 of 3 players") is False  # the game started instead
     assert cy.saw("You joined room")
     assert not cy.saw("tap Start game")
     assert (before, len([each for each in game.games if each.kind == "link"])) == (0, 1)
     assert all(each.saw("Crack the code") for each in (ada, bo, cy))
 
-    # and: that was this once
+    # The automatic start applies only once.
     await ada.says("/giveup")
     await (await game.person("Di")).starts(f"r_{code}")
     assert len([each for each in game.games if each.kind == "link"]) == 1

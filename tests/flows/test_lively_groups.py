@@ -101,7 +101,7 @@ async def test_five_lively_minutes_lose_no_guess_and_stay_within_the_limits(tabl
     group, dice = await table.start(game, admin=admin, supergroup=supergroup), random.Random(1)
     guesses, board = {}, table.boards()[-1]
 
-    # when: a message a second, and every fifth is a guess; half of them reply to the board of ten seconds ago
+    # One message per second, every fifth a guess. Half of the guesses reply to a ten-second-old board.
     for n, code in enumerate(CODES[:60]):
         await table.chatter(dice.randint(2, 6))
         if n % 2:

@@ -1,4 +1,4 @@
-"""Modes, keyboards and themes: what a player is told, and with which symbols it is played."""
+"""Modes, levels and themes: the feedback that a player gets, and the symbols that they play with."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ async def test_pegs_counts_what_is_right_and_what_is_misplaced(game):
     await ada.guesses(NEAR)
 
     assert "🟢4 🔶2" in ada.last
-    assert not re.search(r"\b560\b", ada.last)  # the seal has any digits
+    assert not re.search(r"\b560\b", ada.last)  # the fingerprint may contain these digits
 
 
 async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
@@ -52,7 +52,6 @@ async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
     ],
 )
 async def test_the_same_guess_again_costs_nothing_and_tells_what_its_mode_tells(game, mode, told):
-    """A repeated guess is refused at no cost, with the feedback that it received the first time."""
     ada = await game.person("Ada")
     await ada.says("/invite", f"/new {mode}")
     await ada.guesses(NEAR)
@@ -100,7 +99,6 @@ async def test_a_crack_wins_in_every_mode(game, mode):
 
 @pytest.mark.parametrize("level", list(Level))
 async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
-    """The levels have 4 positions of 6 symbols, 5 of 8, 6 of 8, 6 of 12 and 6 of 18."""
     ada = await game.person("Ada")
 
     await ada.says(f"/new {level}")
@@ -115,7 +113,6 @@ async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
 
 @pytest.mark.parametrize("theme", THEMES)
 async def test_every_theme_can_be_played(game, theme):
-    """The secret consists of distinct random symbols, one for each position of the level."""
     ada = await game.person("Ada")
 
     await ada.says(f"/new hard {theme}")

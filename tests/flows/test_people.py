@@ -1,4 +1,4 @@
-"""People as they are: blocks and returns, strange names, large ids, groups that grow into supergroups."""
+"""Blocking the bot, unusual names, large ids, and groups that become supergroups."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ async def test_who_blocks_the_bot_is_left_alone_until_they_write_again(game):
     await bo.says("/new")
     await ada.blocks()
 
-    # when: her clock runs out meanwhile
+    # Her game times out while the bot is blocked.
     await game.pass_time(minutes=6)
     await bo.guesses(NEAR)
     tried = [each for each in game.telegram.requests if each.chat_id == ada.id and each.status == 403]
@@ -60,9 +60,9 @@ async def test_a_name_is_shown_literally(game, name, shown):
     await group[name].guesses(NEAR)
     await group[name].guesses(group.secret)
 
-    # then: the board has room for its beginning
+    # The board truncates names, so only the start is compared.
     for text in (await group.board(), group.last):
-        assert shown in text.replace("\u2060", "")  # keeps clients from making links of it
+        assert shown in text.replace("\u2060", "")  # word joiners stop clients from detecting links
         assert "\u202e" not in text
 
 
@@ -122,7 +122,7 @@ async def test_a_migration_that_is_learnt_of_while_sending_keeps_the_game_too(ga
     await group.ada.says("/new 5")
     await group.bo.guesses(FAR)
 
-    # when: nobody tells the bot, and then its clock runs out
+    # The bot gets no migration update, and finds out when it announces the timeout.
     became = await group.upgrades(told=False)
     await game.pass_time(minutes=6)
 

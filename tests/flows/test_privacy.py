@@ -1,4 +1,4 @@
-"""What is stored about somebody: said, handed over, forgotten."""
+"""The /privacy command: describing, exporting and deleting a player's data."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
-# The answer that they are forgotten, and the mark that keeps the command from being done twice.
+# What remains after a deletion: the confirmation notice, and the record that deduplicates the update.
 LEFT = {"notices.chat_id", "updates.chat_id"}
 
 

@@ -71,7 +71,7 @@ async def stats_of(game, seat):
 
 
 async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only(game):
-    # given: Bo has never used the bot
+    # Bo has never used the bot.
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.starts()
     await press(ada, "/new")
@@ -84,7 +84,7 @@ async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only
     assert ada.last.splitlines()[-1] == said("duel-score", won=0, lost=1, name="Bo")
     assert buttons(ada) == buttons(bo) == [f"/rematch {bo.chat.played.id}"]
 
-    # when: Ada plays a new code first, and Bo accepts it
+    # Ada plays a new code first, and Bo accepts it.
     await press(ada, "/rematch")
     await crack(ada, 1, by_buttons=True)
     await bo.presses(said("rematch-accept"))
@@ -134,7 +134,7 @@ async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
     ada, bo = await duel(game)
     command, scan = buttons(ada)[0], LeakScan(game)
 
-    # when: she presses twice, asks the coach, finishes, and presses again
+    # Ada presses twice, asks the coach, finishes, and presses again.
     await ada.presses(command)
     await ada.presses(command)
     await ada.says("/coach yes")
@@ -146,7 +146,7 @@ async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
     assert len(ada.chat.games) == 2
     assert ada.last == said("rematch-pending", name="Bo")
 
-    # when: Bo's button from the first round
+    # Bo's button from the first round accepts the pending rematch.
     await bo.presses(command)
 
     assert bo.chat.played.commitment == ada.chat.played.commitment
@@ -209,7 +209,7 @@ async def test_a_forgotten_rival_leaves_the_score_but_no_name_and_gets_no_rematc
 
 
 async def test_a_rematch_is_exported_and_retention_keeps_the_score(game):
-    # given: an unanswered rematch, followed by another game
+    # An unanswered rematch, followed by another game.
     ada, bo = await duel(game)
     await press(ada, "/rematch")
     await crack(ada)

@@ -73,7 +73,7 @@ async def test_play_means_solo_in_a_dormant_room_and_disturbs_nobody(game):
 
 
 async def test_a_room_stays_awake_only_for_those_who_use_it(game):
-    # given: Ada has played there within the last day, and Bo has not
+    # Ada has played in the room within the last day, and Bo has not.
     ada, bo = await room(game)
     await game.pass_time(hours=20)
     await ada.says("/new")
@@ -84,7 +84,7 @@ async def test_a_room_stays_awake_only_for_those_who_use_it(game):
     await crack(bo)
     await ada.says("/new")
 
-    # then: a game that is open in the room is everyone's
+    # Once the room has an open game, Bo's guesses go to it too.
     await race(game, bo)
     assert kinds(game) == ["link", "private", "link"]
     assert game.games[-1].winner_id == bo.id

@@ -1,4 +1,4 @@
-"""In Russian: the language of a person, of a group, and plural forms on the way through a game."""
+"""Playing in Russian: the language of a player and of a group, and plural forms."""
 
 from __future__ import annotations
 

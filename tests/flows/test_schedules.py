@@ -1,4 +1,4 @@
-"""What begins by itself in a group: the next round, and the puzzle of the day at an hour."""
+"""Scheduled events in a group: the automatic next round and the daily post."""
 
 from __future__ import annotations
 
@@ -14,7 +14,6 @@ async def test_the_next_round_begins_by_itself_until_nobody_plays_one(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings next on", "/settings clock 5", "/new")
 
-    # when: a round is won, and a minute goes by
     await group.bo.guesses(group.secret)
     announced = group.last
     before = len(group.games)
@@ -22,14 +21,14 @@ async def test_the_next_round_begins_by_itself_until_nobody_plays_one(game):
     meanwhile = len(group.games)
     await game.pass_time(seconds=31)
 
-    # then: another one like it, once, however often somebody looks
+    # Another sweep must not start a second round.
     await game.sweep()
     assert "next round starts in a minute" in announced
     assert (before, meanwhile, len(group.games)) == (1, 1, 2)
     assert (group.played.closes_at - group.played.opened_at).total_seconds() == 5 * 60
     assert group.buttons
 
-    # when: nobody plays that one
+    # Nobody plays that round.
     await game.pass_time(minutes=6)
     await game.pass_time(minutes=6)
 
@@ -80,7 +79,7 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
     await topic.ada.says("/settings daily 12:00")
     before = len(topic.messages)
 
-    # when: it is time, and some play from there
+    # The post appears at noon, and two members play through its button.
     await game.pass_time(hours=3)
     posted = topic.last
     for each in (topic.bo, topic.cy):
@@ -92,11 +91,10 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
     await game.pass_time(seconds=4)
     board = topic.last
 
-    # and: the hour is changed on the same day
+    # Changing the hour on the same day must not post it again.
     await topic.ada.says("/settings daily 15:00")
     await game.pass_time(hours=3)
 
-    # then: it stands there once, and tells nothing of the code
     posts = [text for text in topic.texts if "December 1" in text]
     assert len(topic.messages) == before + 2
     assert "same code for everyone" in posted
@@ -105,7 +103,7 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
     assert "1 player is still guessing" in board
     assert not any(symbol in board for symbol in secret)
 
-    # when: the day is over, and it is time again
+    # The day ends, and the next post is due.
     await game.pass_time(hours=12)
     over = next(text for text in topic.texts if "December 1" in text)
     await game.pass_time(hours=12)
@@ -124,13 +122,13 @@ async def test_the_daily_of_a_group_outlives_a_closed_topic_a_removed_bot_and_a_
     await topic.ada.says("/settings daily 12:00")
     await small.ada.says("/settings daily 12:00")
 
-    # when: neither can be told on the first day
+    # Neither chat is reachable on the first day.
     topic.topic.close()
     small.group.remove_bot()
     await game.pass_time(hours=4)
     silent = not forum.saw("December 1") and not small.saw("December 1")
 
-    # and: both can on the second
+    # Both are reachable on the second.
     topic.topic.reopen()
     small.group.add_bot()
     moved = await small.upgrades()

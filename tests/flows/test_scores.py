@@ -1,4 +1,4 @@
-"""What a guess earns, as a player is told it."""
+"""The scores of guesses, as shown to the player."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 VECTORS = json.loads((Path(__file__).parents[1] / "game" / "scores.json").read_text("utf-8"))
-# The crack last: it ends the game.
+# The correct guess goes last, because it ends the game.
 ROWS = sorted(VECTORS["rows"], key=lambda row: row["total"])
 
 
@@ -27,7 +27,7 @@ async def test_a_guess_earns_what_the_vectors_say(game):
 
 
 async def test_540_and_580_never_come_about(game):
-    # given: every way to swap two places of the secret
+    # Swapping two positions gives the highest totals below 600.
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -44,7 +44,7 @@ async def test_results_that_wait_for_one_chat_are_told_at_once(game):
     await ada.says("/new")
     said = len(ada.chat.messages)
 
-    # when: three guesses before the worker comes to any
+    # All three guesses are admitted before the worker scores any.
     async with game.paused():
         await ada.guesses("🍌🍎🍇🍓🍒🍍", "🍍🍒🍓🍇🍌🍎", "🥝🍑🍋🍉🍈🍐")
 

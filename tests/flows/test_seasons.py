@@ -1,4 +1,4 @@
-"""Ratings, the boards of the best by months, and one's own numbers."""
+"""Ratings, monthly leaderboards and personal statistics."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ NEAR, FAR = "🍌🍎🍇🍓🍒🍍", "🍍🍒🍓🍇🍌🍎"
 
 
 async def cracks(seat, *options, before=0):
-    """A game of one's own, with so many guesses that miss."""
+    """Start a solo game and win it after ``before`` wrong guesses."""
     await seat.says(" ".join(("/new", *options)))
     code = seat.chat.secret
     misses = [code[n:] + code[:n] for n in range(1, before + 1)]
@@ -21,7 +21,7 @@ async def cracks(seat, *options, before=0):
 
 
 def rating(text):
-    """The first number with four digits."""
+    """Return the first four-digit number in ``text``."""
     return next(int(word) for word in text.replace(",", " ").split() if word.isdigit() and len(word) == 4)
 
 
@@ -78,7 +78,7 @@ async def test_in_a_group_nobodys_rating_moves_and_the_board_counts_who_was_firs
     await group.bo.alone.says("/stats")
     before = rating(group.bo.alone.last)
 
-    # when: one is given up, the clock ends one, and Ada cracks one
+    # One game is given up, one times out, and Ada wins the third.
     await group.ada.says("/new")
     await group.bo.guesses(NEAR)
     await group.bo.says("/giveup")
@@ -115,7 +115,7 @@ async def test_boards_go_by_months_and_change_in_place(game):
     assert "Leaderboard · last month" in group.last
     assert len(group.messages) == messages
 
-    # when: the week began in November
+    # The current week began in November, so it includes the win.
     await group.ada.says("/top week")
 
     assert group.last == "🏆 Fruit · this week\n1. Ada · 600 points · 1 win"

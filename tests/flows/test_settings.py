@@ -1,4 +1,4 @@
-"""What can be set: the language and the usual mode, of a person and of a group."""
+"""Personal and group settings, and the /ping, /rules and /help commands."""
 
 from __future__ import annotations
 
@@ -39,13 +39,12 @@ async def test_a_menu_shows_what_is_set_and_each_button_leads_to_what_it_can_be(
     await ada.presses("/settings mode")
     toast = await ada.presses("/settings mode pegs")
 
-    # then: all of it in one message, which ends where it began
+    # The menu is edited in place, and returns to its first page.
     assert choices == ["English", "Русский", "✓ same as Telegram", "◀ Back"]
     assert toast == "✅ Режим: метки"
     assert ada.chat.buttons[:2] == ["Язык: Русский", "Режим: метки"]
     assert len(ada.chat.messages) == messages
 
-    # and
     await ada.says("/new")
     assert ada.chat.played.mode == "pegs"
     assert ada.saw("Разгадай код")
@@ -98,7 +97,7 @@ async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game
     assert [(each.level, each.theme) for each in (here, there)] == [("easy", "food"), ("hard", "food")]
     assert (there.closes_at - there.opened_at).total_seconds() == 45 * 60
 
-    # when: somebody who may only read them
+    # A member who is not an admin gets a read-only list.
     await topic.bo.says("/settings")
 
     assert "Level: hard\n" in topic.last
@@ -118,8 +117,7 @@ async def test_a_group_may_leave_it_to_its_admins_to_begin_games(game):
 
 
 async def test_the_card_is_pinned_and_guesses_go_where_the_bot_may_and_the_group_wants_it(game):
-    """The card is pinned while its game is open, and guesses are deleted if the group chose that."""
-    # given: a quiet group whose bot is an admin
+    # Pinning and deleting need admin rights.
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     group.group.promote_bot()
     await group.ada.says("/settings clean on", "/settings quiet on", "/new normal")
@@ -164,7 +162,7 @@ async def test_ping_rules_and_help_answer(game):
         said.append(ada.last)
 
     assert "🏓" in said[0]
-    assert "🐶 dog" in said[1]  # the names of the symbols that are played with
+    assert "🐶 dog" in said[1]  # the open game's symbols
     assert "How to play" in said[2]
     assert "/nonsense" in said[3]
 
@@ -178,7 +176,6 @@ async def test_rules_without_a_game_name_the_symbols_of_every_theme_at_a_press(g
         await ada.presses(theme)
         said.append(ada.last)
 
-    # then: in one message
     assert len(ada.chat.messages) == 1
     names = ("apple", "dog", "pizza", "cactus", "rocket", "guitar")
     assert all(name in each for name, each in zip(names, said, strict=True))

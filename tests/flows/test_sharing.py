@@ -1,4 +1,4 @@
-"""What friends are shown: results without a symbol, the same sealed code as a challenge, duels, offers in any chat."""
+"""Sharing: results that reveal no symbols, challenges on the same code, and inline mode."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 
 
 def link_in(text: str) -> str:
-    """What the link in a message gives to /start."""
+    """Return the /start payload of the link in a message."""
     found = re.search(r"t\.me/\w+\?start=(\w+)", text)
     assert found is not None, text
     return found[1]
@@ -21,7 +21,7 @@ def link_in(text: str) -> str:
 
 @pytest.mark.game(secret=None, dice=7)
 async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went(game):
-    """The friend learns nothing of it before: not from the challenge, not from /verify, /board or an export."""
+    """The friend cannot learn the code early from the challenge, /verify, /board or an export."""
 
     ada, bo = await game.person("Ada"), await game.person("Bo", language="ru")
     scan = LeakScan(game)
@@ -90,7 +90,7 @@ async def test_who_was_forgotten_challenges_nobody(game):
 
 
 async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(game):
-    """A result is shared as marks, as words, or as a picture captioned with the words."""
+    """The picture is captioned with the words, and uploaded only once."""
     pytest.importorskip("PIL")
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -117,7 +117,6 @@ async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(ga
 
 
 async def test_in_any_chat_the_bot_offers_ones_last_code_ones_day_and_todays_puzzle(game):
-    """Inline mode offers the player's last code, their daily result and today's puzzle."""
     ada, bo = await game.person("Ada"), await game.person("Bo")
     group = await game.group("Fruit", "Ada", "Bo")
     assert [each.id for each in await bo.asks_inline()] == ["puzzle"]
@@ -134,8 +133,8 @@ async def test_in_any_chat_the_bot_offers_ones_last_code_ones_day_and_todays_puz
 
     assert before == ["game", "puzzle"]
     assert list(offers) == ["game", "daily", "puzzle"]
-    symbols = set(puzzle.keyboard + game.games[0].keyboard) - {"🔥"}  # that is the streak's
+    symbols = set(puzzle.keyboard + game.games[0].keyboard) - {"🔥"}  # the streak icon
     assert not any(set(message.text) & symbols for message in sent)
-    assert len(group.texts) == 1  # the greeting: what people send by way of the bot is for people
+    assert len(group.texts) == 1  # only the greeting: the bot does not answer inline messages
     await bo.starts(link_in(sent[0].keyboard[0][0]["url"]))
     assert bo.chat.played.commitment == game.games[0].commitment

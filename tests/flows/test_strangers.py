@@ -1,4 +1,4 @@
-"""Who may act, and what never counts: edits, forwards, channels, anonymous admins, bots, dice, unknown updates."""
+"""Input that never counts as a guess: edits, forwards, channels, anonymous admins, bots, dice and unknown updates."""
 
 from __future__ import annotations
 
@@ -33,7 +33,6 @@ async def test_an_edited_guess_is_not_guessed_again(game):
 
 @pytest.mark.parametrize("hidden", [False, True])
 async def test_a_forwarded_guess_does_not_count(game, hidden):
-    """Forwarded messages are not guesses, and bots cannot play."""
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     await bo.says("/new")
@@ -65,7 +64,7 @@ async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
     await group.bo.guesses(FAR)
     await group.ada.says("/giveup", send_as=group.group)
 
-    # then: nobody knows whose vote it would be
+    # Once the game has a guess, giving up takes a vote, which an anonymous admin cannot cast.
     assert ended == "gave_up"
     assert group.played.open
     assert "as yourself" in group.last
@@ -139,7 +138,6 @@ async def test_the_same_message_twice_is_one_guess(game):
     await ada.says("/new")
     await ada.guesses(NEAR)
 
-    # when: again under another update id, and again
     game.telegram.inject({"message": ada.said.raw}, {"message": ada.said.raw})
     await game.rest()
 

@@ -1,4 +1,4 @@
-"""What brings people back to the daily: how it went, the streak with its calendar and freeze, and a reminder."""
+"""The daily's result message, the streak with its calendar and freeze, and reminders."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ async def plays(seat):
 
 
 def hidden(message) -> str:
-    """What stands behind the spoiler of a message."""
+    """Return the text of a message's spoiler."""
     [spoiler] = [each for each in message.entities if each["type"] == "spoiler"]
     units = message.text.encode("utf-16-le")
     begin, length = 2 * spoiler["offset"], 2 * spoiler["length"]
@@ -29,13 +29,13 @@ def hidden(message) -> str:
 
 
 def reminders(seat) -> int:
-    """How often somebody was reminded."""
+    """Return the number of reminders that the player has received."""
     new = [event for event in seat.chat.events if event.kind is EventKind.MESSAGE]
     return sum("Today's puzzle is waiting" in event.text for event in new)
 
 
 def asked_for(game, seat) -> int:
-    """How many requests Telegram got about somebody's chat."""
+    """Return the number of Bot API requests for the player's chat."""
     return sum(each.chat_id == seat.id for each in game.telegram.requests)
 
 
@@ -111,7 +111,7 @@ async def test_daily_shows_it_again_with_the_calendar(game):
 
 
 async def test_a_missed_day_is_forgiven_once_in_seven(game):
-    # given: a Wednesday and a Friday without a game
+    # Ada misses Wednesday and Friday, and then two days in a row.
     ada = await game.person("Ada")
     told = []
     for days in (2, 2, 3):
@@ -128,8 +128,7 @@ async def test_a_missed_day_is_forgiven_once_in_seven(game):
 
 
 async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
-    """A player gets one reminder a day, at their own hour. Unanswered reminders stop automatically."""
-    # given: twice at noon
+    # Ada plays at noon on two days, which sets her usual time.
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await plays(ada)
     await game.pass_time(days=1)
@@ -138,7 +137,7 @@ async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
     chosen = ada.last
     await plays(bo)
 
-    # when: a day goes by, and the next is finished in time
+    # She is late on the next day, and on time on the day after.
     await game.pass_time(days=1, hours=2)
     for _ in range(3):
         await game.sweep()
@@ -168,7 +167,7 @@ async def test_reminders_end_after_three_that_nobody_answers(game):
 
 
 async def test_a_reminder_comes_at_the_players_own_hour_or_not_at_all(game):
-    # given: it is three hours later where Ира is
+    # Ира is three hours ahead of UTC.
     ira = await game.person("Ира", language="ru")
     await ira.says("/settings")
     await ira.presses("⏰ Напоминание")

@@ -1,4 +1,4 @@
-"""The plugin itself: the page's example runs, a flow that fails says why, and what goes wrong unseen fails too."""
+"""The pytest plugin: the documented examples pass, failures show a transcript, and background errors fail a test."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ pytestmark = pytest.mark.timeout(300)
 
 PLUGIN = ("codemojex.testing.plugin",)
 
-# What belongs to this process as a whole stays with the run that this one is inside of.
+# Plugins with process-wide state are left to the outer pytest run.
 ALONE = ("no:cacheprovider", "no:faulthandler", "no:timeout", "no:xdist", "no:codemojex")
 
 
 def run(
     folder: Path, flows: str, *options: str, asked: Sequence[str] = PLUGIN
 ) -> subprocess.CompletedProcess[str]:
-    """Run flows as an engineer elsewhere would: in a folder of their own, with the plugin asked for."""
+    """Run ``flows`` as a user of the plugin would: in their own folder, with the plugin enabled explicitly."""
     file = folder / f"test_{folder.name}.py"
     file.write_text(flows, "utf-8")
     plugins = [word for name in (*ALONE, *asked) for word in ("-p", name)]
@@ -54,7 +54,7 @@ def run(
 
 
 def example() -> str:
-    """The flows on the page."""
+    """Return the Python examples in docs/testing.md."""
     return "\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL))
 
 
@@ -119,7 +119,7 @@ def test_a_flow_that_fails_shows_what_was_said(tmp_path):
 
 @pytest.mark.usefixtures("starts_processes")
 def test_what_goes_wrong_unseen_fails_the_flow(tmp_path):
-    # given: a line of the log, and an update that cannot be handled
+    # One test logs an error, and the other injects an update that cannot be processed.
     flow = """
     import structlog
 

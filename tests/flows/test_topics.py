@@ -1,4 +1,4 @@
-"""Topics: a room each in a forum, where General has no thread id of its own; one room in a private chat."""
+"""Topics: each forum topic is a room, including General, which has no thread id. A private chat is always one room."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ async def test_general_is_a_room_too_and_is_answered_without_a_thread(game):
 
 @pytest.mark.game(privacy=True)
 async def test_a_reply_in_general_is_played_in_general(game):
-    # given: a reply there carries the id of its thread of replies, which is no topic
+    # A reply in General carries the id of its reply thread, which is not a topic.
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
     await forum.ada.says("/new")
 
@@ -60,7 +60,7 @@ async def test_the_topics_of_a_private_chat_are_one_room_and_each_answers_what_w
     await says(one, "/hint")
     await says(other, ada.chat.secret)
 
-    # then: one game, whose card is where it was played last, and nothing outside of the topics
+    # There is one game. Its card is in the topic used last, and nothing is sent outside the topics.
     assert len(game.games) == 1
     assert ada.chat.winner == "Ada"
     assert ada.chat.messages == []

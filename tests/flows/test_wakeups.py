@@ -1,4 +1,4 @@
-"""Who wakes the notifier: in a process of its own the queue does, beside the worker nobody has to."""
+"""The notifier is woken through the queue only if it runs in a different process from the worker."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The first minutes, and whatever people send: next steps on buttons, help in pages, guesses in anybody's words."""
+"""A new player's first minutes: the greeting, help pages, suggested next steps, typed guesses and the tutorial."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ async def test_an_unknown_name_is_told_and_costs_nothing(game):
     assert "orange" in ada.last
     assert await ada.chat.guessed() == []
 
-    # when: one that other games have
+    # A name from another theme.
     await ada.says("cat")
 
     assert "This game doesn't use 🐱" in ada.last

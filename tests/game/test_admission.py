@@ -1,4 +1,4 @@
-"""Admission: the rules as facts. What is known of a game and a player, and what becomes of the guess."""
+"""Admission: whether `judge` accepts a guess, given the state of the game and the player."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ SAME = Tried(2)
         ({"tried": SAME}, "already_tried"),
         ({"pace": TIRED}, "too_fast"),
         ({"pace": TIRED, "rate": Rate(0, 0)}, None),
-        ({"solved": True}, None),  # whoever cracks a game ends it: later guesses are scored, and late
+        ({"solved": True}, None),  # outside the daily, a guess after the crack is admitted and marked late
         ({"game": PUZZLE}, None),
         ({"game": PUZZLE, "solved": True}, "already_solved"),
         ({"game": replace(PUZZLE, day=YESTERDAY)}, "day_over"),
         ({"game": replace(PUZZLE, open=False)}, "day_over"),
-        # Of several reasons the first is told.
+        # If several refusals apply, the first check wins.
         ({"game": CLOSED, "guesses": 12, "pace": TIRED, "tried": SAME}, "game_over"),
         ({"game": replace(PUZZLE, day=YESTERDAY), "solved": True}, "day_over"),
         ({"game": PUZZLE, "solved": True, "guesses": 8}, "already_solved"),
@@ -58,7 +58,7 @@ def test_a_guess_is_admitted_or_refused_for_the_first_reason_there_is(known, rea
     ("known", "left"),
     [
         ({}, 2),
-        ({"tried": SAME}, 2),  # the same guess over and over is a flood as well
+        ({"tried": SAME}, 2),  # repeating one guess is a flood too
         ({"pace": TIRED}, 0.5),
         ({"game": CLOSED}, None),
         ({"guesses": 12}, None),

@@ -1,4 +1,4 @@
-"""Days of a calendar with summer time: some have 23 hours, some 25, and a few begin without a midnight."""
+"""Days under daylight saving time: some have 23 or 25 hours, and a few have no midnight."""
 
 from __future__ import annotations
 

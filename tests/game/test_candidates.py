@@ -1,4 +1,4 @@
-"""What is still possible after some answers, against every code tried one by one."""
+"""The set of possible codes, compared with a brute-force search."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from codemojex.game.scoring import distances, points
 
 
 def answer(secret: Code, guess: Code, kind: type[Pegs] | type[Total]) -> Pegs | Total:
-    """What a player is told."""
+    """Return the feedback for a guess."""
     off = distances(secret, guess)
     if kind is Total:
         return Total(sum(points(each) for each in off))
@@ -24,7 +24,7 @@ def answer(secret: Code, guess: Code, kind: type[Pegs] | type[Total]) -> Pegs | 
 
 @st.composite
 def played(draw: st.DrawFn):
-    """A keyboard, a code and some guesses at it, in one of the modes."""
+    """Generate a keyboard size, a code length, a secret, some guesses and a kind of feedback."""
     symbols = draw(st.integers(2, 7))
     places = draw(st.integers(2, min(symbols, 6 if symbols < 7 else 4)))
     code = st.permutations(range(symbols)).map(lambda order: tuple(order[:places]))

@@ -1,4 +1,4 @@
-"""The coach says nothing that does not follow from a player's own answers, and judges by what they could know."""
+"""The coach's deductions and reviews follow from the player's own results alone."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.game.test_candidates import answer, played
 
 
 def holds(fact, code) -> bool:
-    """Whether what is said is true of a code."""
+    """Return whether ``fact`` is true of ``code``."""
     if isinstance(fact, Placed):
         return (code[fact.place] == fact.symbol) is fact.there
     return len(set(fact.symbols) & set(code)) == fact.number
@@ -44,9 +44,9 @@ def test_what_is_said_leaves_the_codes_that_the_answers_leave(given, seed):
 @pytest.mark.parametrize(
     ("turns", "fact"),
     [
-        # Two of four symbols are in the code, so of the two others both are.
+        # Two of the four guessed symbols are in the code, so both of the other two must be.
         ([Turn((0, 1, 2, 3), Pegs(1, 1))], CountFact((4,), 1)),
-        # Three of four: of the two others, one.
+        # Three of the four are in the code, so exactly one of the other two is.
         ([Turn((0, 1, 2, 3), Pegs(1, 2))], CountFact((4, 5), 1)),
         ([Turn((0, 1, 2, 3), Pegs(0, 3)), Turn((4, 1, 2, 3), Pegs(0, 4))], CountFact((0,), 0)),
     ],
@@ -67,7 +67,7 @@ def test_a_guess_is_judged_by_what_was_known_before_it():
 
     first, again, last = review(6, [Turn(g, answer(secret, g, Pegs)) for g in guesses], random.Random(1))
 
-    # then: the same guess once more tells nothing, and could not be the code
+    # Repeating a guess gives no information, and contradicts its first result.
     assert (first.before, first.skill, first.best) == (360, None, None)
     assert (again.before, again.after) == (first.after, first.after)
     assert (again.skill, again.against) == (0, 0)
@@ -78,7 +78,7 @@ def test_a_guess_is_judged_by_what_was_known_before_it():
 
 
 def test_symbols_that_were_ruled_out_are_named():
-    # given: nothing of the first guess is in the code
+    # No symbol of the first guess is in the code.
     turns = [Turn((0, 1, 2), Total(0)), Turn((0, 3, 4), Total(100)), Turn((3, 4, 1), Total(180))]
     secret = next(
         code

@@ -1,4 +1,4 @@
-"""Keyboards: what every theme must be, and what a level takes of it; levels, each harder than the one before."""
+"""The requirements for every theme, and the keyboard and code length of each level."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ VECTORS = json.loads((Path(__file__).parent / "scores.json").read_text(encoding=
 
 DICE = set("🎲🎯🏀⚽🎳🎰")
 
-# Emoji 12 and later, of the planes that hold single emojis: the blocks that were filled after 2018.
+# The ranges of the single-code-point emojis that were added in Emoji 12 (2019) or later.
 AFTER_EMOJI_11 = regex.compile(
     "[\U0001f6d5-\U0001f6df\U0001f6fa-\U0001f6fc\U0001f7e0-\U0001f7f0\U0001f90c-\U0001f90f\U0001f93f"
     "\U0001f971\U0001f972\U0001f977-\U0001f979\U0001f97b\U0001f9a3-\U0001f9af\U0001f9ba-\U0001f9bf"
     "\U0001f9c3-\U0001f9cf\U0001fa70-\U0001faff]"
 )
 
-# Pairs that people take for each other on a small screen; no theme may have two of one group.
+# Groups of emojis that are easily confused on a small screen. A theme may use only one from each group.
 LOOK_ALIKES = [
     "🍎🍅🍏", "🍊🍑🥭", "🐶🐺", "🐱🐯", "🐵🐒🙈", "🐔🐓🐤", "🐮🐂🐄", "🐷🐖🐽", "🎂🍰🧁", "🍦🍧🍨", "🍜🍲🍝",
     "🌙🌛🌜", "⭐🌟", "🌲🌳🎄", "🌹🌷🌺", "🌊💧", "🚗🚕🚙", "🚂🚆🚃", "🛵🏍", "⛵🚤", "🛶🚣", "🏰🏯", "🎁🎀",
@@ -88,7 +88,7 @@ def test_each_level_has_a_longer_code_or_more_symbols_than_the_one_before():
     ("secret", "level"),
     [
         ("🍎🍌🍇🍓", Level.FIRST),
-        ("🍎🍌🍇🍉", None),  # there are codes of four at one level alone
+        ("🍎🍌🍇🍉", None),  # only the first level has codes of four, and 🍉 is not on its keyboard
         ("🍎🍌🍇🍓🍒", Level.EASY),
         ("🍎🍌🍇🍓🍒🍍", Level.NORMAL),
         ("🍎🍌🍇🍓🍒🍐", Level.HARD),

@@ -1,4 +1,4 @@
-"""Pace: one guess a second with a short burst, by the times of the messages, a flood told once."""
+"""The token bucket for guesses: it follows message timestamps, allows a short burst, and warns once per flood."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_after_a_quiet_time_the_next_flood_is_told_again():
 
 
 def test_guesses_that_waited_for_the_bot_are_no_flood():
-    """The times are the messages' own: a minute of guesses read in one batch passes."""
+    """The bucket uses message timestamps, so a minute's backlog passes even if it is read in one batch."""
     assert _run(range(60)) == ["ok"] * 60
 
 

@@ -1,4 +1,4 @@
-"""Parsing: a message's text to the symbols of a guess, by every path that people's keyboards take."""
+"""Parsing a message into the symbols of a guess, including the invisible characters that real keyboards send."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from codemojex.game.refusals import Empty, NotSix, Repeated, TooLong, Unknown
 FRUIT = keyboard(level=Level.HARD)
 SIX = ("🍎", "🍌", "🍇", "🍓", "🍒", "🍍")
 SEPARATORS = ",;/|·•،、，；"
-# Everything that Unicode calls ignorable, but for what makes another emoji of one.
+# Unicode's default-ignorable code points, except those that can form a different emoji.
 IGNORABLE = frozenset(regex.findall(r"\p{Default_Ignorable_Code_Point}", "".join(map(chr, range(0x110000))))) - {
     "\u200d", "\ufe0e", "\ufe0f", *map(chr, range(0xE0020, 0xE0080))
 }  # fmt: skip
@@ -26,7 +26,7 @@ INVISIBLE += (
     "\u200b\u200c\u2060\ufeff\u200e\u200f\u061c\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069"
 )
 
-# What shapes clusters: emojis, tones, joiners, selectors, flags, keycaps, marks, Hangul, conjuncts, CRLF.
+# Characters that affect clustering: emojis, tones, joiners, selectors, flags, keycaps, marks, Hangul, conjuncts, CRLF.
 PIECES = st.sampled_from(
     [*SIX, *INVISIBLE, "🏽", "\u200d", "\ufe0f", "\ufe0e", "🇩", "🇪", "1", "\u20e3", "a", "e\u0301", "\u0308",
      "각", "ᄀ", "ᅡ", "क", "\u094d", "ष", "\u0e33", "👩", "🚀", "❤", "\U000e0067", "\U000e007f", "\u0600",
@@ -36,7 +36,7 @@ TEXTS = st.lists(PIECES | st.characters(exclude_categories=("Cs",)), max_size=60
 
 
 def _seen(text):
-    """The same rule over another library's graphemes."""
+    """Reimplement `clusters` with wcwidth's grapheme segmentation."""
     kept = "".join(
         char for char in text if char not in IGNORABLE and char not in SEPARATORS and not char.isspace()
     )
@@ -52,7 +52,7 @@ def test_six_plain_emojis_are_a_guess():
 
 
 def test_selectors_white_space_and_invisible_characters_change_nothing():
-    """The recorded message that reached bots as `variation-selectors`."""
+    """The text is the recorded `variation-selectors` message."""
     assert parse_guess("🍎️ 🍌︎\n🍇​🍓🍒🍍‎", FRUIT) == SIX
 
 
@@ -143,7 +143,7 @@ def test_the_longest_message_that_is_looked_at_is_256_code_points():
 
 @pytest.mark.parametrize("text", ["🍎\u200d" * 2_000, "\u200d" * 200_000, "🍎\u200d" * 128])
 def test_a_joiner_chain_costs_nothing(text):
-    """The recorded message that cost other bots their event loop as `joiner-chain`."""
+    """The first text is the recorded `joiner-chain` message, which has blocked the event loops of other bots."""
     costs = []
     for _ in range(5):
         began = time.thread_time()

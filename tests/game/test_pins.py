@@ -1,4 +1,4 @@
-"""Pins: what they make of the symbols a player sends."""
+"""Setting pins, and merging them with the symbols that a player sends."""
 
 from __future__ import annotations
 

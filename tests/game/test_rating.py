@@ -1,4 +1,4 @@
-"""The rating: care is worth the same everywhere, and only hard codes, cracked well, lead to the top."""
+"""Ratings are comparable across levels, and only good play on hard levels leads to the top."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ _LEVELS = [(level, mode) for level in Level for mode in (Mode.PEGS, Mode.CLASSIC
 
 
 def puzzle(level=Level.EASY, mode=Mode.PEGS):
-    """What somebody plays alone."""
+    """Return the puzzle of a solo game."""
     return Puzzle(level.places, level.size, level.guesses, mode)
 
 
 def after(played, who, games, rating=START, before=0, seed=1):
-    """The rating after so many games of a simulated player."""
+    """Return a simulated player's rating after ``games`` games."""
     dice = random.Random(seed)
     shares = MEASURED[played.places, played.symbols, played.mode][who]
     for number in range(before, before + games):
@@ -39,7 +39,7 @@ def test_a_careful_player_keeps_the_first_rating_on_every_level(level, mode):
 
 
 def test_a_thousand_easy_wins_lead_nowhere_near_the_top():
-    """Volume is worth nothing: the first level, played as well as can be, ends far below a hundred hard games."""
+    """Perfect play on the first level, however often, stays far below a hundred hard games."""
     easy = [after(puzzle(Level.FIRST), PERFECT, games) for games in (100, 1_000, 5_000)]
     hard = after(puzzle(Level.HARD), PERFECT, 100)
     assert max(easy) < START + 100
@@ -55,7 +55,7 @@ def test_fewer_guesses_are_worth_more_and_a_hint_is_a_guess():
     moved = [change(START, 20, puzzle(), Attempt(used, cracked=True)) for used in range(1, 11)]
     assert moved == sorted(moved, reverse=True)
     assert moved[0] > 0 > moved[-1] >= change(START, 20, puzzle(), Attempt(10, cracked=False))
-    # more hints than guesses were left change nothing any more
+    # Hints beyond the guess limit cost nothing more.
     assert change(START, 20, puzzle(), Attempt(12, cracked=True)) == moved[-1]
 
 
@@ -72,7 +72,7 @@ def test_who_gives_up_alone_has_lost():
 
 
 def test_a_game_that_others_stop_costs_only_what_was_lost_by_then():
-    """Else nobody would send a doubtful last guess among friends."""
+    """Otherwise players in a room would avoid making an uncertain last guess."""
     stopped = [
         change(START, 20, puzzle(), Attempt(used, cracked=False, stopped=True)) for used in range(1, 11)
     ]

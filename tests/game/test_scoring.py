@@ -1,4 +1,4 @@
-"""Scoring: the recorded vectors, and what must hold for any pair of codes."""
+"""Scoring: the recorded test vectors, and properties of any pair of codes."""
 
 from __future__ import annotations
 

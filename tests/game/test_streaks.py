@@ -1,4 +1,4 @@
-"""Streaks: which days make one, and which missed day a freeze covers."""
+"""Streak lengths, and the missed days that a freeze covers."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ FIRST = date(2026, 12, 1)
 
 
 def played(pattern: str) -> list[date]:
-    """The days of a pattern like ``xx-x`` that were finished."""
+    """Return the finished days of a pattern such as ``xx-x``."""
     return [FIRST + timedelta(days=n) for n, mark in enumerate(pattern) if mark == "x"]
 
 
 def lengths(pattern: str) -> list[int]:
-    """The streak as of each of them."""
+    """Return the streak's length on each finished day."""
     return [run.length for run in runs(played(pattern))]
 
 

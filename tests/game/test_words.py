@@ -1,4 +1,4 @@
-"""Words as guesses: whatever is surely meant as one counts, what may be one is asked about, and talk stays talk."""
+"""Typed guesses: a clear guess counts, a possible one needs confirmation, and conversation is ignored."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ WORDS = vocabulary()
 
 
 def hear(text: str, places: int = 4, free: int | None = None, chars: tuple[str, ...] = FRUIT) -> Reading:
-    """What a text says to a game of so many places."""
+    """Read ``text`` for a game with ``places`` positions, of which ``free`` are unpinned."""
     return read(text, chars, {places, places if free is None else free}, WORDS)
 
 

@@ -1,4 +1,4 @@
-"""Games, boards and notices in any state, for the sentences about them."""
+"""Factories for the games, boards and notices that the texts render."""
 
 from __future__ import annotations
 
@@ -55,13 +55,13 @@ def row(name: str, player_id: int = 5, **changes: Any) -> BoardRow:
 
 
 def line(name: str, ordinal: int = 1, player_id: int = 5, **changes: Any) -> FeedLine:
-    """One guess in the feed of a classic game."""
+    """Return one guess in the feed of a classic game."""
     told = {"symbols": "".join(NEAR), "total": 420, "exact": None, "misplaced": None, "late": False} | changes
     return FeedLine(name=name, player_id=player_id, ordinal=ordinal, **told)
 
 
 def card(game: GameView, *told: FeedLine, player_id: int | None = 5, **changes: Any) -> CardView:
-    """The card of a player's own chat, or with ``player_id`` None that of a group."""
+    """Return a player's private card, or a group's card if ``player_id`` is None."""
     kind = RoomKind.GROUP if player_id is None else RoomKind.PRIVATE
     about = {"guesses": told, "used": len(told), "playing": game.open} | changes
     return CardView(game, kind, player_id, **about)
@@ -72,7 +72,7 @@ def board(game: GameView, *rows: BoardRow, mine: Standing | None = None) -> Boar
 
 
 def result(**changes: Any) -> dict[str, Any]:
-    """The data of a classic result, alone, after the first guess."""
+    """Return the notice data for the first guess of a solo classic game."""
     return {
         "symbols": list(NEAR),
         "total": 560,
@@ -100,7 +100,7 @@ def blind(**changes: Any) -> dict[str, Any]:
 
 
 def ended(**changes: Any) -> dict[str, Any]:
-    """The data of the end of a game that the reader cracked."""
+    """Return the notice data for the end of a game that the reader won."""
     return {
         "reason": "cracked",
         "winner": "Ada",
@@ -117,7 +117,7 @@ def ended(**changes: Any) -> dict[str, Any]:
 
 
 def finished(**changes: Any) -> dict[str, Any]:
-    """Data of a notice that tells how a day went, until a Saturday."""
+    """Return the data of a ``daily_done`` notice for a Saturday."""
     midnight = int((NOON + timedelta(hours=12)).timestamp())
     return {
         "day": "2026-11-28",

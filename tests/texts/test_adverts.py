@@ -1,4 +1,4 @@
-"""Names are chosen by strangers: in no sentence do they advertise, give commands or write lines of their own."""
+"""Player names are untrusted: in no message can a name become a link or a command, or start a line."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ ADVERTS = [
     "$TON",
     "+380501234567",
 ]
-# Beside commands: addresses, mentions, tags, telephone numbers.
+# Links other than commands: URLs, mentions, tags and phone numbers.
 _LINKS = re.compile(r"\w+://\S+|[^\s.]+\.\w{2,}\S*|(?<!\w)[@#$]\w+|\+\d{7,}")
 
 
 def links(text: str) -> set[str]:
-    """What of a text Telegram would make something to tap of."""
-    # A command has ASCII letters alone, and what stands before it may take two units a character.
+    """Return the parts of ``text`` that Telegram would make tappable."""
+    # Entity offsets count UTF-16 code units.
     units = text.encode("utf-16-le")
     commands = [units[2 * each["offset"] :][: 2 * each["length"]] for each in with_commands(text, [])]
     return {command.decode("utf-16-le") for command in commands} | set(_LINKS.findall(text))

@@ -1,4 +1,4 @@
-"""For a screen reader a message is words: names for emojis, counts for marks, and no bars."""
+"""Screen reader mode: emojis become names, marks become counts, and bars are dropped."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Answers to commands: which game /verify means, the clock of /board, what /help names, a secret refused."""
+"""The replies to /verify, /board and /help, and the errors for an invalid secret."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def test_verify_adds_the_full_commitment_of_the_open_game() -> None:
 
 
 def test_a_board_of_thousands_is_a_few_messages_that_end_with_ones_own_place() -> None:
-    # given: the puzzle of a day, in the middle of it
+    # A daily puzzle in progress.
     crowd = [makers.row(f"Player {n} & Co", n, rank=n) for n in range(1, 5_001)]
     mine = Standing(480, 4_321, 5_000, 1)
 

@@ -1,4 +1,4 @@
-"""The card of a game: all guesses with their marks, what is left, the keys, and never too much of anything."""
+"""A game's card: its guesses, status line and buttons, within the limits of one message."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ GUESS = "".join(makers.NEAR)
 
 
 def shown(card: CardView, minutes: int = 0, **how: Any) -> str:
-    """What a card says, folded parts left out."""
+    """Return a card's visible text, without its collapsed quotes."""
     text = TEXTS.card(card, makers.NOON + timedelta(minutes=minutes), **how).text
     return re.sub(r"\n{3,}", "\n\n", seen(re.sub("<blockquote.*?</blockquote>", "", text, flags=re.DOTALL)))
 
 
 def labels(card: CardView) -> list[str]:
-    """The buttons of a card, row by row."""
+    """Return a card's button labels, one string per row."""
     keys = TEXTS.card(card, makers.NOON).keys
     return [] if keys is None else [" ".join(each["text"] for each in row) for row in keys["inline_keyboard"]]
 
@@ -90,11 +90,11 @@ def test_where_six_emojis_are_enough_the_card_names_no_command(code: str) -> Non
 @pytest.mark.parametrize("code", LANGUAGES)
 @pytest.mark.parametrize("player_id", [5, None])
 def test_a_card_that_is_over_still_shows_the_fingerprint(code: str, player_id: int | None) -> None:
-    """The message was there before the game ended: what it sealed must not be edited away with the end."""
+    """The card predates the ending, so its fingerprint is the evidence that the code never changed."""
     card = makers.card(makers.game(closed=True), player_id=player_id)
     face = texts_in(code).card(card, makers.NOON)
     said = seen(face.text)
-    assert "".join(makers.SECRET) not in said  # stands in the message that tells the end
+    assert "".join(makers.SECRET) not in said  # the ending message shows it
     assert f" {makers.COMMITMENT[:16]}" in said[said.index("🔒") :]
     assert face.keys is None
 

@@ -1,4 +1,4 @@
-"""What is said where several play: rooms, votes, hints, the daily, ends that others are told of, season boards."""
+"""Messages about rooms, votes, hints, endings with several players, the daily, settings and the rules."""
 
 from __future__ import annotations
 
@@ -129,7 +129,7 @@ def test_a_daily_result_written_by_release_2272a5b_is_rendered() -> None:
     ],
 )
 def test_weeks_begin_as_they_do_where_the_language_is_spoken(texts, rows) -> None:
-    # given: until Monday, the 30th of November
+    # The calendar ends on Monday, November 30.
     marks = {"days": "xxx*xxx--xo", "today": "2026-11-30"}
 
     assert "\n".join(rows) in seen(texts.notice("daily_done", makers.finished(**marks)))
@@ -160,7 +160,7 @@ def test_a_setting_is_said_by_its_name_and_by_what_it_is() -> None:
 
 @pytest.mark.parametrize("texts", [TEXTS, RUSSIAN])
 def test_every_setting_fits_on_its_button(texts) -> None:
-    """Two stand side by side on a phone; Telegram cuts what is longer."""
+    """Two buttons share a row on a phone, and Telegram truncates longer labels."""
     for name, setting in (*PERSONAL.items(), *SHARED.items()):
         for word in setting.words:
             assert len(texts.setting_button(name, word)) <= 30, (name, word)

@@ -1,4 +1,4 @@
-"""Everything that can be said, in each language, about anybody: markup that holds, within Telegram's limits."""
+"""Every message, in every language and with any player name, is valid HTML within Telegram's limits."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def test_no_brace_is_left_over() -> None:
             assert "\ue000" not in message
 
 
-# What a tap can be refused for: its sentence is shown over the button, where Telegram shows 200 characters.
+# The refusals that a tap can cause. They are shown as toasts, which Telegram limits to 200 characters.
 TAPPED = ("no_game", "game_over", "out_of_guesses", "too_fast", "repeated", "already_solved", "day_over")
 TAPPED += ("not_six", "not_filling", "not_on_keyboard", "stale_draft", "admins_only", "not_a_setting")
 TAPPED += ("no_such_game", "not_your_game")

@@ -1,4 +1,4 @@
-"""Languages: each says everything that is asked for and nothing else, and counts as its grammar does."""
+"""Each catalog has exactly the messages that the code uses, with the plural forms of its language."""
 
 from __future__ import annotations
 
@@ -37,12 +37,12 @@ SETTINGS = [*PERSONAL.items(), *SHARED.items()]
 
 
 def words_of(name: str, setting: Setting) -> list[str]:
-    """The sentences for what a setting can be: a word has one in all languages, or speaks for itself."""
+    """Return the catalog keys for a setting's values. A value without a key is shown as is."""
     keys = [key for word in setting.words for key in (f"setting-{name}-{word}", f"{name}-{word}")]
     return [key for key in (*keys, f"setting-{name}-n") if ENGLISH.has_message(key)]
 
 
-# Keys that the code puts together: by mode, by cause, by command and so on.
+# Keys that the code builds at run time from a mode, an end reason, a command and so on.
 MADE = {
     *(f"new-{mode}" for mode in Mode),
     *(f"card-legend-{mode}" for mode in Mode),
@@ -78,12 +78,12 @@ MADE = {
         if ENGLISH.has_message(key := f"api-{reason}".replace("_", "-"))
     ),
     *(key for key in variables("en") if key.startswith("app-")),  # see test_miniapp.py
-    *("fillers", "other-names"),  # never said
+    *("fillers", "other-names"),  # used only to parse input
 }
 
 
 class Asked(ast.NodeVisitor):
-    """Collects the keys that code names: all words, and those that are surely keys."""
+    """Collects all string literals in the code, and the subset that is passed directly as a catalog key."""
 
     def __init__(self) -> None:
         self.words: set[str] = set()
@@ -272,7 +272,7 @@ def test_the_texts_speak_english_unless_told_otherwise() -> None:
 
 
 def test_no_two_topics_of_the_texts_share_a_name() -> None:
-    """A topic that shadowed another's method would silence it."""
+    """A mixin would silently shadow another mixin's method of the same name."""
     seen: set[str] = set()
     for topic in Texts.__bases__:
         own = {name for name in vars(topic) if not name.startswith("__")}

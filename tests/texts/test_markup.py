@@ -1,4 +1,4 @@
-"""Markup: names shown literally whatever they hold, messages within the limits, cut between rows only."""
+"""Markup: any name is shown literally, and long messages are split between rows."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ INVISIBLE = ["", " ", "\u200b", "\u3164", "\u2800", "\u200d\ufe0f", "\u202e", "\
 
 
 def seen(markup: str) -> str:
-    """What Telegram shows for ``markup``; refuses what Telegram refuses."""
+    """Return the text that Telegram displays for ``markup``. Raises if Telegram would reject it."""
     return parse_html(markup, lambda _: None)[0]
 
 
@@ -76,7 +76,7 @@ def test_a_name_is_kept_on_one_line() -> None:
 def test_a_name_cannot_turn_the_text_around_it(name: str) -> None:
     said = shown(name)
 
-    # then: opened and closed once around everything, never closed in between
+    # One isolate encloses the whole name, and stays open until the last character.
     depths, depth = [], 0
     for c in said:
         depth += (c in "\u2066\u2067\u2068") - (c == "\u2069")

@@ -1,4 +1,4 @@
-"""What players read of their ratings, their games and the best."""
+"""The messages with a player's statistics and history, and the leaderboards."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ TEXTS, RUSSIAN = texts_in("en"), texts_in("ru")
 
 
 def seen(markup: str) -> str:
-    """A message as its reader sees it, without the signs that keep words from being links."""
+    """Return a message's visible text, without the word joiners that prevent links."""
     return plain(markup).replace("\u2060", "")
 
 
@@ -85,7 +85,7 @@ def test_a_rating_is_provisional_until_ten_games_have_counted() -> None:
 
 
 def test_who_has_nothing_that_counts_is_told_so_beside_their_streak() -> None:
-    """Who has finished the day's puzzle has finished no game yet: that ends with the day."""
+    """A player can have a streak while their statistics contain no game."""
     said = TEXTS.stats(StatsView(streak=Streak(1, 1)))
     assert "No finished games yet" in said
     assert "🔥 Day 1 of your streak" in said

@@ -1,4 +1,4 @@
-"""Refusals: each kind has a sentence of its own in each language, and says what was wrong."""
+"""Each refusal has its own message, which says what was wrong."""
 
 from __future__ import annotations
 

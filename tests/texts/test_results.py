@@ -1,4 +1,4 @@
-"""Results that no card tells, and endings: bests, next steps, rows of earlier versions."""
+"""Result and ending messages: best scores, next steps, and notices written by earlier releases."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def test_a_tie_with_the_best_recalls_it_and_celebrates_nothing() -> None:
 
 
 def test_notices_of_an_earlier_version_are_told_all_the_same() -> None:
-    """A row may wait in the outbox while the program is exchanged."""
+    """A notice may still be in the outbox during an upgrade."""
     old, end = makers.result(number=2), makers.ended()
     del old["new_best"]
     del end["level"]

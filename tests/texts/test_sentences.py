@@ -1,4 +1,4 @@
-"""Sentences: what a player reads, exact where it matters, and never more than the mode allows."""
+"""The wording of results, endings, standings and /verify, which never reveals more than the mode allows."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from codemojex.texts.results import bar
 from tests.texts import makers
 
 TEXTS = Texts()
-# What can end a game that somebody plays alone.
+# The ways in which a solo game can end.
 ALONE = [cause for cause in EndReason if cause is not EndReason.DAY_OVER]
 
 
 def seen(markup: str) -> str:
-    """What Telegram shows for ``markup``; refuses what Telegram refuses."""
+    """Return the text that Telegram displays for ``markup``. Raises if Telegram would reject it."""
     return parse_html(markup, lambda _: None)[0]
 
 
@@ -206,7 +206,7 @@ def test_a_board_of_many_is_cut_between_its_rows() -> None:
 
     told = "\n".join(seen(part) for part in parts)
     assert len(parts) > 1
-    # One board must not become twenty messages; whoever looks is told their own place below it.
+    # The standings stop at 100 rows; the reader's own rank is shown below them.
     assert all(f"\n{n}. Player number {n} · 480/600 · 3 guesses" in told for n in range(1, 101))
     assert "Player number 101" not in told
     assert "200 more" in told

@@ -1,4 +1,4 @@
-"""A guess on its way: pins where they are, the rest in order, exactly as the guess will be merged."""
+"""Rendering a draft with pins, exactly as the guess will be merged."""
 
 from __future__ import annotations
 
