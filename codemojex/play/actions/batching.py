@@ -37,7 +37,7 @@ class SharedTransactions(Generic[T, R]):
     ) -> None:
         self._together = [Batcher(commit, most, is_outage, interval_s) for _ in range(concurrency)]
         self._alone = Batcher(commit, 1, is_outage)
-        self._blocked: set[int] = set()  # players whose last request waited for a lock in vain
+        self._blocked: set[int] = set()  # players whose last request timed out waiting for a lock
 
     async def run(self, player_id: int, request: T) -> R:
         """Return the result of a player's request once it is committed.

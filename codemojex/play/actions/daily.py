@@ -105,7 +105,7 @@ def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR) 
     """
     _check_minute(minute)
     player_id = _subscriber(ctx)
-    # Hardly anyone lives in UTC all year, so it is not a guess.
+    # UTC is skipped as a candidate, because hardly anyone lives in it all year.
     known = [zone for zone in (_reminder(ctx, player_id).zone, ctx.rules.tz) if zone != "UTC"]
     reminders.set_zone(
         ctx.tx, player_id, zones.showing(minute, ctx.at, [*known, *likely]), ctx.now, ctx.rules.tz

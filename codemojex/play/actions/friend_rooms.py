@@ -191,7 +191,7 @@ def _lobby(ctx: Context, room: Room) -> Lobby | Started:
 
 
 def _start_if_complete(ctx: Context, room: Room, present: Sequence[Member]) -> Started | None:
-    """Start a game with the owner's usual options if the room has the members it was waiting for."""
+    """Start a game with the owner's default options if the room has the members it was waiting for."""
     if room.awaits is None or len(present) < room.awaits or ctx.running(room) is not None:
         return None
     owner = players.known_player(ctx.tx, present[0].player_id)

@@ -1,4 +1,4 @@
-"""Pin symbols to places in the player's current game. Each action returns the resulting pins."""
+"""Pin symbols to positions in the player's current game. Each action returns the resulting pins."""
 
 from __future__ import annotations
 

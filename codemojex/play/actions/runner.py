@@ -34,8 +34,8 @@ GATE_MAX_AGE_S = 2.0
 
 _ACTIONS_AT_ONCE = 8  # each runs its own statements, and on SQLite the event loop waits for them
 _GUESSES_AT_ONCE = 100
-# Between batches of guesses, or of reads. Much of their CPU time is per batch, and a batch of guesses stays together
-# through the queue, the worker and the event streams.
+# The pause between batches of guesses or reads. Larger batches save CPU time, because much of it is per batch, and a
+# batch of guesses stays together through the queue, the worker and the event streams.
 _INTERVAL_S = 0.04
 # On PostgreSQL a batch of actions mostly waits for round trips, so one at a time would limit the throughput.
 _POSTGRES_BATCHES = 3

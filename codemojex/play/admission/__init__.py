@@ -1,1 +1,1 @@
-"""Player input: guesses, drafts, hints and the updates that carried them."""
+"""Player input: guesses, the updates that carried them, and their routing to a game."""

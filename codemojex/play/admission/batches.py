@@ -1,8 +1,8 @@
 """The fast path for plain guesses: finds the players and games of a whole batch in a few statements.
 
-It takes the ordinary case only. The sender is unchanged, or new in a group, and has no pins and no room of
-friends. The chat is unchanged, and the guess goes to its open game or to the daily. Every other guess is left
-to `actions.guesses`, one at a time.
+It handles only the common case: the sender is unchanged, or new in a group, and has no pins and no friends' room. The
+chat is unchanged, and the guess goes to its open game or to the daily. `actions.guesses` handles every other guess, one
+at a time.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class Left(Enum):
     CHATTER = auto()
     """It is not meant for the group's game."""
     UNUSUAL = auto()
-    """It must be handled on its own."""
+    """It needs the regular handler."""
 
 
 Reading = Submission | GuessRefused | Left
@@ -65,8 +65,8 @@ class Snapshot:
     """The senders and chats of a batch of plain messages.
 
     Attributes:
-        senders: the known ones, by id.
-        rooms: with their open games; by chat id, or by day for a daily.
+        senders: the registered senders, by id.
+        rooms: the rooms with their open games, by chat id or, for a daily, by day.
         tz: DAILY_TZ.
         returning: an unknown sender may be a forgotten player with guesses to restore.
     """
@@ -94,7 +94,7 @@ class Snapshot:
         if (private or self.returning) if sender is _STRANGER else not sender.is_ordinary(person):
             return Left.UNUSUAL
         room = self.rooms.get(chat.id)
-        # If the first choice turns the guess down, it is handled on its own and tries the next.
+        # If the first destination refuses the guess, the regular handler tries the next one.
         destination = destinations(sender, message.at, self.tz, private=private)[0]
         target = self._room_of(destination, sender, room)
         if room is None or not _is_unchanged(room, chat) or target is None or target.game_id is None:
@@ -139,7 +139,7 @@ def submit_plain(
 
 
 _STRANGER = Sender()
-# A player who has finished the daily guesses in their other game again.
+# After these refusals from the daily, the guess may belong to the player's other game.
 _DONE = (OutOfGuesses, AlreadySolved, DayOver)
 
 
@@ -172,7 +172,7 @@ def _meet(tx: Connection, people: Collection[Person], now: datetime) -> None:
 
 @cache
 def _meeting(dialect: str) -> Any:
-    """Ignore conflicts, because another transaction may create the same player."""
+    """Build the insert of new players. It ignores conflicts, because another transaction may create the same one."""
     return upsert(dialect, players).on_conflict_do_nothing()
 
 

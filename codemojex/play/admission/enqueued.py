@@ -14,7 +14,7 @@ from codemojex.store.statements import chunks, listed
 
 
 def unqueued(tx: Connection, limit: int, after_id: str = "") -> list[GuessJob]:
-    """Guesses that are not known to be in the queue, in the order of their ids from above ``after_id`` on."""
+    """Return up to ``limit`` guesses after ``after_id`` that are not known to be in the queue, in id order."""
     return read_jobs(
         tx, select_jobs(limit).where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.id > after_id)
     )
@@ -31,7 +31,7 @@ def read_jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
 
 
 def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:
-    """Note that the queue has those of these guesses that have no score, as of ``now``; an earlier note gives way."""
+    """Set ``enqueued_at`` on those of these guesses that are unscored, overwriting any earlier time."""
     for part in chunks(ids):
         waiting = tx.execute(_QUEUED, {"ids": part}).scalars().all()
         if waiting:

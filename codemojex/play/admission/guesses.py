@@ -184,7 +184,7 @@ class Guesses:
         self._insert(admitted)
         return results
 
-    admit = submit_many  # its name in release 2272a5b
+    admit = submit_many  # its name in 0.1.0
 
     def _before(self, ids: set[str]) -> dict[str, AnyRow]:
         """Return the earlier guesses that submissions repeat. Usually there are none."""

@@ -1,4 +1,4 @@
-"""Which game a guess belongs to. Single guesses and batches both decide it here."""
+"""Decide which game a guess belongs to, for both single guesses and batches."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def find_room(
 
     Args:
         chat: the room of the chat that the guess was sent in.
-        sender: the player's, if it has already been read.
+        sender: the player's `Sender`, if it has already been read.
 
     Raises:
         DayOver: the guess is for a daily that closed before it arrived.

@@ -1,1 +1,1 @@
-"""What helps a player within a game: drafts, pins, hints, notes and the coach."""
+"""Playing aids: drafts, pins, hints, notes and the coach."""

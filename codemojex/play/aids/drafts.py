@@ -153,7 +153,7 @@ def ready(
         )
     guess = merge(draft.symbols, slots, game.keyboard)
     if version is None and not draft.symbols and _made_last(tx, draft) == "".join(guess):
-        raise StaleDraft  # all places are pinned, and shared buttons have no version to reveal a double tap
+        raise StaleDraft  # All positions are pinned, and shared buttons have no version to reveal a double tap.
     return guess, draft
 
 

@@ -1,4 +1,4 @@
-"""What an action runs in: who acts, in which transaction, under which rules, and with what effects."""
+"""The environment of an action: its actor, transaction, rules and effects."""
 
 from codemojex.play.context.actor import Actor
 from codemojex.play.context.context import Context

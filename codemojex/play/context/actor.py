@@ -10,7 +10,7 @@ from codemojex.play.rooms.rooms import ChatRef
 
 @dataclass(frozen=True, slots=True)
 class Actor:
-    """Who acts, and in which chat. The front end vouches for these facts; actions decide what they permit.
+    """The user and the chat of a request. The front end verifies these facts; actions decide what they permit.
 
     Attributes:
         id: the person's id, or the id of the chat that an anonymous sender posts as.

@@ -12,7 +12,7 @@ from codemojex.play.outbox.outbox import NoticeRef
 
 @dataclass(slots=True)
 class Effects:
-    """What a transaction leaves to be done.
+    """The side effects to run after a transaction commits.
 
     Attributes:
         guesses: admitted guesses, to be enqueued.

@@ -1,4 +1,4 @@
-"""One transaction, in which any number of actors act."""
+"""The transaction that one or more actions share."""
 
 from __future__ import annotations
 

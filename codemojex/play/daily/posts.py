@@ -31,17 +31,17 @@ from codemojex.store.statements import pair_listed, upsert
 def publish(
     tx: Connection, room: Room, opener: Player, now: datetime, mint: Mint, dice: Dice, tz: str
 ) -> list[NoticeRef]:
-    """Post the puzzle of the day in a group or a topic, unless it stands there.
+    """Post today's daily in a group or topic, unless it is already posted there.
 
     Args:
-        opener: who opens the puzzle, if nobody has asked for it yet.
+        opener: opens the daily if no player has requested it yet.
         tz: DAILY_TZ.
     """
     if room.chat_id is None:
         return []
     try:
         game = daily.today(tx, now, tz, now, dice, secrets.token_hex(16), opener)
-    except DayOver:  # DAILY_TZ is another one since today
+    except DayOver:  # DAILY_TZ was changed today
         return []
     post = cards.post_card(tx, game.id, room.chat_id, room.thread_id)
     if post.message_id is not None:
@@ -53,7 +53,7 @@ def publish(
 def enter(
     tx: Connection, mint: Mint, now: datetime, chat_id: int, message_id: int, player_id: int
 ) -> list[NoticeRef]:
-    """Have a player stand on the post that a message shows; nothing where that is none, or they do already."""
+    """List a player on the post in this message. Do nothing if it is not a post or already lists them."""
     here = {"chat": chat_id, "message": message_id}
     card_id = tx.execute(_POST, here).scalar_one_or_none()
     if card_id is None:
@@ -68,10 +68,10 @@ def enter(
 def refresh(
     tx: Connection, mint: Mint, now: datetime, finished: Collection[tuple[int, int]]
 ) -> list[NoticeRef]:
-    """Have the posts brought up to date on which these players stand.
+    """Refresh the posts that list these players.
 
     Args:
-        finished: who has just finished which puzzle, as (player id, game id).
+        finished: the (player id, game id) pairs of the dailies that were just finished.
     """
     if not finished:
         return []

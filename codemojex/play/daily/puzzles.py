@@ -81,7 +81,7 @@ class Solved:
         today = local_day(now, tz)
         return {
             **asdict(self.shared),
-            # During a rolling upgrade, release 2272a5b renders "number". It would fail on a lost day in "calendar".
+            # During a rolling upgrade, 0.1.0 renders "number". It would fail on a lost day in "calendar".
             "number": len(self.shared.guesses) if self.shared.cracked else None,
             "game": self.game_id,
             "days": calendar,
@@ -97,7 +97,10 @@ class Solved:
 
 
 def lock_standings(tx: Connection, results: Sequence[Result]) -> dict[int, Standings]:
-    """The standings of puzzles among those whose guesses have just got their score, all seen in one order."""
+    """Lock the players of newly scored daily guesses, and return their standings by game.
+
+    The lock serializes concurrent workers, so the last one sees all of a player's scores.
+    """
     if not results:
         return {}
     player_ids = {result.player_id for result in results}
@@ -108,13 +111,13 @@ def lock_standings(tx: Connection, results: Sequence[Result]) -> dict[int, Stand
 def finish_puzzles(
     tx: Connection, results: Sequence[Result], tables: Mapping[int, Standings], now: datetime, tz: str
 ) -> list[Draft]:
-    """Note whose last guess is among ``results``, and what each is told of it.
+    """Record the players who finish a daily with ``results``, and return their ``daily_done`` notices.
 
-    The statements are as few for many as for one.
+    The number of statements is constant.
 
     Args:
-        results: of puzzles of a day, scored in this transaction; their players are locked (`lock_finishers`).
-        tables: what `lock_standings` said of them.
+        results: daily guesses scored in this transaction. Their players must be locked with `lock_finishers`.
+        tables: the result of `lock_standings`.
     """
     last: dict[tuple[int, int], Result] = {}
     ended: dict[tuple[int, int], Finish] = {}
@@ -141,7 +144,7 @@ def finish_puzzles(
 
 
 def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
-    """A notice that follows the result of a last guess."""
+    """Return a notice to send after the result of a player's last guess."""
     return Draft(
         last.chat_id,
         kind,
@@ -154,12 +157,12 @@ def _draft(last: Result, kind: str, data: Mapping[str, Any]) -> Draft:
 
 
 def _is_through(place: Place, limit: int) -> bool:
-    """Whether a player has cracked it or used every guess, and each has its score, in whatever order they came."""
+    """Return whether a player has cracked the code or used every guess, and all their guesses are scored."""
     return place.scored == place.guesses and (place.cracked or place.guesses >= limit)
 
 
 def _count(tx: Connection, new: Iterable[Finish]) -> None:
-    """Add players to the tallies of their days, always in one order: others add to the same rows."""
+    """Add players to the tallies of their days. Rows are sorted, so that concurrent transactions cannot deadlock."""
     added = Counter((finish.day.isoformat(), finish.guesses) for finish in new)
     if added:
         rows = [{"day": day, "guesses": n, "players": players} for (day, n), players in sorted(added.items())]
@@ -167,10 +170,10 @@ def _count(tx: Connection, new: Iterable[Finish]) -> None:
 
 
 def solved_by(tx: Connection, who: Collection[tuple[int, int]]) -> dict[tuple[int, int], Solved]:
-    """How players did in puzzles that they have finished, as far as every guess has its score; others are left out.
+    """Return the results of finished dailies. Unfinished ones and those with an unscored guess are left out.
 
     Args:
-        who: (player id, game id).
+        who: (player id, game id) pairs.
     """
     found = groupby(tx.execute(_SOLVED, {"who": who}), key=lambda row: (row.player_id, row.game_id))
     told = {whose: _solved(list(rows)) for whose, rows in found}
@@ -178,7 +181,7 @@ def solved_by(tx: Connection, who: Collection[tuple[int, int]]) -> dict[tuple[in
 
 
 def _solved(rows: Sequence[AnyRow]) -> Solved | None:
-    """A player's guesses in one puzzle, in order."""
+    """Build a result from a player's guesses in one daily, in order. Return None if it is not final yet."""
     row = rows[0]
     if row.secret is None:
         return None
@@ -247,7 +250,7 @@ _SOLVED = _solved_query()
 @cache
 def _add(dialect: str) -> Any:
     row = given(dialect, "tallies", day=String(10), guesses=Integer(), players=Integer())
-    # SQLite would take ON for a part of what it selects from, were there no condition.
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     put = upsert(dialect, tallies).from_select(list(row), select(*row.values()).where(true()))
     more = {"players": tallies.c.players + put.excluded.players}
     return put.on_conflict_do_update(index_elements=["day", "guesses"], set_=more)

@@ -194,12 +194,12 @@ def _last_dawn(now: datetime, zone: str) -> datetime:
 
 
 def _put(tx: Connection, player_id: int, **values: Any) -> None:
-    """Change a player's row, or make it."""
+    """Create or update a player's row."""
     put = upsert(tx.dialect.name, reminders).values(player_id=player_id, **values)
     tx.execute(put.on_conflict_do_update(index_elements=["player_id"], set_=values))
 
 
-# Built once: that takes longer than running them.
+# Built once, because building them takes longer than running them.
 _CHOSEN = select(reminders).where(reminders.c.player_id == bindparam("player"))
 _DUE = (
     select(reminders, players.c.unreachable_at)

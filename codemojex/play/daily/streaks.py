@@ -16,18 +16,18 @@ from codemojex.store.schema import AnyRow, days
 from codemojex.store.statements import given, listed, upsert
 
 WEEKS = 5
-"""What a calendar shows, this week included."""
+"""The number of weeks in a calendar, including the current one."""
 _A_DAY = timedelta(days=1)
 _SHOWN = WEEKS * 7 * _A_DAY
 
 
 @dataclass(frozen=True, slots=True)
 class Streak:
-    """Days in a row.
+    """The number of consecutive days on which a player finished the daily.
 
     Attributes:
-        days: of the run that goes on; 0 when it was broken.
-        best: the longest ever.
+        days: the length of the current streak; 0 if it is broken.
+        best: the length of the longest streak.
     """
 
     days: int
@@ -36,11 +36,11 @@ class Streak:
 
 @dataclass(frozen=True, slots=True)
 class Finish:
-    """A player is through with the puzzle of a day.
+    """A daily that a player has finished.
 
     Attributes:
-        guesses: that it took; 0: every one was used in vain.
-        run: their streak as of that day.
+        guesses: the number of guesses that it took to crack the code; 0 if it was not cracked.
+        run: the player's streak as of that day.
     """
 
     player_id: int
@@ -55,25 +55,25 @@ class Finish:
 
 
 class Mark(StrEnum):
-    """What a day of the calendar was."""
+    """The state of a day in the calendar."""
 
     DONE = "x"
     LOST = "l"
     """Finished without cracking the code."""
     MISSED = "-"
     FROZEN = "*"
-    """Missed, and the streak went on."""
+    """Missed, but a freeze preserved the streak."""
     OPEN = "o"
-    """Today, while it can be finished."""
+    """Today, not finished yet."""
 
 
 def record(tx: Connection, ended: Collection[Finish]) -> tuple[list[Finish], list[Finish]]:
-    """Write down who has finished a day, whatever order the days come in; the same day again changes nothing.
+    """Store finished dailies and recompute their players' streaks. Idempotent, and days may arrive in any order.
 
-    The streaks of these are worked out here. Whoever calls has the players locked (see `lock_finishers`).
+    The caller must have locked the players with `lock_finishers`.
 
     Returns:
-        Those that were new, and everything that is known by now of these players' last weeks, in order.
+        The finishes that were new, and all of these players' recent finishes, ordered by player and day.
     """
     since = min(finish.day for finish in ended) - _SHOWN
     about = {"players": {finish.player_id for finish in ended}, "since": since.isoformat()}
@@ -91,7 +91,7 @@ def record(tx: Connection, ended: Collection[Finish]) -> tuple[list[Finish], lis
 
 
 def _counted(finishes: Sequence[Finish]) -> list[Finish]:
-    """These finishes, by player and day, with their streaks; the first of each player is right already or new."""
+    """Recompute the streaks of finishes sorted by player and day. Each player's first one is taken as correct."""
     told: list[Finish] = []
     for finish in finishes:
         before = told[-1] if told and told[-1].player_id == finish.player_id else None
@@ -101,7 +101,7 @@ def _counted(finishes: Sequence[Finish]) -> list[Finish]:
 
 
 def of(tx: Connection, player_id: int, today: str) -> Streak:
-    """A player's streak as of ``today``: it goes on for as long as finishing today makes it longer."""
+    """Return a player's streak as of ``today``. It is unbroken as long as finishing today would extend it."""
     row = tx.execute(_LAST, {"player": player_id}).one_or_none()
     if row is None:
         return Streak(0, 0)
@@ -109,13 +109,13 @@ def of(tx: Connection, player_id: int, today: str) -> Streak:
 
 
 def calendar(tx: Connection, player_id: int, today: str) -> str:
-    """A `Mark` for each day of the last five weeks, ``today`` last; shorter for who has begun later."""
+    """Return a `Mark` for each day from the player's first finish in the last `WEEKS` weeks to ``today``."""
     until = date.fromisoformat(today)
     return marks(lately(tx, [player_id], until), until)
 
 
 def lately(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
-    """What these players have finished in the weeks that a calendar shows, by player and day."""
+    """Return these players' finishes in the last `WEEKS` weeks, ordered by player and day."""
     rows = tx.execute(_SINCE, {"players": player_ids, "since": (today - _SHOWN).isoformat()})
     return [_finish(row) for row in rows]
 
@@ -127,7 +127,7 @@ def marks(known: Iterable[Finish], today: date) -> str:
         return Mark.OPEN
     frozen = {finish.run.freeze for finish in shown.values()}
     if max(shown) == today - 2 * _A_DAY:
-        frozen.add(today - _A_DAY)  # for who finishes today
+        frozen.add(today - _A_DAY)  # a freeze covers yesterday if the player finishes today
 
     def mark(day: date) -> Mark:
         if day in shown:
@@ -141,7 +141,7 @@ def marks(known: Iterable[Finish], today: date) -> str:
 
 
 def as_run(row: AnyRow) -> Run:
-    """A row of `days`."""
+    """Convert a row of `days`."""
     freeze = None if row.freeze is None else date.fromisoformat(row.freeze)
     return Run(date.fromisoformat(row.day), row.streak, freeze)
 
@@ -162,7 +162,7 @@ def _row(finish: Finish) -> Mapping[str, Any]:
     }
 
 
-# Built once: that takes longer than running them.
+# Built once, because building them takes longer than running them.
 _SINCE = (
     select(days)
     .where(listed(days.c.player_id, "players"), days.c.day > bindparam("since"))
@@ -181,7 +181,7 @@ _LAST = (
 @cache
 def _write(dialect: str) -> Any:
     row = given(dialect, "days", **{column.name: column.type for column in days.columns})
-    # SQLite would take ON for a part of what it selects from, were there no condition.
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     put = upsert(dialect, days).from_select(list(row), select(*row.values()).where(true()))
     counted = {name: put.excluded[name] for name in ("streak", "freeze")}
     return put.on_conflict_do_update(index_elements=["player_id", "day"], set_=counted)

@@ -39,10 +39,10 @@ _KIND = "supergroup"
 
 @dataclass(frozen=True, slots=True)
 class MovedChat:
-    """A chat of which something has moved.
+    """The result of a migration that moved something.
 
     Attributes:
-        notices: what waits under its new id because of that.
+        notices: the notices that are now pending under the new id.
     """
 
     notices: list[NoticeRef] = field(default_factory=list)
@@ -51,15 +51,15 @@ class MovedChat:
 def move_chat(
     tx: Connection, old: int, new: int, now: datetime, mint: Mint, tz: str = "UTC"
 ) -> MovedChat | None:
-    """Move everything the game has under the chat id ``old`` to ``new``.
+    """Move all data from the chat id ``old`` to ``new``.
 
-    Where a game is open under both, the old one goes on and the other is settled.
+    If both chats have an open game, the old chat's game continues and the other is settled.
 
     Args:
-        tz: DAILY_TZ, by which the seasons of a settled game count.
+        tz: DAILY_TZ, which determines the season of a settled game.
 
     Returns:
-        None when there was nothing to move: it has moved before, or the bot never knew the chat.
+        None if there was nothing to move, because the chat is unknown or was already migrated.
     """
     if old == new:
         return None
@@ -81,13 +81,13 @@ def move_chat(
 
 
 def _rooms(tx: Connection, chat_id: int) -> list[Room]:
-    """The rooms of a chat, locked: whoever has entered one has left it before anything moves."""
+    """Lock and return a chat's rooms. This waits for every transaction that has entered one of them."""
     query = select(*rooms_.COLUMNS).where(rooms.c.chat_id == chat_id).order_by(rooms.c.id)
     return [as_room(row) for row in tx.execute(query.with_for_update())]
 
 
 def _in_the_way(tx: Connection, place: Room, there: Room) -> int | None:
-    """The open game of ``there``, where ``place`` has one too."""
+    """Return the id of the open game in ``there`` if ``place`` also has one."""
     both = games.c.room_id.in_([place.id, there.id]), games.c.state == IS_OPEN
     found = tx.execute(select(games.c.room_id, games.c.id).where(*both))
     open_ = {row.room_id: row.id for row in found}
@@ -95,7 +95,7 @@ def _in_the_way(tx: Connection, place: Room, there: Room) -> int | None:
 
 
 def _merge(tx: Connection, there: Room, place: Room) -> None:
-    """Make the room ``there`` a part of ``place``, which takes its chat."""
+    """Merge the room ``there`` into ``place``, which takes over its chat id."""
     tx.execute(update(games).where(games.c.room_id == there.id).values(room_id=place.id))
     tx.execute(delete(schedules).where(schedules.c.room_id == there.id))
     tx.execute(delete(rooms).where(rooms.c.id == there.id))
@@ -103,11 +103,11 @@ def _merge(tx: Connection, there: Room, place: Room) -> None:
 
 
 def _move_settings(tx: Connection, old: int, new: int) -> bool:
-    """What was chosen under the old id holds: the new one has at best guessed a language.
+    """Copy the old chat's settings to the new one, which has at most an inferred language, and return True if moved.
 
-    The old id is kept with where it has gone, for messages that were sent before and arrive after.
+    The old row remains and points to the new id, for messages that were sent before the migration and arrive after it.
     """
-    # Nothing is redirected from where everything is going.
+    # The destination must not redirect elsewhere, or a move back would create a cycle.
     tx.execute(update(chats).where(chats.c.id == new).values(moved_to=None))
     row = tx.execute(select(chats).where(chats.c.id == old)).one_or_none()
     if row is None or row.moved_to == new:
@@ -119,7 +119,7 @@ def _move_settings(tx: Connection, old: int, new: int) -> bool:
 
 
 def move_stranded_points(tx: Connection) -> None:
-    """Move points left under a group's old id by release 2272a5b, which migrates a chat without them."""
+    """Move the points left under a group's old id by 0.1.0, which migrates a chat without them."""
     stranded = chats.c.moved_to.is_not(None), exists().where(points.c.scope == chats.c.id)
     query = select(chats.c.id, chats.c.moved_to).where(*stranded).with_for_update(skip_locked=True)
     for old, new in tx.execute(query).all():
@@ -137,14 +137,14 @@ def _move_told(tx: Connection, old: int, new: int) -> bool:
 
 
 def _move_notices(tx: Connection, old: int, new: int) -> list[NoticeRef]:
-    """What waits is told under the new id, in reply to nothing: the message is not to be found there."""
+    """Redirect pending notices to the new id. They lose ``reply_to``, because that message is not in the new chat."""
     waits = notices.c.chat_id == old, WAITS
     moved = update(notices).where(*waits).values(chat_id=new, reply_to=None).returning(notices.c.id)
     return [NoticeRef(id, new) for id in sorted(tx.execute(moved).scalars())]
 
 
 def _move_cards(tx: Connection, old: int, new: int) -> list[int]:
-    """Cards are sent anew, since no message under the new id shows them; those of open games."""
+    """Move the cards and clear their message ids. Return the ids of those to send again, whose games are open."""
     moved = update(cards).where(cards.c.chat_id == old).values(chat_id=new, message_id=None, shown_at=None)
     ids = list(tx.execute(moved.returning(cards.c.id)).scalars())
     query = select(cards.c.id).join(games, games.c.id == cards.c.game_id)
@@ -174,7 +174,7 @@ def _take_told(dialect: str) -> Any:
 
 
 def _copied(dialect: str, table: Table, key: str) -> Any:
-    """An insert of the rows under the id ``old`` once more, under ``new``."""
+    """Build an insert that copies the rows whose ``key`` is the parameter ``old`` to the parameter ``new``."""
     others = [column for column in table.c if column.name != key]
     moved = bindparam("new", type_=table.c[key].type)
     rows = select(moved, *others).where(table.c[key] == bindparam("old")).order_by(*table.primary_key.columns)

@@ -32,11 +32,11 @@ from codemojex.store.schema import AnyRow, players, schedules
 from codemojex.store.statements import upsert
 
 PAUSE = timedelta(minutes=1)
-_LATEST = timedelta(minutes=30)  # a round that nobody could begin for so long is nobody's any more
+_LATEST = timedelta(minutes=30)  # a round that is overdue by more than this is dropped
 
 
 class ScheduleKind(StrEnum):
-    """What a room is due for."""
+    """The kind of a scheduled start."""
 
     ROUND = "round"
     DAILY = "daily"
@@ -44,7 +44,7 @@ class ScheduleKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Scheduled:
-    """What a room is due for, and since when."""
+    """A scheduled start in a room."""
 
     room_id: int
     kind: ScheduleKind
@@ -53,11 +53,11 @@ class Scheduled:
 
 @dataclass(frozen=True, slots=True)
 class Opening:
-    """How games are made that nobody opens.
+    """The configuration of games that start automatically.
 
     Attributes:
-        usual: what a group that has chosen nothing gets.
-        dice: draws their secrets; the system's secure random in production.
+        usual: the options for a group that has chosen none.
+        dice: draws the secrets; `random.SystemRandom` in production.
     """
 
     usual: Wishes = field(default_factory=Wishes)
@@ -66,14 +66,14 @@ class Opening:
 
 
 def after_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime) -> set[int]:
-    """Have another round begin after these games, where the group wants that.
+    """Schedule the next round after these games, in the groups that want one.
 
     Args:
-        played: games that have just ended and that somebody has played or has asked for another after, each with its
-            room's ``kind`` and ``thread_id`` and its group's ``settings``.
+        played: games that have just ended, and that had players or a queued successor. Each row includes its room's
+            ``kind`` and ``thread_id`` and its group's ``settings``.
 
     Returns:
-        The ids of those that another one follows.
+        The ids of the games that another round follows.
     """
     here = [game for game in played if game.kind in (RoomKind.GROUP, RoomKind.TOPIC)]
     wanted = [game for game in here if game.next or preferences.is_chosen(game, "next", "on", game.thread_id)]
@@ -83,18 +83,18 @@ def after_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime) -> set
 
 
 def due(tx: Connection, now: datetime) -> list[Scheduled]:
-    """What rooms are due for, the oldest first."""
+    """Return the starts that are due, oldest first."""
     return [
         Scheduled(row.room_id, ScheduleKind(row.kind), row.due_at) for row in tx.execute(_DUE, {"now": now})
     ]
 
 
 def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
-    """Have the puzzle of the day posted at the hour that a group, or a topic of it, has chosen; or no more.
+    """Schedule the daily post at the time that a group or topic has chosen, or cancel it if there is none.
 
     Args:
-        now: not sooner.
-        tz: DAILY_TZ, whose clocks show that hour.
+        now: the earliest time for the post.
+        tz: DAILY_TZ, the time zone of the chosen time.
     """
     chosen = {} if room.chat_id is None else preferences.chosen(tx, room.chat_id, room.thread_id)
     minute = read_clock(chosen.get("daily", ""))
@@ -107,7 +107,7 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
 def take(
     tx: Connection, what: Scheduled, now: datetime, mint: Mint, opening: Opening, tz: str = "UTC"
 ) -> list[NoticeRef]:
-    """Do what a room is due for, unless somebody else has done it; what is told because of that.
+    """Carry out a scheduled start, unless another process already has, and return the resulting notices.
 
     Args:
         tz: DAILY_TZ.
@@ -119,9 +119,9 @@ def take(
     if room is None or room.chat_id is None:
         return []
     if what.kind is ScheduleKind.DAILY:
-        plan_daily(tx, room, now + timedelta.resolution, tz)  # whatever becomes of today's
+        plan_daily(tx, room, now + timedelta.resolution, tz)  # even if today's post is skipped
     if not rooms.is_in(tx, room.chat_id):
-        return []  # a group that the bot was put out of
+        return []  # the bot was removed from the group
     if what.kind is ScheduleKind.DAILY:
         if local_day(what.due_at, tz) != local_day(now, tz):
             return []
@@ -134,7 +134,7 @@ def take(
 def _begin(
     tx: Connection, room: Room, chat_id: int, now: datetime, mint: Mint, opening: Opening
 ) -> list[NoticeRef]:
-    """Open the next round; nobody's, so that anybody may end it before the first guess."""
+    """Open the next round. It has no real opener, so any member may end it before the first guess."""
     player = _nobody(tx, now)
     wished = game_options.wishes_said(games.planned(tx, room))
     options = game_options.complete_wishes(tx, wished, room, player, opening.usual)
@@ -142,14 +142,14 @@ def _begin(
     try:
         game = games.open_game(tx, room, player, options, now, opening.dice, nonce, opening.limits)
     except GameRunning:
-        return []  # somebody was faster
+        return []  # a player has already started a game
     card = cards.board_card(tx, game.id, chat_id, room.thread_id)
     shown = cards.refresh(tx, mint, now, card)
     return [] if shown is None else [shown]
 
 
 def _nobody(tx: Connection, now: datetime) -> Player:
-    """Who opens what begins by itself."""
+    """Return the placeholder player who opens automatic games, creating their row if necessary."""
     who = {"id": pseudonyms.NOBODY, "first_name": "", "created_at": now, "seen_at": now}
     tx.execute(_meet(tx.dialect.name), who)
     return Player(pseudonyms.NOBODY, "", None, None, None, created_at=now, seen_at=now)
@@ -159,7 +159,7 @@ def _plan(tx: Connection, room_id: int, kind: ScheduleKind, at: datetime) -> Non
     tx.execute(_put(tx.dialect.name), {"room_id": room_id, "kind": kind, "due_at": at})
 
 
-# Of what a newer version may have planned, nothing is known here.
+# Unknown kinds, which a newer version may have scheduled, are ignored.
 _DUE = (
     select(schedules)
     .where(schedules.c.due_at <= bindparam("now"), schedules.c.kind.in_(list(ScheduleKind)))

@@ -34,7 +34,7 @@ from codemojex.store.statements import given, listed
 
 
 def as_result(row: AnyRow, score: Score) -> Result:
-    """A row of `RESULTS` with its score."""
+    """Build a result from a row of `RESULTS` and its score."""
     chat, thread = _told_in(row)
     answers = row.message_id > 0 and chat == row.chat_id
     return Result(
@@ -58,12 +58,12 @@ def as_result(row: AnyRow, score: Score) -> Result:
 
 
 def stored_result(row: AnyRow) -> Result:
-    """A row of `RESULTS` that has its score already."""
+    """Build a result from a row of `RESULTS` that is already scored."""
     return as_result(row, Score(row.points, percent(row.points, len(row.symbols)), row.exact, row.misplaced))
 
 
 def result_draft(result: Result, standings: Standings) -> Draft:
-    """The notice of one guess, as its mode allows."""
+    """Return the notice for a guess, with only the fields that its mode reveals."""
     return Draft(
         chat_id=result.chat_id,
         kind="late" if result.late else "result",
@@ -78,7 +78,7 @@ def result_draft(result: Result, standings: Standings) -> Draft:
 
 
 def result_drafts(results: Sequence[Result], standings: Mapping[int, Standings]) -> list[Draft]:
-    """The notices of guesses, in their order; the standings of a game are needed where points are told."""
+    """Return the notices for these guesses, in order. Only modes that report points need ``standings``."""
     return [result_draft(result, standings.get(result.game_id, Standings())) for result in results]
 
 
@@ -121,7 +121,7 @@ def _reports_standing(mode: Mode) -> bool:
 
 
 def _told_in(row: AnyRow) -> tuple[int, int]:
-    """The group, whatever it was called when the guess came; else where the player wrote it."""
+    """Return the chat and thread for a result: the group under its current id, or else where the guess was sent."""
     if row.room_chat_id is None or row.kind == RoomKind.PRIVATE:
         return row.chat_id, row.thread_id
     in_comments = row.thread_id < 0
@@ -142,14 +142,14 @@ RESULTS: AnySelect = (
 
 @dataclass(frozen=True, slots=True)
 class ScoredBatch:
-    """What became of a batch.
+    """The outcome of scoring a batch.
 
     Attributes:
-        scored: got their score now, in id order.
-        already: had one; nothing was changed.
-        missing: no guess has this id.
-        notices: what players are to be told.
-        to_settle: games that may have ended by these scores; `settlement.settle` decides.
+        scored: the guesses scored by this call, in id order.
+        already: the guesses that were already scored, and were left unchanged.
+        missing: the ids that match no guess.
+        notices: the notices written.
+        to_settle: the games that these scores may have ended; `settlement.settle` decides.
     """
 
     scored: list[str]
@@ -162,11 +162,11 @@ class ScoredBatch:
 def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str = "UTC") -> ScoredBatch:
     """Score the guesses ``ids`` and write their notices.
 
-    A crack, and whatever was admitted after one, gets its notice from the settlement, which knows who won. A
-    crack of a day's puzzle ends nothing for the others and is told like any guess.
+    The notices of a crack and of later guesses are left to the settlement, which knows who won. A crack of the daily
+    does not end the game for the others, so it gets its notice here.
 
     Args:
-        tz: DAILY_TZ, by whose midnight the next puzzle comes.
+        tz: DAILY_TZ, at whose midnight the next daily opens.
     """
     rows = fetch(tx, _UNSCORED, {"ids": ids})
     results = write_scores(tx, rows, now)
@@ -184,7 +184,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     cracks = {id: row.crack for id, row in reached.items() if row.crack is not None}
     told = [result for result in results if result.ordinal < cracks.get(result.game_id, result.ordinal + 1)]
     refs = _tell(tx, told, tables, now, mint, tz)
-    # Friends in a room see on their own cards how the others stand.
+    # In a friends' room, each player's card shows the others' progress.
     friends = {row.game_id for row in rows if row.kind == RoomKind.LINK}
     refs += cards.refresh_games(tx, mint, now, friends | app_boards(told), _alone_in_app(results))
     return ScoredBatch(
@@ -210,13 +210,13 @@ def _alone_in_app(results: Sequence[Result]) -> set[tuple[int, int]]:
 
 
 def score_rest(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:
-    """Score every guess of these games that has no score; the caller holds the games' rows."""
+    """Score all unscored guesses of these games. The caller must hold the games' row locks."""
     rows = fetch(tx, _REST, {"games": game_ids})
     return write_scores(tx, rows, now)
 
 
 def write_scores(tx: Connection, rows: Sequence[AnyRow], now: datetime) -> list[Result]:
-    """Write the scores of locked rows, where there is none yet; what was written, in id order."""
+    """Score these locked, unscored rows, and return the results in id order."""
     results = {row.id: as_result(row, score_guess(row.secret, row.symbols)) for row in rows}
     if not results:
         return []
@@ -224,7 +224,7 @@ def write_scores(tx: Connection, rows: Sequence[AnyRow], now: datetime) -> list[
         {"guess": r.id, "total": r.score.total, "ex": r.score.exact, "mis": r.score.misplaced}
         for r in results.values()
     ]
-    # The rows are locked and were found without a score, so each of these writes one.
+    # The rows are locked and unscored, so the update cannot overwrite a score.
     tx.execute(_score(tx.dialect.name), {"scores": scores, "now": now})
     changes.note(tx, *(changes.player(result.player_id) for result in results.values()))
     # Thousands may have the daily open, and none of them sees another's guesses.
@@ -240,7 +240,7 @@ def _tell(
     mint: Mint,
     tz: str,
 ) -> list[NoticeRef]:
-    """Write the notices of guesses, and of what they bring about."""
+    """Write the notices of these results and of the dailies that they finish, and refresh cards and posts."""
     dailies = [result for result in told if result.day is not None]
     if not dailies:
         return outbox.write_many(tx, mint, now, result_drafts(told, tables))
@@ -255,7 +255,7 @@ def _tell(
 
 
 def _unscored(condition: ColumnElement[bool]) -> AnySelect:
-    """Guesses without a score and what scoring needs, locked in the order of their ids (see `store.locks`)."""
+    """Build the query that locks unscored guesses in id order (see `store.locks`) and reads what scoring needs."""
     return (
         RESULTS.add_columns(games.c.secret)
         .where(guesses.c.scored_at.is_(None), condition)
@@ -264,11 +264,11 @@ def _unscored(condition: ColumnElement[bool]) -> AnySelect:
     )
 
 
-# Built once: that takes longer than running them.
+# Built once, because building them takes longer than running them.
 _UNSCORED = _unscored(listed(guesses.c.id, "ids"))
 _REST = _unscored(listed(guesses.c.game_id, "games"))
 
-# Of games, the ordinal of the earliest crack and the highest number of a player's guess.
+# For each game, the ordinal of the earliest crack and the highest guess number of any player.
 _REACHED = (
     select(guesses.c.game_id, func.max(guesses.c.number).label("number"))
     .add_columns(func.min(case((is_crack(), guesses.c.ordinal))).label("crack"))
@@ -289,7 +289,7 @@ def _score(dialect: str) -> Any:
 
 
 def _others(tx: Connection, ids: Collection[str]) -> list[AnyRow]:
-    """Which of these guesses exist, with the state of their game."""
+    """Return those of these guesses that exist, with the state of their games."""
     query = (
         select(guesses.c.id, guesses.c.game_id)
         .add_columns(games.c.state, games.c.mode, games.c.guess_limit, rooms.c.kind)
@@ -302,7 +302,7 @@ def _others(tx: Connection, ids: Collection[str]) -> list[AnyRow]:
 
 
 def _exhausted(rows: Sequence[AnyRow], reached: Mapping[int, AnyRow]) -> set[int]:
-    """Games of one player who has used every guess; whether a score is still missing, settling finds out."""
+    """Return the solo games whose player has used every guess. Settlement scores any that are still unscored."""
     return {
         row.game_id
         for row in rows

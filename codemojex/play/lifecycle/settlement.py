@@ -46,15 +46,15 @@ from codemojex.store.statements import listed
 
 
 def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
-    """Those of the games that are open, locked in the order of their ids until the transaction ends.
+    """Lock the open games among these in id order, and return their rows.
 
-    This reads their secrets: they end here.
+    The rows include the secrets, which the endings reveal.
     """
     return list(tx.execute(_OPEN, {"games": game_ids}))
 
 
 def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyRow]:
-    """The earliest admitted crack of each game that has one with its score."""
+    """Return the earliest admitted crack of each game that has a scored one."""
     found: dict[int, AnyRow] = {}
     for row in tx.execute(_CRACKS, {"games": game_ids}) if game_ids else ():
         found.setdefault(row.game_id, row)
@@ -62,19 +62,19 @@ def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyR
 
 
 def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
-    """How many guesses each game has; none is left out."""
+    """Return the number of admitted guesses of each game that has any."""
     rows = tx.execute(_ADMITTED, {"games": game_ids}) if game_ids else ()
     return {row.game_id: row.guesses for row in rows}
 
 
 def lock_guesses_of(tx: Connection, game_ids: Collection[int]) -> None:
-    """Lock every guess of these games; see `store.locks`. A SQLite transaction holds the whole file anyway."""
+    """Lock every guess of these games; see `store.locks`. On SQLite, the transaction already locks the whole file."""
     if tx.dialect.name == "postgresql":
         tx.execute(_GUESSES, {"games": game_ids})
 
 
 def mark_late(tx: Connection, cracks: Mapping[int, AnyRow]) -> None:
-    """Note that what was admitted after the crack of its game does not count."""
+    """Mark the guesses that were admitted after their game's crack as late."""
     if cracks:
         late = [{"game": id, "crack": crack.ordinal} for id, crack in cracks.items()]
         tx.execute(_LATE, late)
@@ -83,12 +83,12 @@ def mark_late(tx: Connection, cracks: Mapping[int, AnyRow]) -> None:
 def close(
     tx: Connection, causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow], now: datetime
 ) -> dict[int, datetime]:
-    """Take no more guesses, for these reasons; when each game had its last one, of those that have any."""
+    """Close the games for the given reasons, and return the time of the last guess of each game that has one."""
     latest = {row.game_id: row.at for row in tx.execute(_LATEST, {"games": causes.keys()})}
     closed = []
     for game_id, cause in causes.items():
         crack = cracks.get(game_id)
-        # The clock may have been read before a guess that was admitted under the lock first.
+        # ``now`` may have been read before another transaction took the lock and admitted a guess.
         at = max(now, latest.get(game_id, now))
         about = {"game": game_id, "now": at, "cause": cause}
         winner = {"winner": crack and crack.player_id, "guess": crack and crack.id}
@@ -99,12 +99,12 @@ def close(
 
 
 def untold_results(tx: Connection, game_ids: Collection[int]) -> list[Result]:
-    """Results that have no notice, game by game in the order of admission."""
+    """Return the results that have no notice yet, ordered by game and admission."""
     return [stored_result(row) for row in tx.execute(_UNTOLD, {"games": game_ids})]
 
 
 def reword_late(tx: Connection, game_ids: Collection[int], tables: Mapping[int, Standings]) -> None:
-    """Notices of guesses that turned out late say so, unless they were handed to Telegram already."""
+    """Turn the result notices of late guesses into ``late`` notices, unless they were already passed to Telegram."""
     reworded = []
     for row in tx.execute(_LATE_NOTICES, {"games": game_ids}) if game_ids else ():
         data = result_data(stored_result(row), tables[row.game_id])
@@ -151,7 +151,7 @@ _CLOSE = (
         winning_guess_id=bindparam("guess"),
     )
 )
-# Nobody who was forgotten can come back to a game that is over.
+# A forgotten player cannot return to a closed game, so the link to their pseudonym is deleted.
 _UNMARK = delete(pseudonyms).where(listed(pseudonyms.c.game_id, "games"))
 _UNTOLD = (
     RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
@@ -179,12 +179,12 @@ def endings(
     *,
     followed: bool = False,
 ) -> list[Draft]:
-    """The notices of a game's end: one for the room's chat, or one for each of its players.
+    """Return the notices of a game's ending: one for the room's chat, or one for each of its players.
 
     Args:
         game: the game's row with its room's ``kind``, ``chat_id``, ``thread_id`` and ``day``.
-        table: its standings with every guess scored.
-        followed: the next one begins by itself.
+        table: the final standings.
+        followed: another round starts automatically.
     """
     if reason is EndReason.REPLACED:
         return []
@@ -218,7 +218,7 @@ def endings(
 
 
 def _mine(place: Place | None, winner: Place | None, table: Standings) -> dict[str, Any]:
-    """How the one did whose chat this is; nothing of the kind in a group's."""
+    """Return the recipient's own result for an ending. In a group, ``place`` is None and the values are empty."""
     return {
         "you_won": winner is not None and winner is place,
         "guesses": place.guesses if place else 0,
@@ -232,9 +232,10 @@ def _mine(place: Place | None, winner: Place | None, table: Standings) -> dict[s
 
 
 def _chats(tx: Connection, game: AnyRow, winner: Place | None, table: Standings) -> list[int]:
-    """Where an end is told. Somebody who asked to be forgotten has an id below 0, and no chat.
+    """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
 
-    Who was through with a daily has seen its code, and is not disturbed at midnight, but for who was the first.
+    For a daily, these are the winner and the players who did not finish. The others have already seen the code, and are
+    not disturbed at midnight.
     """
     if game.chat_id is not None:
         return [game.chat_id]
@@ -277,7 +278,7 @@ class SettledGame:
 
 @dataclass(frozen=True, slots=True)
 class SettledGames:
-    """Games that have just ended, by id, and what is told of all of them."""
+    """The games that have just ended, by id, and the notices written for them."""
 
     causes: Mapping[int, EndReason]
     winners: Mapping[int, int]
@@ -294,14 +295,14 @@ def settle(
     *,
     app_user: int | None = None,
 ) -> SettledGame | None:
-    """End a game that has a reason to end: a crack, its clock or day, its last guess, or ``cause``.
+    """End a game because of ``cause``, a crack, its time limit, the end of its day, or its last guess.
 
     Args:
-        tz: DAILY_TZ, by which days end and seasons count.
+        tz: DAILY_TZ, which determines the end of a day and the season.
         app_user: the id of the player who ends it from the Mini App, and so is sent no message about it.
 
     Returns:
-        None when it has none, or has ended before; then nothing was changed.
+        None, with nothing changed, if the game has no reason to end or has already ended.
     """
     done = settle_all(tx, [game_id], now, mint, cause, tz, app_user=app_user)
     if game_id not in done.causes:
@@ -319,7 +320,7 @@ def settle_all(
     *,
     app_user: int | None = None,
 ) -> SettledGames:
-    """End each of these games that has a reason to end, as `settle` ends one."""
+    """Settle each of these games that has a reason to end; see `settle`."""
     games = lock(tx, game_ids)
     causes = {game.id: cause for game in games} if cause else _reasons(tx, games, now, tz)
     games = [game for game in games if game.id in causes]
@@ -356,7 +357,7 @@ def settle_all(
     drafts += [draft for game in games for draft in duels.endings(tx, game, tables[game.id])]
     in_app = _ended_in_app(tx, games, causes, cracks) | {(id, app_user) for id in causes}
     drafts = [replace(each, in_app=True) if _is_shown_in_app(each, in_app) else each for each in drafts]
-    refs = cards.retire(tx, mint, now, causes)  # before the endings, which stand below the cards
+    refs = cards.retire(tx, mint, now, causes)  # first, so that the endings appear below the cards
     refs += outbox.write_many(tx, mint, now, drafts)
     return SettledGames(causes, {id: crack.player_id for id, crack in cracks.items()}, refs)
 
@@ -389,12 +390,12 @@ def _with_rating(draft: Draft, recorded: seasons.Recorded) -> Draft:
 
 
 def _is_followed(game: AnyRow, cause: EndReason, table: Standings) -> bool:
-    """Whether another round may begin: somebody has played this one, or has asked for it."""
+    """Return whether another round may follow: the game had players, or a next game was requested."""
     return cause is not EndReason.MOVED and bool(table.places or game.next)
 
 
 def _over_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetime) -> datetime:
-    """When a game was over: a worker or a sweep may have closed it hours later.
+    """Return when a game actually ended. A worker or a sweep may have closed it hours later.
 
     Args:
         last: when its last guess was admitted.
@@ -405,7 +406,7 @@ def _over_at(game: AnyRow, cause: EndReason, last: datetime, closed_at: datetime
 
 
 def _reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str) -> dict[int, EndReason]:
-    """Why games end by themselves; those that go on are left out."""
+    """Return the reason for each game that ends automatically. Games that continue are left out."""
     ids = [game.id for game in games if game.kind != RoomKind.DAILY]
     cracks = earliest_cracks(tx, ids)
     admitted = guess_counts(tx, [game.id for game in games if game.kind == RoomKind.PRIVATE])
@@ -426,7 +427,7 @@ def _reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str) ->
 def _last_scores(
     tx: Connection, games: Sequence[AnyRow], now: datetime
 ) -> tuple[list[Result], dict[int, AnyRow]]:
-    """Score whatever has no score, and mark what came too late; what was scored, and the winning guesses."""
+    """Score the remaining guesses and mark the late ones. Return the new results, and the winning guess by game."""
     at_once = [game.id for game in games if game.kind != RoomKind.DAILY]
     lock_guesses_of(tx, at_once)
     scored = score_rest(tx, [game.id for game in games], now)
@@ -436,5 +437,5 @@ def _last_scores(
 
 
 def _ends_at_once(game: AnyRow, cracks: Mapping[int, AnyRow]) -> bool:
-    """Whether a crack ended it, so that guesses may have come too late."""
+    """Return whether a crack ended the game for all players, so that some guesses may be late."""
     return game.kind != RoomKind.DAILY and game.id in cracks

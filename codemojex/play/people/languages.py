@@ -10,11 +10,11 @@ from codemojex.store.schema import chats
 __all__ = ["DEFAULT", "IN_WORDS", "LANGUAGES", "adopt_language", "language_for"]
 
 IN_WORDS = "-x-words"
-"""Behind the tag of a language: for a screen reader, without bars and rows of marks."""
+"""The suffix of a language tag that selects screen reader output, without bars or rows of marks."""
 
 
 def language_for(code: str | None) -> str:
-    """The language for what Telegram calls ``code``, like ``ru-RU``; English for whatever is not spoken here."""
+    """Return the supported language for a Telegram language code such as ``ru-RU``, or English if there is none."""
     known = (code or "").lower().replace("_", "-").split("-")[0]
     return known if known in LANGUAGES else DEFAULT
 

@@ -19,7 +19,7 @@ from codemojex.store.locks import lock_games
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, votes
 
-# Telegram's ids, of people and of chats, are not below this: they have 52 bits.
+# Telegram's user and chat ids have at most 52 bits, so none is below this.
 LOWEST_CHAT = -(1 << 53)
 _MANY = 1 << 60
 # The opener of games that start automatically.
@@ -41,7 +41,7 @@ def mark_of(player_id: int, key: bytes) -> str:
     return hmac.new(key, f"codemojex pseudonym {player_id}".encode(), hashlib.sha256).hexdigest()
 
 
-# A player's progress in a game.
+# The tables that hold a player's progress in a game.
 _SPENT = (guesses, hints, votes, drafts)
 
 

@@ -65,11 +65,11 @@ PAGE = 200
 
 @dataclass(frozen=True, slots=True)
 class ExportPart:
-    """Some of what is stored.
+    """One page of an export.
 
     Attributes:
-        rows: by subject, each as JSON, in an order that stays the same from page to page.
-        after: where the next page begins; None where there is none.
+        rows: the rows as JSON, by subject, in an order that is stable across pages.
+        after: the cursor of the next page; None on the last page.
     """
 
     rows: dict[str, list[str]]
@@ -77,9 +77,9 @@ class ExportPart:
 
 
 def export(tx: Connection, player_id: int, after: str | None = None, most: int = PAGE) -> ExportPart:
-    """The next ``most`` rows of what is stored about a person, from where an earlier page ended.
+    """Return the next ``most`` rows stored about a person, starting at the cursor ``after``.
 
-    Scores of open games are left out: a blind game has not told them yet.
+    Scores of open games are left out, because the game's mode may still hide them.
     """
     nth, last = (0, None) if after is None else json.loads(after)
     plan_each_call(tx)
@@ -109,7 +109,7 @@ _KEY = "key_"
 
 
 class _Subject(NamedTuple):
-    """Rows of one kind; ``key`` is their order, and ``of`` selects those of a person."""
+    """One kind of exported rows. ``key`` is their sort order, and ``of`` builds the query for a player's rows."""
 
     name: str
     key: Sequence[ColumnElement[Any]]
@@ -119,14 +119,14 @@ class _Subject(NamedTuple):
 def _page(subject: _Subject, player_id: int, last: Sequence[Any] | None, most: int) -> AnySelect:
     query = subject.of(player_id)
     query = query.add_columns(*(column.label(f"{_KEY}{n}") for n, column in enumerate(subject.key)))
-    # An older version, which has begun this subject, may have had another order: then it begins anew.
+    # If an older version began this subject with a different sort key, the subject starts again.
     if last is not None and len(last) == len(subject.key):
         query = query.where(tuple_(*subject.key) > tuple_(*map(_read, subject.key, last)))
     return query.order_by(*subject.key).limit(most)
 
 
 def _read(column: ColumnElement[Any], value: Any) -> ColumnElement[Any]:
-    """A value of the key as it comes from JSON."""
+    """Convert a cursor value from JSON to a SQL literal."""
     return literal(
         datetime.fromisoformat(value) if isinstance(column.type, UtcDateTime) else value, column.type
     )
@@ -135,7 +135,7 @@ def _read(column: ColumnElement[Any], value: Any) -> ColumnElement[Any]:
 def _simply(
     query: AnySelect, whose: ColumnElement[int], *conditions: ColumnElement[bool] | TextClause
 ) -> Any:
-    """All rows of ``query`` that are a person's."""
+    """Return a function that restricts ``query`` to one player's rows."""
     return lambda player_id: query.where(whose == player_id, *conditions)
 
 
@@ -170,7 +170,7 @@ _ALL_OPEN = select(games.c.id).where(games.c.state == IS_OPEN)
 
 
 def _open(player_id: int) -> ColumnElement[bool]:
-    """Found among the open games, which are few; asked for an order, SQLite would walk them all."""
+    """Match the player's open games. The subquery keeps SQLite from scanning all games to satisfy ORDER BY."""
     return games.c.id.in_(_ALL_OPEN.where(_guessed(player_id)))
 
 
@@ -180,7 +180,7 @@ def _finished(player_id: int) -> ColumnElement[bool]:
 
 _BY_END = (finishes.c.closed_at, finishes.c.game_id)
 _THEIR_END = and_(finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id)
-# True of all, and the first page has a range like any other: else SQLite finds every guess of a person and sorts them.
+# Always true. It gives the first page an index range too; otherwise SQLite reads and sorts all the player's guesses.
 _EVER = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
 _BY_GAME = (guesses.c.game_id, guesses.c.number)
 _UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
@@ -220,7 +220,7 @@ _SUBJECTS = (
             members.c.player_id,
         ),
     ),
-    # Games that are over, then those that are open, then those that they have opened and not played.
+    # Finished games, then open ones, then those that the player opened but did not play.
     _Subject(
         "games",
         _BY_END,
@@ -246,7 +246,7 @@ _SUBJECTS = (
     _Subject("seasons", [seasons.c.scope, seasons.c.period], _simply(_SEASONS, seasons.c.player_id)),
     *map(_mine, (sums, days)),
     _Subject("reminders", [reminders.c.player_id], _simply(select(reminders), reminders.c.player_id)),
-    # Those that tell a guess are told of with it.
+    # The notice of a guess is exported with that guess.
     _Subject(
         "messages",
         [notices.c.id],

@@ -72,14 +72,14 @@ from codemojex.store.schema import told_once as told
 from codemojex.store.statements import listed, pair_listed
 
 REASON = "forgotten"
-_NAMES = ("name", "winner")  # the keys of notices that hold somebody's name
+_NAMES = ("name", "winner")  # the keys of notice data that hold a player's name
 
 
 def erase_notices(tx: Connection, player: Player, nobody: int, now: datetime) -> None:
-    """Leave nothing of a person in the outbox; ``nobody`` takes their place where a row has to stay.
+    """Erase a person from the outbox. The pseudonym ``nobody`` replaces them in rows that must stay.
 
-    What waits for them is dropped. What waits for others is told without their name. What was told is never
-    read again, so its words go.
+    Their pending notices are dropped, and those for other chats lose their name. Sent notices are never read again, so
+    their data is cleared.
     """
     theirs = notices.c.chat_id == player.id
     tx.execute(delete(notices).where(theirs, WAITS, notices.c.guess_id.is_(None)))
@@ -92,15 +92,15 @@ def erase_notices(tx: Connection, player: Player, nobody: int, now: datetime) ->
     own_cards = select(cards.c.id).where(cards.c.player_id == player.id)
     tx.execute(update(notices).where(notices.c.card_id.in_(own_cards)).values(card_id=None))
     tx.execute(update(notices).where(by_id).values(player_id=nobody))
-    # None of these is its own player's any more, so the index of what was told to others has them all.
+    # No notice belongs to the player any more, so the partial index `OF_OTHERS` covers all that remain in their chat.
     nowhere = {"chat_id": nobody, "reply_to": None, "message_id": None}
     tx.execute(update(notices).where(theirs, OF_OTHERS).values(**nowhere))
 
 
 def erase_traces(tx: Connection, player_id: int) -> None:
-    """Take a person out of the marks of updates, of what was told once, and of updates that were poison.
+    """Erase a person from the processed updates, the one-time warnings and the quarantined updates.
 
-    An update that comes again is still known by its own number.
+    A redelivered update is still recognized by its update id.
     """
     number = str(player_id)
     unmarked = {"chat_id": None, "message_id": None}
@@ -115,19 +115,19 @@ def erase_traces(tx: Connection, player_id: int) -> None:
 
 
 def _mentions(player: Player, nobody: int) -> ColumnElement[bool]:
-    """Whether a notice tells of a person: by their id, or by their name among what a game of theirs tells."""
+    """Match notices that contain a person's id, or that belong to one of their games and contain their name."""
     by_name = notices.c.game_id.in_(_played(nobody)) & _names(player)
     return or_(notices.c.data.contains(str(player.id)), by_name)
 
 
 def _names(player: Player) -> ColumnElement[bool]:
-    """Whether a notice holds a person's id or name."""
+    """Match notices that contain a person's id or name."""
     words = [str(player.id), *_spellings(player.name)]
     return or_(*(notices.c.data.contains(word, autoescape=True) for word in words))
 
 
 def _played(nobody: int) -> AnySelect:
-    """Games in which they guessed and others were told of it. Of the puzzle of a day only its player hears."""
+    """Select the games in which the pseudonym guessed. Dailies are left out, because no other player is notified."""
     query = select(guesses.c.game_id).join(games, games.c.id == guesses.c.game_id)
     return query.join(rooms, rooms.c.id == games.c.room_id).where(
         guesses.c.player_id == nobody, rooms.c.kind != RoomKind.DAILY
@@ -135,13 +135,13 @@ def _played(nobody: int) -> AnySelect:
 
 
 def _spellings(name: str) -> list[str]:
-    """A name as it stands in JSON, as itself and in HTML."""
+    """Return the forms that a name can take in JSON data: plain and HTML-escaped."""
     spelled = {name, html.escape(name), html.escape(name, quote=False)}
     return sorted(json.dumps(text, ensure_ascii=False)[1:-1] for text in spelled)
 
 
 def _rename(tx: Connection, player: Player, nobody: int, which: ColumnElement[bool]) -> None:
-    """Take a person out of notices that others are yet to be told."""
+    """Remove a person from the data of the pending notices that match ``which``."""
     found = tx.execute(select(notices.c.id, notices.c.data).where(WAITS, which)).all()
     if found:
         named = update(notices).where(notices.c.id == bindparam("notice")).values(data=bindparam("said"))
@@ -150,7 +150,7 @@ def _rename(tx: Connection, player: Player, nobody: int, which: ColumnElement[bo
 
 
 def _without(told: Any, player: Player, nobody: int) -> Any:
-    """``told`` with ``nobody`` for the person, and nothing where their name stands beside their id."""
+    """Return ``told`` with a person's id replaced by ``nobody``, and their name cleared wherever it is next to it."""
     if isinstance(told, dict):
         here = player.id in told.values()
         return {
@@ -167,16 +167,16 @@ def _without(told: Any, player: Player, nobody: int) -> Any:
 
 @dataclass(frozen=True, slots=True)
 class ForgottenPlayer:
-    """Somebody who is not known any more.
+    """The result of forgetting a player.
 
     Attributes:
-        notices: what others are told because of that.
+        notices: the resulting notices for other chats.
     """
 
     notices: list[NoticeRef] = field(default_factory=list)
 
 
-# What a pseudonym takes over: the record of games, which are others' games too.
+# The columns in which a pseudonym replaces the player, because the history of a game also belongs to others.
 _KEPT: tuple[Column[int | None] | Column[int], ...] = (
     guesses.c.player_id,
     games.c.opened_by,
@@ -185,8 +185,8 @@ _KEPT: tuple[Column[int | None] | Column[int], ...] = (
     coachings.c.player_id,
     votes.c.player_id,
     finishes.c.player_id,
-    challenges.c.player_id,  # who has had the code must not get it again
-    drafts.c.player_id,  # emptied: a composed guess is known by its draft's number, never to be given again
+    challenges.c.player_id,  # a player who had this code must still be unable to play it
+    drafts.c.player_id,  # emptied but kept: a draft's id identifies its guesses, and must never be reused
 )
 # Deleted explicitly. Rows of `sums`, `points`, `totals` and `rating_changes` cascade from `players`.
 _GONE: tuple[Table, ...] = (pins, notes, members, entrants, seasons, requests, days, reminders)
@@ -195,15 +195,14 @@ _GONE: tuple[Table, ...] = (pins, notes, members, entrants, seasons, requests, d
 def forget(
     tx: Connection, player: Player, mark: str, now: datetime, mint: Mint, tz: str = "UTC"
 ) -> ForgottenPlayer:
-    """Forget a person: afterwards no row of any table holds their id, their name or what they have chosen.
+    """Forget a person, so that no row of any table holds their id, name or settings.
 
-    Their own game is given up. Games of several go on with the guesses they have made, and finished ones keep
-    them. What the caller writes after this (an answer, the mark of the update that asked) is erased by
-    `sweep.forget_strangers` once it is told.
+    Their solo game is given up. Shared games, open or finished, keep their guesses under a pseudonym. Rows that the
+    caller writes afterwards, such as a confirmation, are erased by `sweep.forget_strangers` once they are sent.
 
     Args:
-        mark: theirs alone, see `pseudonyms`: what they have spent in open games stays spent, should they come back.
-        tz: DAILY_TZ, by which the seasons of a game that ends here count.
+        mark: their keyed hash; see `pseudonyms`. If they return, their guesses and hints in open games still count.
+        tz: DAILY_TZ, which determines the season of a game that ends here.
     """
     plan_each_call(tx)
     lock_player(tx, player.id)
@@ -230,7 +229,7 @@ def forget(
 
 
 def _note_shown_name(tx: Connection, player_id: int) -> None:
-    """Have live views refreshed that show a player's name: their room, their games, and their challenges."""
+    """Refresh the live views that show a player's name: their room, their games and their challenges."""
     rooms_joined = select(members.c.room_id).where(
         members.c.player_id == player_id, members.c.left_at.is_(None)
     )
@@ -241,13 +240,13 @@ def _note_shown_name(tx: Connection, player_id: int) -> None:
     changes.note(tx, *map(changes.game, tx.scalars(played.union(accepted))))
 
 
-SOME = 100  # so few that nobody notices the wait for it
+SOME = 100  # small enough that other writers do not notice the wait
 
 
 def forget_some(tx: Connection, player: Player, now: datetime) -> int:
-    """Forget about `SOME` rows of what is over for a person; 0 where little enough is left for `forget`.
+    """Forget about `SOME` rows of a person's history and return that number, or 0 if `forget` can do the rest.
 
-    Each time it is another pseudonym that takes the guesses over: nothing shows that those games were one person's.
+    Each step uses a new pseudonym, so that nothing links all those games to one person.
     """
     plan_each_call(tx)
     lock_player(tx, player.id)
@@ -276,8 +275,9 @@ _GUESSED = _some(guesses.c.game_id, guesses.c.player_id == bindparam("player"), 
 )
 _OPENED = _some(games.c.id, games.c.opened_by == bindparam("player"), _OVER)
 
-# Cards of games that are over; what is told and tells no guess: to others of them, to them of themselves and of others;
-# and the marks of updates.
+# Each step is a query for ids, followed by the statements to run on them. The steps cover cards of finished games, sent
+# notices that report no guess (about the player to others, about them to them, about others to them), and processed
+# updates.
 _DONE = (notices.c.guess_id.is_(None), ~WAITS)
 _OF_THEM = notices.c.player_id == bindparam("player")
 _TO_THEM = notices.c.chat_id == bindparam("player")
@@ -304,7 +304,7 @@ _BESIDE_GAMES = (
 
 
 def _forget_games(tx: Connection, player: Player, these: Sequence[int], now: datetime) -> None:
-    """Have a pseudonym stand for a person in games that are over."""
+    """Replace a person by a new pseudonym in these finished games."""
     nobody = pseudonyms.pseudonym()
     tx.execute(players.insert().values(id=nobody, first_name="", created_at=now, seen_at=now))
     changes.note(tx, *map(changes.game, these))
@@ -315,29 +315,29 @@ def _forget_games(tx: Connection, player: Player, these: Sequence[int], now: dat
     moved = list(tx.execute(_MOVE, about).scalars())
     for change in _IN_GAMES:
         tx.execute(change, about)
-    # What waits is left to `forget`, which drops it or takes the name out.
+    # Pending notices are left to `forget`, which drops them or removes the name.
     tx.execute(_SILENCE, {"guesses": moved, **about})
     tx.execute(update(notices).where(~WAITS, _TOLD_OF_GAMES, _names(player)).values(data="{}"), about)
 
 
 def _nobody_for(column: Column[Any]) -> ColumnElement[Any]:
-    """``column`` with the pseudonym where the person stands."""
+    """Return ``column`` with the player's id replaced by the pseudonym."""
     return case((column == bindparam("player"), bindparam("nobody")), else_=column)
 
 
 def _theirs(table: Table) -> ColumnElement[bool]:
-    """What is a person's in these games; by pairs, or a database may look through all that is theirs."""
+    """Match a player's rows in these games. Matching pairs keeps the planner from scanning all the player's rows."""
     return pair_listed(table.c.game_id, table.c.player_id, "places")
 
 
-# Found by these few games: PostgreSQL takes whoever has guessed in them for somebody with many.
+# Look up by game and not by player, because PostgreSQL assumes that the player has many games.
 _TOLD_OF_GAMES = notices.c.game_id.in_(
     select(games.c.id)
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(listed(games.c.id, "games"), rooms.c.kind != RoomKind.DAILY)
 )
 
-# The coach answers nobody who is forgotten; that they were helped stays.
+# Pending questions to the coach are closed. The record that the player was helped remains.
 _UNASKED = {
     "answered_at": func.coalesce(coachings.c.answered_at, coachings.c.asked_at),
     "edits": None,
@@ -370,7 +370,7 @@ _SILENCE = (
 
 
 def _finish(tx: Connection, player: Player, now: datetime, mint: Mint, tz: str) -> list[NoticeRef]:
-    """Score what they have guessed, end what ends by that, and give their own game up."""
+    """Score a player's pending guesses, settle the games that end as a result, and give up their solo game."""
     waiting = select(guesses.c.id).where(guesses.c.player_id == player.id, guesses.c.scored_at.is_(None))
     scored = scores.score(tx, list(tx.execute(waiting).scalars()), now, mint, tz)
     told, ends = scored.notices, dict.fromkeys(sorted(scored.to_settle))

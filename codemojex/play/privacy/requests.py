@@ -19,7 +19,7 @@ from codemojex.store.statements import upsert
 
 
 class RequestKind(StrEnum):
-    """What can be asked for."""
+    """The kind of a privacy request."""
 
     EXPORT = "export"
     FORGET = "forget"
@@ -27,13 +27,13 @@ class RequestKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """What a person has asked for, and how far it is.
+    """A privacy request and its progress.
 
     Attributes:
-        answer: what they are told at its end, in the language in which they asked; empty where a file says it.
-        files: how many they were sent.
-        rows: how many are dealt with.
-        after: where the next page begins; None: at the start.
+        answer: the confirmation to send at the end, in the player's language; empty for an export.
+        files: the number of files sent so far.
+        rows: the number of rows processed so far.
+        after: the cursor of the next page; None at the start.
     """
 
     player_id: int
@@ -45,7 +45,7 @@ class Request:
 
 
 def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
-    """Note a request; the one that is being worked on already, if there is one, goes on and is returned."""
+    """Store a request and return None. If one of the same kind is in progress, return that instead."""
     known = _of(tx, request.player_id, request.kind)
     if known is None:
         values = {
@@ -59,7 +59,7 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
 
 
 def pending(tx: Connection, limit: int) -> list[Request]:
-    """What was asked for and can be worked on, the oldest first; a next file waits until the last one was sent."""
+    """Return the requests that can proceed, oldest first. A request waits while its player has an unsent file."""
     untold = select(notices.c.id).where(
         notices.c.chat_id == requests.c.player_id, WAITS, notices.c.kind == "document"
     )
@@ -68,12 +68,12 @@ def pending(tx: Connection, limit: int) -> list[Request]:
 
 
 def any_left(tx: Connection) -> bool:
-    """Whether anything is still to be done for anybody."""
+    """Return whether any request is unfinished."""
     return bool(tx.execute(select(exists(select(requests.c.player_id)))).scalar_one())
 
 
 def advance(tx: Connection, request: Request, rows: int, after: str | None = None, files: int = 0) -> bool:
-    """Note how far a request is; False when another process has been there meanwhile, and nothing was noted."""
+    """Save a request's progress. Return False, and save nothing, if another process has advanced it meanwhile."""
     values = {"rows": request.rows + rows, "after": after, "files": request.files + files}
     same = requests.c.rows == request.rows, requests.c.files == request.files
     return tx.execute(update(requests).where(*_is(request), *same).values(values)).rowcount > 0
@@ -88,10 +88,10 @@ def hand_over(
     now: datetime,
     mint: Mint,
 ) -> list[NoticeRef]:
-    """Send the next file of an export, the last one when ``after`` is None.
+    """Send the next file of an export. It is the last one if ``after`` is None.
 
     Args:
-        packed: its content, gzip in base64.
+        packed: the file's content, gzipped and base64-encoded.
     """
     if not advance(tx, request, rows, after, files=1):
         return []

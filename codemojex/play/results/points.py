@@ -3,7 +3,7 @@
 A game counts for the local day, ISO week and month in which it was closed. A game that was given up earns no points:
 otherwise one good guess and `/giveup`, repeated, would beat playing to the end.
 
-Settlement counts its results at once. Release 2272a5b does not know these tables, so results that it writes during a
+Settlement counts its results at once. Version 0.1.0 does not know these tables, so results that it writes during a
 rolling upgrade keep `finishes.counted` false until the sweep calls `catch_up`.
 """
 

@@ -10,16 +10,17 @@ from codemojex.game.scoring import Score
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """A scored guess with what its notice needs.
+    """A scored guess, with everything that its notice needs.
 
     Attributes:
-        name: the player's, as Telegram tells it, uncut.
-        chat_id, thread_id: where it is told.
-        message_id: the message that is answered there; None where there is none.
-        ordinal: nth of the game, number: nth of the player in it.
-        limit: guesses each.
-        late: admitted after the winning guess; does not count.
-        day: of the puzzle it belongs to, YYYY-MM-DD; None in any other game.
+        name: the player's full name, untruncated.
+        chat_id, thread_id: where the result is sent.
+        message_id: the message to reply to, if any.
+        ordinal: the guess's position among all guesses of the game.
+        number: its position among the player's guesses in the game.
+        limit: the number of guesses that each player has.
+        late: it was admitted after the winning guess, and does not count.
+        day: the day of a daily, as YYYY-MM-DD; None in any other game.
         in_app: the guess was made in the Mini App.
     """
 

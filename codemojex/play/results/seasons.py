@@ -34,10 +34,10 @@ class Ended:
     """A game that this transaction has closed.
 
     Attributes:
-        game: its row, with ``kind``, ``chat_id`` and ``day`` of its room.
-        winner_id: whoever was first to crack it.
-        over_at: when it was over; it may have been closed hours later.
-        table: its standings with every guess scored.
+        game: its row, with the ``kind``, ``chat_id`` and ``day`` of its room.
+        winner_id: the first player to crack it.
+        over_at: when it actually ended; it may have been closed hours later.
+        table: the final standings.
     """
 
     game: AnyRow
@@ -50,11 +50,11 @@ class Ended:
 
 @dataclass(slots=True)
 class _Rated:
-    """Somebody's rating, and how many games have counted for it.
+    """A player's rating and number of rated games.
 
     Attributes:
-        named: they have agreed to be named among everybody.
-        coached: games of those that are being closed in which the coach has helped them.
+        named: they have agreed to be named on the global leaderboard.
+        coached: the ids of the games being closed in which the coach helped them.
     """
 
     rating: int
@@ -76,12 +76,12 @@ class Recorded(NamedTuple):
 
 
 def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
-    """Write down how each player ended these games, and what that makes of their ratings, seasons and points.
+    """Store each player's result in these games, and update their ratings, seasons and points.
 
-    Somebody who was forgotten gets none of these.
+    Forgotten players are skipped.
 
     Args:
-        tz: DAILY_TZ, a name of the tz database.
+        tz: DAILY_TZ, an IANA time zone name.
     """
     alone = [each for each in ended if each.game.kind not in SHARED]
     known = _ratings(tx, alone)
@@ -105,7 +105,7 @@ def record(tx: Connection, ended: Sequence[Ended], tz: str) -> Recorded:
     if finished:
         tx.execute(_FINISH, finished)
     if sums:
-        # In one order for all transactions, so that none waits for another's rows.
+        # Sorted, so that concurrent transactions lock rows in the same order.
         tx.execute(_sum(tx.dialect.name), [sums[key] for key in sorted(sums)])
     points.record(tx, (_result(each, place) for each in ended for place in _present(each)), tz)
     return recorded
@@ -116,13 +116,13 @@ def _present(each: Ended) -> list[Place]:
 
 
 def _ratings(tx: Connection, ended: Sequence[Ended]) -> dict[int, _Rated]:
-    """What the players of these games have so far."""
+    """Return the current ratings of the players of these games."""
     player_ids = {place.player_id for each in ended for place in _present(each)}
     about = {"players": player_ids, "games": [each.game.id for each in ended]}
     found: dict[int, _Rated] = {}
     for row in tx.execute(_RATINGS, about) if player_ids else ():
         rated = found.setdefault(row.id, _Rated(row.rating, row.games, row.named))
-        rated.coached.add(row.coached)  # None, where there was no help
+        rated.coached.add(row.coached)  # None if the coach did not help
     return found
 
 
@@ -211,7 +211,7 @@ _FINISH = finishes.insert()
 
 @cache
 def _sum(dialect: str) -> Any:
-    """Add up. Two games of one person that end at once, in two transactions, both move the rating of all time."""
+    """Build the upsert of season totals. The all-time rating is incremented, so concurrent settlements both count."""
     new = upsert(dialect, seasons)
     summed = {name: seasons.c[name] + new.excluded[name] for name in ("games", "wins")}
     moved = case((seasons.c.period == EVER, seasons.c.rating + bindparam("by")), else_=new.excluded.rating)

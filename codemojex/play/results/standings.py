@@ -35,16 +35,16 @@ from codemojex.store.statements import listed
 
 
 class Place(NamedTuple):
-    """One player in one game; for the program's own use, since it holds totals.
+    """A player's standing in a game. It includes scores that the mode may hide, so it must not be shown as it is.
 
     Attributes:
-        rank: from 1; None without points.
-        best: what their best guess is worth so far, hints not paid; None before the first score.
-        exact, misplaced: of the guess that reached it.
-        cracked: that is the secret.
-        guesses: admitted ones that count, scored or not.
-        scored: how many of them have their score.
-        hints: how many they were given.
+        rank: starts at 1; None without points.
+        best: the value of their best guess, before the cost of hints; None until a guess is scored.
+        exact, misplaced: the marks of that guess.
+        cracked: that guess is correct.
+        guesses: the number of admitted guesses that are not late, scored or not.
+        scored: how many of them are scored.
+        hints: the number of hints taken.
     """
 
     player_id: int
@@ -60,18 +60,18 @@ class Place(NamedTuple):
 
     @property
     def net(self) -> int:
-        """What their best guess is worth with the hints paid: what they are ranked by."""
+        """The value of the best guess less the cost of hints, by which players are ranked."""
         return net(self.best, self.hints)
 
 
 @dataclass(frozen=True, slots=True)
 class Standings:
-    """One game's players, best first, then those without points.
+    """The players of one game, best first, followed by those without points.
 
     Attributes:
-        before: by guess id, for the guesses that were asked for: the best total its player had, of the guesses
-            before it and of those told already, in whatever order scores came; all there is
-            to have while one before it has no score, since nobody knows yet.
+        before: for each requested guess id, the total that it must beat to be a new best. This is the player's best
+            among their earlier guesses and those already reported. While an earlier guess is unscored, it is the
+            highest possible total.
     """
 
     places: tuple[Place, ...] = ()
@@ -79,21 +79,21 @@ class Standings:
 
     @property
     def placed(self) -> int:
-        """Players with points."""
+        """The number of players who have a rank."""
         return sum(place.rank is not None for place in self.places)
 
     def of(self, player_id: int) -> Place | None:
-        """Where a player stands; None before their first guess."""
+        """Return a player's standing; None before their first guess."""
         return next((place for place in self.places if place.player_id == player_id), None)
 
 
 def standings(
     tx: Connection, game_ids: Collection[int], untold: Collection[str] = ()
 ) -> dict[int, Standings]:
-    """The standings of games, one statement or two for all; a game without guesses has empty ones.
+    """Return the standings of these games, in at most two statements. A game without guesses has empty standings.
 
     Args:
-        untold: guesses that are about to be told to their players; `Standings.before` says what best they had.
+        untold: the guesses about to be reported, for which `Standings.before` is filled in.
     """
     found = {game_id: Standings() for game_id in game_ids}
     return found | _read(tx, {"games": found.keys()}, untold)
@@ -108,7 +108,7 @@ def published(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]
 def among(
     tx: Connection, game_ids: Collection[int], player_ids: Collection[int], untold: Collection[str]
 ) -> dict[int, Standings]:
-    """The same of some players only, where thousands play one game; ranks are those among them."""
+    """Return `standings` for these players only, ranked among themselves. A daily can have thousands of players."""
     return _read(tx, {"games": game_ids, "players": player_ids}, untold)
 
 
@@ -127,7 +127,7 @@ def _read(
     }
 
 
-# More than a game will ever have guesses: what a guess is worth and its place among them are one number.
+# More than any game has guesses, so that a guess's value and its ordinal can be packed into one number.
 _MANY = 2**32
 
 
@@ -144,10 +144,10 @@ WORTH: ColumnElement[int] = case(*((games.c.mode == mode, _worth(spec)) for mode
 
 @cache
 def _query(some_players: bool, only_published: bool = False) -> AnySelect:
-    """Each player's best guess, game by game.
+    """Build the query for each player's best guess in each game.
 
-    The highest worth, and of those that reached it the first, is the highest of one number made of both: each guess is
-    looked at once, in the order of an index, where window functions sort and copy them all.
+    Value and ordinal are packed into one number, whose maximum is the earliest guess with the highest value. This reads
+    each guess once in index order, whereas a window function would sort and copy them all.
     """
     which = listed(games.c.id, "games")
     if some_players:
@@ -187,7 +187,7 @@ def _query(some_players: bool, only_published: bool = False) -> AnySelect:
 
 
 def _before() -> AnySelect:
-    """What `Standings.before` is made of. Scores come in any order: what was told already was had before too."""
+    """Build the query for `Standings.before`. Scores arrive in any order, so reported later guesses count too."""
     asked, earlier, told = guesses.alias(), guesses.alias(), guesses.alias()
     had = select(func.max(func.coalesce(earlier.c.points, func.length(earlier.c.symbols) * IN_PLACE))).where(
         *_same(earlier, asked), earlier.c.number < asked.c.number
@@ -204,7 +204,7 @@ def _before() -> AnySelect:
 
 
 def _same(one: FromClause, other: FromClause) -> tuple[ColumnElement[bool], ...]:
-    """Guesses of one player in one game that count."""
+    """Match the guesses in ``one`` that are not late and have the same player and game as ``other``."""
     return (
         one.c.game_id == other.c.game_id,
         one.c.player_id == other.c.player_id,
@@ -216,7 +216,7 @@ _BEFORE = _before()
 
 
 def _places(bests: Iterable[AnyRow]) -> Iterator[Place]:
-    """Each player's best guess to their place, best first."""
+    """Turn each player's best guess into a standing, best first."""
     for rank, row in enumerate(sorted(bests, key=_order), 1):
         yield Place(
             player_id=row.player_id,

@@ -156,7 +156,9 @@ _CHALLENGE = (
         finishes,
         (finishes.c.game_id == challenges.c.game_id) & (finishes.c.player_id == challenges.c.player_id),
     )
-    .where(challenges.c.code == bindparam("code"), challenges.c.player_id > 0)  # below 0: they were forgotten
+    .where(
+        challenges.c.code == bindparam("code"), challenges.c.player_id > 0
+    )  # forgotten players have negative ids
 )
 
 

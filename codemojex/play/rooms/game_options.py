@@ -18,7 +18,7 @@ from codemojex.store.schema import finishes, games, rooms
 
 @dataclass(frozen=True, slots=True)
 class Wishes:
-    """The options requested for a new game, as in `GameOptions`. None leaves an option open."""
+    """The options requested for a new game, as in `GameOptions`. None leaves an option unset."""
 
     level: Level | None = None
     mode: Mode | None = None
@@ -33,7 +33,7 @@ class Wishes:
             check_minutes(self.minutes)
 
     def before(self, others: Wishes) -> Wishes:
-        """Return these wishes, with the open options taken from ``others``."""
+        """Return these options, with the unset ones taken from ``others``."""
         return Wishes(
             self.level or others.level,
             self.mode or others.mode,
@@ -43,7 +43,7 @@ class Wishes:
 
 
 def wishes_said(words: str | None) -> Wishes:
-    """Parse the output of `games.words`. None gives empty wishes."""
+    """Parse the output of `games.words`. None leaves every option unset."""
     if words is None:
         return Wishes()
     level, mode, theme, *minutes = words.split()
@@ -53,7 +53,7 @@ def wishes_said(words: str | None) -> Wishes:
 def complete_wishes(tx: Connection, wishes: Wishes, room: Room, player: Player, usual: Wishes) -> GameOptions:
     """Return the options of the game that ``player`` gets in ``room``.
 
-    Open options come from the settings of the group, or else of the player, and then from ``usual``. The last resort
+    Unset options come from the settings of the group, or else of the player, and then from ``usual``. The last resort
     is the default mode and theme, at the level of the group's or the player's last game.
     """
     return options_for(tx, room, player.id, player.mode, usual, wishes)

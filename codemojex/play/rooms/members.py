@@ -42,7 +42,7 @@ class Member:
 
 @dataclass(frozen=True, slots=True)
 class Membership:
-    """A player's place in a link room.
+    """A player's membership of a link room.
 
     Attributes:
         playing: the room has an open game.

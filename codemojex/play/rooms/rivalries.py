@@ -162,7 +162,7 @@ def _score(rows: Sequence[AnyRow]) -> DuelScore:
 
 
 def _result_columns(finish: FromClause, prefix: str) -> list[ColumnElement[Any]]:
-    """A player who gave up without guessing has no row in `finishes`."""
+    """Return a duel result's columns, with defaults: a player who gave up without guessing has no `finishes` row."""
     return [
         func.coalesce(finish.c.cracked, false()).label(f"{prefix}_cracked"),
         func.coalesce(finish.c.guesses, 0).label(f"{prefix}_guesses"),
@@ -271,7 +271,7 @@ def _pending() -> AnySelect:
 
 
 def _is_pending(rematch: FromClause, rival: ColumnElement[int]) -> ColumnElement[bool]:
-    """A rematch is pending if it has a result and neither side has opened its code as a challenge."""
+    """Match a rematch that has a result, and whose code neither side has opened as a challenge."""
     answer = games.alias("answer")
     opened = exists().where(
         challenges.c.root_id == rematch.c.id,

@@ -1,4 +1,4 @@
-"""Rooms, where games are played: a private chat, a group, a forum topic, a circle of friends, or a daily."""
+"""Rooms, where games are played: a private chat, a group, a forum topic, a friends' room, or a daily."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class RoomKind(StrEnum):
     GROUP = "group"
     TOPIC = "topic"
     LINK = "link"  # joined by a code, see `members`
-    DAILY = "daily"  # everybody's, see `daily`
+    DAILY = "daily"  # shared by all players, see `daily`
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,12 +27,12 @@ class BoardRow(NamedTuple):
     """One player on the board.
 
     Attributes:
-        rank: from 1; None without points, and while a blind game is open.
-        name: as Telegram tells it, uncut; escape it.
-        best: what their best guess is worth, hints not paid; None before a score and where the mode keeps it back.
-        exact, misplaced: of the best guess; None if the mode hides them.
-        guesses: how many count so far.
-        hints: how many they were given; the rank has them paid.
+        rank: starts at 1; None without points, and while a blind game is open.
+        name: the full name. It is untrusted text and must be escaped.
+        best: the value of their best guess, before the cost of hints; None if unscored or hidden by the mode.
+        exact, misplaced: the marks of the best guess; None if the mode hides them.
+        guesses: the number of guesses that count so far.
+        hints: the number of hints taken. The rank includes their cost.
     """
 
     rank: int | None
@@ -47,13 +47,13 @@ class BoardRow(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Standing:
-    """Where one player stands.
+    """One player's standing, as they may see it.
 
     Attributes:
-        best, rank: None where there is none yet and where the mode keeps it back.
-        of: players who are placed; 0 while a blind game is open.
-        guesses: how many of theirs count so far.
-        hints: how many they were given, before their first guess too.
+        best, rank: None if there is none yet, or if the mode hides it.
+        of: the number of ranked players; 0 while a blind game is open.
+        guesses: the number of their guesses that count so far.
+        hints: the number of hints taken, even before their first guess.
     """
 
     best: int | None
@@ -68,8 +68,8 @@ class BoardView:
     """The board of one game.
 
     Attributes:
-        rows: best first; in an open blind game by player id, since any other order would tell.
-        mine: where the person who looks stands; None when nobody in particular does.
+        rows: best first. In an open blind game they are ordered by player id, so that the order reveals nothing.
+        mine: the viewer's standing; None if there is no viewer.
     """
 
     game: GameView
@@ -77,13 +77,13 @@ class BoardView:
     mine: Standing | None = None
 
 
-# Where so many play, places are read anew only after so long.
+# Boards with at least this many players are cached for this long.
 _CROWD = 500
 _KEPT = timedelta(seconds=15)
 
 
 class SharedBoard(NamedTuple):
-    """A board as it was read, with the standings that it shows."""
+    """A cached board, with the time at which it was read and the standings that it shows."""
 
     at: datetime
     rows: tuple[BoardRow, ...]
@@ -97,10 +97,10 @@ def board(
     kept: dict[tuple[int, bool], SharedBoard] | None = None,
     now: datetime | None = None,
 ) -> BoardView:
-    """The board of a game as ``viewer_id`` may see it.
+    """Return the board of a game as ``viewer_id`` may see it.
 
     Args:
-        kept: boards of games that very many play, as of some seconds before ``now``; looks at them share one reading.
+        kept: a cache that lets the viewers of a very large game share one query for a few seconds. It needs ``now``.
 
     Raises:
         LookupError: there is no such game.
@@ -126,7 +126,7 @@ def board(
 
 
 def boards(tx: Connection, these: Collection[GameView]) -> dict[int, BoardView]:
-    """The boards of games as nobody in particular may see them, by game."""
+    """Return the boards of these games without a viewer's standing, by game id."""
     tables = standings(tx, [view.id for view in these])
     return {view.id: BoardView(view, board_rows(view, tables[view.id])) for view in these}
 
@@ -169,15 +169,14 @@ def _standing(tx: Connection, view: GameView, table: Standings, player_id: int) 
 
 
 class FeedLine(NamedTuple):
-    """One guess that was told, or is told with this.
+    """A guess whose result has been reported, or is being reported in this message.
 
     Attributes:
-        name: as Telegram tells it, uncut; escape it.
-        symbols: its emojis, one after another.
-        total: None where the mode keeps it back.
-        exact, misplaced: None if the mode hides them.
-        late: admitted after the winning guess; does not count.
-        ordinal: nth of the game.
+        name: the player's full name. It is untrusted text and must be escaped.
+        symbols: the emojis, concatenated.
+        total, exact, misplaced: None if the mode hides them.
+        late: it was admitted after the winning guess, and does not count.
+        ordinal: its position among all guesses of the game.
     """
 
     name: str
@@ -191,18 +190,19 @@ class FeedLine(NamedTuple):
 
 
 class Feed(NamedTuple):
-    """Some guesses of a game in the order of their admission, and how many it has in all."""
+    """A page of a game's guesses in admission order, and the game's total number of guesses."""
 
     lines: Sequence[FeedLine]
     total: int
 
 
 def feed(tx: Connection, game: GameView, carried: Collection[str], most: int, page: int = 1) -> Feed:
-    """The guesses ``carried``, and others as they fit: the newest, or an earlier page of them.
+    """Return the guesses ``carried``, and as many others from the given page as fit.
 
     Args:
-        most: lines in all; more only where there are more carried ones.
-        page: 1 has the newest.
+        carried: the ids of the guesses whose results this message delivers.
+        most: the maximum number of lines, exceeded only if there are more carried guesses.
+        page: 1 has the newest guesses.
     """
     about = {"game": game.id, "carried": carried, "most": most, "skip": (page - 1) * most}
     rows = fetch(tx, _PAGE, about)
@@ -214,7 +214,7 @@ def feed(tx: Connection, game: GameView, carried: Collection[str], most: int, pa
 
 
 def guesses_on(tx: Connection, theirs: Mapping[int, GameView]) -> dict[int, list[FeedLine]]:
-    """The guesses of the players of cards, by card, in the order of admission.
+    """Return the guesses of each card's player in admission order, by card id.
 
     Args:
         theirs: the game of each card.
@@ -226,7 +226,7 @@ def guesses_on(tx: Connection, theirs: Mapping[int, GameView]) -> dict[int, list
 
 
 def told_guesses(tx: Connection, game: GameView, player_id: int) -> list[FeedLine]:
-    """The guesses of one player that they were told of, in the order of their admission."""
+    """Return a player's guesses whose results were delivered, in admission order."""
     query = (
         select(*_SHOWN)
         .join(players, players.c.id == guesses.c.player_id)
@@ -236,13 +236,13 @@ def told_guesses(tx: Connection, game: GameView, player_id: int) -> list[FeedLin
     return [_line(row, game) for row in tx.execute(query)]
 
 
-# What `_line` needs: to read the times of a guess takes longer than all of this.
+# The columns that `_line` needs. Timestamps are left out, because they are slow to convert.
 _SHOWN = (
     *(guesses.c.id, guesses.c.player_id, guesses.c.symbols, guesses.c.late, guesses.c.ordinal),
     *(guesses.c.points, guesses.c.exact, guesses.c.misplaced),
     *(players.c.first_name, players.c.last_name),
 )
-# A guess without a notice may be a crack that nobody knows of before the settlement.
+# Only guesses with a notice: any other may be a crack, which stays secret until the game is settled.
 _TOLD: AnySelect = (
     select(*_SHOWN)
     .join(players, players.c.id == guesses.c.player_id)

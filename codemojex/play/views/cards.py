@@ -41,26 +41,27 @@ _FAR_IN_PRIVATE = (
 
 
 class CardView(NamedTuple):
-    """What a card shows.
+    """The data that a card shows.
 
     Attributes:
-        kind: of the room that the game is played in.
-        player_id: whose card it is; None: everybody's in a group.
-        guesses: those told so far, in the order of admission; in a group the newest, or an earlier page of them.
-        used: how many its player has sent, told or not.
-        players: how everybody stands, where several play together.
-        draft, version, pins: the guess that its player puts together; a slot for each place, or nothing pinned.
-        playing: the game takes guesses, and its player has one left.
-        code: of the room that friends have joined, if it is played in one.
-        day: of the puzzle that the game is, YYYY-MM-DD.
-        vote: to give up; None where nobody wants to.
-        page, pages: from 1. A group's first page has the newest guesses; a player's second has the More menu.
-        far: so much was said below it that it is out of sight.
-        topic: where it stands.
-        learning: its player has guessed in no other game in private, and has not turned tips off.
-        hints: how many its player has received.
-        voted: its player has voted to give up this game in a room of friends.
-        challenge: a friend's challenge led to this game.
+        kind: the kind of the game's room.
+        player_id: the card's owner; None for a group's shared card.
+        guesses: the reported guesses in admission order; in a group, one page of them.
+        used: the number of guesses that the player has made, including unreported ones.
+        players: the board, in a shared game.
+        draft, version: the guess that the player is composing.
+        pins: the pinned symbol of each position, or None.
+        playing: the game is open, and the player can still guess.
+        code: the join code, in a friends' room.
+        day: the day of a daily, as YYYY-MM-DD.
+        vote: the votes to give up; None if there are none.
+        page, pages: start at 1. A group's first page has the newest guesses; a player's second has the More menu.
+        far: later messages have pushed the card out of sight.
+        topic: the topic that the card is in.
+        learning: the player has guessed in no other game in private, and has not turned tips off.
+        hints: the number of hints that the player has taken.
+        voted: the player has voted to give up this game in a friends' room.
+        challenge: the game was opened from a friend's challenge.
         app_link: opens the game in the Mini App, if that is available.
     """
 
@@ -89,14 +90,14 @@ class CardView(NamedTuple):
 
     @property
     def shared(self) -> bool:
-        """Everybody in a group sees this one."""
+        """Whether this is a group's shared card."""
         return self.player_id is None
 
 
 def card_views(tx: Connection, these: Collection[Card]) -> dict[int, CardView]:
-    """What these cards show, by card; on those of groups the guesses are still missing.
+    """Return the view of each card, by card id. Group cards are returned without their guesses.
 
-    As many statements for a hundred as for one, as long as nobody has pins.
+    The number of statements is constant, unless players have pins.
     """
     about = fetch(tx, _ABOUT, {"cards": [card.id for card in these]})
     games = {row.id: as_view(row) for row in about}
@@ -144,7 +145,7 @@ def _learning(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnEle
 
 
 def _about() -> AnySelect:
-    """Of each card, the room of its game, how far its player is in that, and what lies below it."""
+    """Build the query for each card's game and room, its player's progress, and the messages below it."""
     game, player = cards.c.game_id, cards.c.player_id
     mine = guesses.c.game_id == game, guesses.c.player_id == player
     solved = exists().where(*mine, is_crack())
@@ -171,7 +172,7 @@ def _about() -> AnySelect:
 
 
 def _below(table: FromClause, *which: ColumnElement[bool]) -> ColumnElement[int]:
-    """How many messages of a table lie below a card, as far as it matters."""
+    """Count the messages in ``table`` that come after a card, up to `FAR`."""
     row = table.c
     lower = row.chat_id == cards.c.chat_id, row.message_id > cards.c.message_id
     there = select(row.message_id).where(*lower, row.thread_id == cards.c.topic, *which)

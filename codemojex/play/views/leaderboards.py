@@ -15,12 +15,12 @@ from codemojex.play.results.periods import EVER, EVERYBODY, month_of, week_of
 from codemojex.store.schema import AnyRow, players, seasons
 
 FIRST = 10
-# Ranks are told up to here: whoever comes after so many is not counted for.
+# Ranks are counted only this far, which bounds the query.
 RANKED = 10_000
 
 
 class Period(StrEnum):
-    """How far back a board looks; the words after ``/top``."""
+    """The period of a leaderboard. The values are the arguments of ``/top``."""
 
     TODAY = "today"
     WEEK = "week"
@@ -36,14 +36,14 @@ class Period(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Leader:
-    """One player on a board.
+    """One player on a rating leaderboard.
 
     Attributes:
-        rank: from 1; equals share a place, as in 1, 2, 2, 4. `RANKED` + 1 stands for all that come later.
-        name: as Telegram tells it, uncut; escape it. None of who has not agreed to be named.
-        rating: as it was at the end of the period; None of who has none.
-        provisional: too few games have counted for it so far.
-        wins: games of the group that they were the first to crack; 0 on everybody's board.
+        rank: starts at 1, and ties share a rank, as in 1, 2, 2, 4. `RANKED` + 1 stands for every later rank.
+        name: untrusted text that must be escaped; None if the player has not agreed to be named.
+        rating: the rating at the end of the period; None if the player has none.
+        provisional: the player has too few rated games.
+        wins: the number of games won in the group; 0 on the global leaderboard.
     """
 
     rank: int
@@ -56,11 +56,11 @@ class Leader:
 
 @dataclass(frozen=True, slots=True)
 class LeaderBoard:
-    """A board.
+    """A rating leaderboard.
 
     Attributes:
-        rows: the first ten.
-        mine: the row of whoever looks, when they come after these; None also when they are not on the board.
+        rows: the top ten.
+        mine: the viewer's row if it comes after them, otherwise None.
     """
 
     rows: tuple[Leader, ...]
@@ -81,7 +81,7 @@ def period_key(period: Period, day: str) -> str:
 def board_of_everybody(
     tx: Connection, period: Period, at: datetime, tz: str, viewer_id: int | None = None
 ) -> LeaderBoard:
-    """The best of all who have a rating. Strangers see the names of those who agreed, and whoever looks their own."""
+    """Return the global rating leaderboard. It names only the viewer and the players who agreed to be named."""
     here = {"period": period_key(period, local_day(at, tz))}
     best = tx.execute(_BEST, here).all()
 
@@ -103,7 +103,7 @@ def board_of_everybody(
 def board_of_group(
     tx: Connection, chat_id: int, period: Period, at: datetime, tz: str, viewer_id: int | None = None
 ) -> LeaderBoard:
-    """Who has played in a group: by their ratings, then by the games that they were the first to crack there."""
+    """Return a group's leaderboard, ordered by rating and then by wins in the group."""
     about = {"chat": chat_id, "period": period_key(period, local_day(at, tz)), "viewer": viewer_id}
     rows = [
         Leader(
@@ -142,7 +142,7 @@ _AHEAD = select(func.count()).select_from(
     .limit(bindparam("most"))
     .subquery()
 )
-# Few are banned, so they are found by themselves and not among all who are ahead.
+# Few players are banned, so they are counted separately instead of joining every player who is ahead.
 _BANNED_AHEAD = (
     select(func.count())
     .select_from(players)
@@ -152,9 +152,9 @@ _BANNED_AHEAD = (
 
 
 def _of_group() -> Any:
-    """The first of a group, and whoever looks.
+    """Build the query for a group's top players and the viewer.
 
-    A rating is that of the period; of who has played nothing for it then, the one they have.
+    A player who has no rated game in the period is shown with their current rating.
     """
     here, then, now = seasons.alias("here"), seasons.alias("then"), seasons.alias("now")
 

@@ -25,11 +25,11 @@ from codemojex.store.schema import (
 
 @dataclass(frozen=True, slots=True)
 class Entrant:
-    """Somebody who plays the puzzle from a post.
+    """A player who started the daily from a group's post.
 
     Attributes:
-        name: as Telegram tells it, uncut; escape it.
-        guesses: that it took; 0: every one was used in vain; None: they are at it.
+        name: the full name. It is untrusted text and must be escaped.
+        guesses: the number that it took to crack the code; 0 if they failed; None if they are still playing.
     """
 
     player_id: int
@@ -40,7 +40,7 @@ class Entrant:
 
 @dataclass(frozen=True, slots=True)
 class DayResult:
-    """How the post of the day before went: its code, how many have played, and how many have cracked it."""
+    """The outcome of the previous day's post: the code, and how many players finished it and cracked it."""
 
     code: str
     players: int
@@ -49,12 +49,12 @@ class DayResult:
 
 @dataclass(frozen=True, slots=True)
 class PostView:
-    """What a post shows.
+    """The data that a daily post shows.
 
     Attributes:
-        day: YYYY-MM-DD.
-        entrants: whoever took the fewest guesses first, and those last who are at it.
-        yesterday: None where there was no post, or its day is not quite over.
+        day: the day as YYYY-MM-DD.
+        entrants: fewest guesses first; those still playing come last.
+        yesterday: None if there was no post yesterday, or its daily is still open.
     """
 
     game: GameView
@@ -64,7 +64,7 @@ class PostView:
 
 
 def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
-    """What the post ``card`` of the puzzle ``game`` shows."""
+    """Return the view of the post ``card`` for the daily ``game``."""
     found = [
         Entrant(row.id, full_name(row.first_name, row.last_name), row.guesses, row.hints)
         for row in tx.execute(_ENTRANTS, {"card": card.id, "game": game.id, "day": day})
@@ -76,7 +76,7 @@ def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
 
 
 def _place(entrant: Entrant) -> tuple[bool, bool]:
-    """Those who have cracked it, then those who have not; the query has them in the order of their guesses."""
+    """Sort players who cracked the code first, then those who failed. The query already orders them by guesses."""
     return entrant.guesses is None, entrant.guesses == 0
 
 

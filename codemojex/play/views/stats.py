@@ -106,13 +106,13 @@ class StatsView:
 
     @property
     def fastest(self) -> tuple[int, Level] | None:
-        """The fewest guesses that a code took them, and its level: the hardest of several."""
+        """The fewest guesses that cracked a code, and that game's level. A tie goes to the hardest level."""
         found = [(min(each.cracked), each.level) for each in reversed(self.levels) if each.cracked]
         return min(found, key=lambda crack: crack[0], default=None)
 
     @property
     def missing(self) -> int:
-        """Games until the rating is no longer provisional."""
+        """The number of games left until the rating is no longer provisional."""
         return max(0, PROVISIONAL - self.rated)
 
 
@@ -173,13 +173,13 @@ def _with_daily(view: StatsView, each: UnsettledDaily) -> StatsView:
 
 @dataclass(frozen=True, slots=True)
 class PlayedGame:
-    """A game that is over, as one of its players ended it.
+    """One player's result in a finished game.
 
     Attributes:
-        guesses, of: how many they used of those they had.
-        won: they were first; in a group nobody else cracks it.
-        moved: their rating, by so much; None where the game does not count for it.
-        day: the day of a daily puzzle.
+        guesses, of: the number of guesses used, and the number allowed.
+        won: they were the first to crack the code.
+        moved: the change in their rating; None if the game is unrated.
+        day: the day of a daily.
         challenge: the code came from a friend, or was sent to one as a rematch.
     """
 
@@ -202,10 +202,10 @@ PAGE = 6
 def history(
     tx: Connection, player_id: int, page: int, *, private: bool = False
 ) -> tuple[list[PlayedGame], bool]:
-    """The games of a person, the last first, and whether there are earlier ones.
+    """Return a page of a player's finished games, newest first, and whether there are more.
 
     Args:
-        page: from 1, of `PAGE` games each.
+        page: starts at 1; each page has `PAGE` games.
         private: only the player sees the list, so its first page also has their unsettled dailies.
     """
     about = {"player": player_id, "most": PAGE + 1, "before": PAGE * (page - 1)}
@@ -289,7 +289,7 @@ _HISTORY = (
 
 
 def last_ended(tx: Connection, player_id: int, room_ids: Collection[int]) -> GameView | None:
-    """The game that ended last, of these rooms or of the dailies the person has played in; None: there is none."""
+    """Return the game that ended last among those of these rooms and the player's dailies, if any."""
     dailies = (
         select(finishes.c.game_id)
         .join(games, games.c.id == finishes.c.game_id)

@@ -116,7 +116,7 @@ def _rating(finish: AnyRow | None) -> RatingChange | None:
 
 
 def _result(finish: AnyRow | None) -> DuelResult:
-    """A player who gave up without guessing has no row in `finishes`."""
+    """Convert a row of `finishes`. A player who gave up without guessing has none."""
     return (
         DuelResult(False, 0) if finish is None else DuelResult(finish.cracked, finish.guesses, finish.hints)
     )

@@ -16,9 +16,9 @@ from codemojex.store.statements import given, listed
 
 
 class Version(NamedTuple):
-    """Compare two of these for equality. They never leave the server, because they change before a settlement.
+    """A fingerprint of a game's state. It changes before a settlement, so it must never leave the server.
 
-    They ignore changes of names and, in a finished game, of the rating and the number of players of a daily.
+    It ignores changes of names and, in a finished game, of the rating and the number of players of a daily.
 
     Attributes:
         registered: the player is stored, which ends when they are forgotten.
