@@ -1,4 +1,4 @@
-"""Fixtures of the play tests: a database, and a table to play at."""
+"""Fixtures for the play tests: a store, an open game and a statement recorder."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from tests.statements import sent_by
 
 
 @pytest.fixture
-async def table(store: Store) -> Table:  # the fixture imported above
+async def table(store: Store) -> Table:
     """Ada's private chat with an open classic game whose secret is 🍎🍌🍇🍓🍒🍍."""
     return await seat(store)
 
 
 @pytest.fixture
 async def crowd(database_url: str) -> AsyncIterator[Store]:
-    """A store with enough connections for several workers to be inside transactions of their own."""
+    """A store with enough connections for several concurrent transactions."""
     opened = open_store(database_url, connections=6)
     yield opened
     await opened.aclose()
@@ -28,7 +28,7 @@ async def crowd(database_url: str) -> AsyncIterator[Store]:
 
 @pytest.fixture
 def statements() -> Callable[[Store], AbstractContextManager[list[str]]]:
-    """What is sent to the database inside a `with`, without BEGIN."""
+    """A context manager that collects the SQL statements sent to a store, except BEGIN."""
 
     @contextmanager
     def noted(store: Store) -> Iterator[list[str]]:

@@ -1,4 +1,4 @@
-"""Makers: a game in any state in one call, and short words for what happens in it."""
+"""Factories for games in each kind of room, and helpers to play them."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 MISS = "🥝🍑🍋🍉🍈🍐"  # 0
 NEAR_TOO = "🍎🍇🍌🍓🍒🍍"  # 560
 FAR_TOO = "🍎🍌🥝🍑🍋🍇"  # 240
-# Nobody may guess the same twice in a game: a hundred that differ, 0 each, the first of them MISS.
+# A player cannot repeat a guess, so these are 100 distinct guesses worth 0 points. The first is MISS.
 WRONG = tuple("".join(six) for six in itertools.islice(itertools.permutations(MISS), 100))
 NONCE = "00112233445566778899aabbccddeeff"
 
@@ -49,13 +49,13 @@ _ids = itertools.count(1)
 
 
 def mint(namespace: str) -> str:
-    """The next id of this test process."""
+    """Return the next sequential id of this test process."""
     return f"{namespace}{next(_ids):011d}"
 
 
 @dataclass
 class Table:
-    """A room with an open game, and who plays there."""
+    """A room with an open game and its players."""
 
     store: Store
     room: Room
@@ -71,15 +71,15 @@ class Table:
         return self.people[ADA.id]
 
     def chat_of(self, person: Person) -> int:
-        """Where somebody plays: the room's chat, or their own where it has none."""
+        """Return the chat that a person plays in: the room's, or their private chat if the room has none."""
         return person.id if self.room.chat_id is None else self.room.chat_id
 
     def at(self, seconds: float) -> datetime:
-        """So long after the game was opened."""
+        """Return the time ``seconds`` after the game was opened."""
         return self.now + timedelta(seconds=seconds)
 
     async def join(self, person: Person) -> None:
-        """Somebody else plays here, too."""
+        """Register another player."""
         self.people[person.id] = await self.store.transact(lambda tx: players.seen(tx, person, self.now))
 
     async def guess(
@@ -136,18 +136,18 @@ class Table:
     async def give_up(
         self, person: Person = ADA, *, admin: bool = False, seconds: float = 6
     ) -> settlement.SettledGame | votes.Vote:
-        """Give the game up, or vote for it."""
+        """Give up the game, or vote to."""
         player = self.people[person.id]
         return await self.store.transact(
             lambda tx: votes.give_up(tx, self.room, player, self.at(seconds), mint, admin=admin)
         )
 
     async def row(self) -> Any:
-        """The game's row."""
+        """Return the game's row."""
         return (await rows(self.store, schema.games, id=self.game.id))[0]
 
     async def guesses(self) -> list[Any]:
-        """The game's guesses in the order of admission."""
+        """Return the game's guesses in admission order."""
         found = await rows(self.store, schema.guesses, game_id=self.game.id)
         return sorted(found, key=lambda row: row.ordinal)
 
@@ -164,7 +164,7 @@ async def seat(
     chat: ChatRef | None = None,
     room: Room | None = None,
 ) -> Table:
-    """A room with an open game: the first person's private chat, or ``chat``, or ``room``."""
+    """Open a game in ``room``, in ``chat`` or, by default, in the first person's private chat."""
     where = chat or ChatRef(people[0].id, "private", people[0].first_name)
 
     def make(tx):
@@ -179,12 +179,12 @@ async def seat(
 
 
 async def group(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
-    """A group with an open game without a clock that matters."""
+    """Open a game in a group."""
     return await seat(store, people, chat=ChatRef(GROUP, "supergroup", "Fruit"), **options)
 
 
 async def circle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
-    """A room that friends have joined by its code, with an open game; each plays in their own chat."""
+    """Open a game in a friends' room, where each member plays in their private chat."""
 
     def gather(tx):
         known = [players.seen(tx, person, T0) for person in people]
@@ -197,7 +197,7 @@ async def circle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **optio
 
 
 async def puzzle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **options: Any) -> Table:
-    """The puzzle of the day of `T0`, a pegs game of eight guesses each unless told otherwise."""
+    """Open the daily of `T0`, by default in pegs mode with eight guesses per player."""
     options = {"mode": Mode.PEGS, "limits": Limits(daily=8, per_second=0), **options}
     day = daily.local_day(T0, "UTC")
 
@@ -209,14 +209,14 @@ async def puzzle(store: Store, people: Sequence[Person] = (ADA, BO, CY), **optio
 
 
 def finish_days(tx: Connection, player_id: int, *days: str) -> None:
-    """Have somebody finish the puzzles of these days, at noon and with the third guess."""
+    """Record that a player cracked the dailies of these days, at noon and with the third guess."""
     for day in map(date.fromisoformat, days):
         at = datetime.combine(day, T0.timetz())
         streaks.record(tx, [Finish(player_id, 3, at, Run(day, 1))])
 
 
 async def composer(store: Store, game_id: int, player_id: int) -> int:
-    """The id of a player's composer that nothing waits to show."""
+    """Create a player's card without a pending notice, and return its id."""
     values = {"kind": "composer", "chat_id": player_id, "game_id": game_id, "player_id": player_id}
 
     def write(tx):
@@ -226,7 +226,7 @@ async def composer(store: Store, game_id: int, player_id: int) -> int:
 
 
 async def rows(store: Store, table: SqlTable, **where: Any) -> list[Any]:
-    """Rows of a table, in the order of their key."""
+    """Return the rows of a table that match ``where``, in primary key order."""
     query = select(table).order_by(*table.primary_key.columns)
     for name, value in where.items():
         query = query.where(table.c[name] == value)

@@ -1,4 +1,4 @@
-"""How a database finds the rows of a statement: the steps that read a whole table, as its own plan tells them."""
+"""Find the steps of a query plan that scan a whole table."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from codemojex.store.postgres import PLAN_EACH_CALL
 from codemojex.store.schema import metadata
 from tests.statements import sent_by
 
-_TABLES = {*metadata.tables, "other", "first", "pin", "hint"}  # the others are aliases
-# Indexes of a part of a table that grows with its history all the same.
+_TABLES = {*metadata.tables, "other", "first", "pin", "hint"}  # the extra names are aliases
+# Partial indexes that still grow with the table's history.
 _OF_MANY = {"ix_games_winner_id", "ix_notices_card_id", "ix_notices_of_others"}
-# An index of the few rows that wait for something may be walked from end to end; any other holds all there is.
+# Scanning a partial index of pending rows is cheap. Scanning any other index counts as a full scan.
 _PARTIAL = {
     index.name
     for table in metadata.tables.values()
     for index in table.indexes
     if index.dialect_options["sqlite"]["where"] is not None
 } - _OF_MANY
-# PostgreSQL goes by what there is: only of tables with rows in them it says what it would do with many.
+# PostgreSQL plans from statistics, so its plans are meaningful only for the tables that the tests fill.
 _LARGE = {"players", "rooms", "games", "guesses", "updates", "notices", "finishes", "cards"}
 
 Sent = dict[str, Any]
@@ -33,7 +33,7 @@ Sent = dict[str, Any]
 
 @contextlib.contextmanager
 def noted(store: Store) -> Iterator[Sent]:
-    """Statements that look for rows while this is entered, each with parameters of one run; filled at the end."""
+    """Collect each statement that looks up rows, with one set of its parameters. The dict is filled on exit."""
     found: Sent = {}
     with sent_by(store) as sent:
         yield found
@@ -43,7 +43,7 @@ def noted(store: Store) -> Iterator[Sent]:
 
 
 async def whole(store: Store, sent: Sent, *, as_configured: bool = False) -> set[tuple[str, str]]:
-    """(step, statement) of every step that reads a whole table.
+    """Return a (step, statement) pair for every step that scans a whole table.
 
     Args:
         as_configured: let PostgreSQL choose hash and merge joins, as it may in production.
@@ -55,7 +55,7 @@ async def whole(store: Store, sent: Sent, *, as_configured: bool = False) -> set
             tx.connection.driver_connection.prepare_threshold = (
                 None  # "explained" is a different statement each time
             )
-            # Of small tables it would rather read all; asked not to, it does so where nothing else is possible.
+            # PostgreSQL prefers to scan small tables. With these off, it does so only if no index applies.
             for way in () if as_configured else ("seqscan", "hashjoin", "mergejoin"):
                 tx.execute(text(f"SET LOCAL enable_{way} = off"))
         if PLAN_EACH_CALL in sent:
@@ -92,7 +92,7 @@ def _of_postgresql(tx: Any, statement: str, parameters: Any) -> list[str]:
 
 
 def _walks(node: dict[str, Any]) -> bool:
-    """Whether a step reads a table from end to end."""
+    """Return whether a step scans a large table from end to end."""
     reads = node["Node Type"] in ("Seq Scan", "Index Scan", "Index Only Scan")
     if not reads or node["Relation Name"] not in _LARGE:
         return False

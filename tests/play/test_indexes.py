@@ -106,7 +106,7 @@ async def _sweeper(table):
 
     def fold(tx):
         retention.fold_games(tx, T0 + timedelta(days=1), 10)
-        # As if it had been ready: with some of its players, and whole.
+        # Fold the game as if it were due: first for some of its players, then completely.
         retention._fold(tx, T0, [table.game.id], [ADA.id])
         retention._fold(tx, T0, [table.game.id])
 
@@ -254,20 +254,19 @@ RUNS = [
     _forgotten,
 ]
 
-# What could not be handled is read from end to end, and what people have asked for: that is a handful of rows.
-# The gate reads every ban and the one row of `deployment`.
+# Small tables that may be scanned: quarantined updates, privacy requests, bans and the one row of `deployment`.
 FEW = ("poison", "requests", "bans", "deployment")
 
 
 @pytest.mark.parametrize("run", RUNS)
 async def test_no_query_of_the_running_system_reads_a_whole_table_of_sqlite(sqlite_url, run):
-    """SQLite explains its plans the same way on any amount of rows."""
+    """SQLite's plans do not depend on the number of rows."""
     assert await _whole(sqlite_url, run) == set()
 
 
 @pytest.mark.parametrize("run", RUNS)
 async def test_no_query_of_the_running_system_reads_a_whole_table_of_postgresql(own_postgres_url, run):
-    """Its planner goes by what there is, so there is a past."""
+    """PostgreSQL's plans depend on the data, so the database is filled first."""
     assert await _whole(own_postgres_url, run, past=5_000) == set()
 
 
@@ -288,7 +287,7 @@ async def test_the_apps_reads_use_indexes_when_planned_on_a_new_postgresql_datab
 
 
 def _larger(tx):
-    """More of what a past of told guesses has little of: people, their rooms, cracks."""
+    """Add the rows that the generated history lacks: many players, their rooms, and cracks."""
     many = "FROM generate_series(7000000000, 7000020000) AS n"
     tx.exec_driver_sql(
         f"INSERT INTO players (id, first_name, created_at, seen_at) SELECT n, '', now(), now() {many}"

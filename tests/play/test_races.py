@@ -1,4 +1,4 @@
-"""Races: real transactions at the same time, in random order, and what must hold whatever happens."""
+"""Invariants that must hold when real transactions run concurrently in random order."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.play.makers import ADA, FAR, GROUP, MISS, NEAR, SECRET, Person, circle, group, rows, seat
 
-# SQLite lets one writer in at a time: fewer interleavings there are to find.
+# SQLite allows one writer at a time, so it has fewer interleavings to explore.
 ROUNDS = {"PostgreSQL": 70, "SQLite": 40}
 DUELS = 200
 SCORERS = 3
 
 
 async def _jumble(dice, *tasks):
-    """Run tasks at once, each starting a little later than it might."""
+    """Run tasks concurrently, each after a short random delay."""
 
     async def late(task):
         for _ in range(dice.randrange(4)):
@@ -33,7 +33,7 @@ async def _jumble(dice, *tasks):
 
 
 async def _score_and_settle(table, ids):
-    """What a worker does: a batch, then the games that it may have ended."""
+    """Score a batch and settle the game if it may have ended, as a worker does."""
     batch = await table.score(*ids)
     if batch.to_settle:
         await table.settle()
@@ -47,7 +47,7 @@ async def _holds(table):
 
 async def test_whatever_the_order_of_scoring_the_earliest_admitted_crack_wins_alone(crowd):
     for round_ in range(ROUNDS[crowd.kind]):
-        # given: five guesses, one or more of them cracks, in an order that only the dice know
+        # Five guesses in random order, at least one of them a crack.
         dice = random.Random(round_)
         people = [Person(7_000_000_000 + 10 * round_ + n, f"P{n}") for n in range(3)]
         table = await seat(crowd, people)
@@ -56,7 +56,7 @@ async def test_whatever_the_order_of_scoring_the_earliest_admitted_crack_wins_al
         shots = dice.sample([crack, *dice.sample(others, 4)], 5)
         receipts = await table.admit(*shots)
 
-        # when: several scorers get overlapping parts of them, each in its own order
+        # Several workers score overlapping subsets, each in its own order.
         parts = [dice.sample(receipts, dice.randint(2, 5)) for _ in range(SCORERS)]
         scored = await _jumble(dice, *(_score_and_settle(table, part) for part in parts))
         scored.append(await _score_and_settle(table, receipts))
@@ -78,7 +78,7 @@ async def test_of_two_who_crack_in_the_same_second_the_one_admitted_first_wins(c
     """Their guesses are admitted at once, then scored by two workers at once, and by a third that got both."""
     people = [Person(7_300_000_000 + n, f"P{n}") for n in range(3)]
     for round_ in range(DUELS):
-        # given: in a group or among friends, with a guess of somebody else anywhere in between
+        # Alternate between a group and a friends' room. A third player's guess arrives at any point.
         dice = random.Random(round_)
         chat = ChatRef(GROUP - round_, "supergroup", "Fruit")
         table = await (seat(crowd, people, chat=chat) if round_ % 2 else circle(crowd, people))
@@ -102,7 +102,7 @@ async def test_of_two_who_crack_in_the_same_second_the_one_admitted_first_wins(c
 
 
 async def _told_once_each(table, loser, chats):
-    """Every guess has one notice, the second crack's says that it came too late, and every chat has one end."""
+    """Assert one notice per guess, a ``late`` notice for the second crack, and one ending per chat."""
     told = await rows(table.store, schema.notices, game_id=table.game.id)
     kinds = {notice.guess_id: notice.kind for notice in told if notice.guess_id}
     assert len(kinds) == 3

@@ -109,7 +109,7 @@ async def test_nothing_improves_on_a_certain_loss_and_it_stays_in_the_stats(runn
     names = list(Table(runner, dice).moves(kind))
     # Each move leads one sequence, so that none is hidden by an earlier move that ends the game.
     for first in names:
-        # given: so many misses that even a crack with the next guess loses rating
+        # Miss so often that even a crack with the next guess loses rating.
         table = Table(runner, dice)
         await table.open(kind)
         game, missed = table.game, table.game.guess_limit - dice.randint(1, 3)

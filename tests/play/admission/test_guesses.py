@@ -1,4 +1,4 @@
-"""Admission: what is taken, what is refused, and that a message is one guess."""
+"""Admission: which guesses are accepted or refused, and that a message counts only once."""
 
 from __future__ import annotations
 
@@ -149,7 +149,7 @@ async def test_the_same_guess_again_is_refused_with_what_its_mode_has_shown_and_
     await table.guess(FAR, ADA)
     first = await table.guess(NEAR, ADA)
 
-    # when: before its score is known, and after
+    # Repeat the guess before it is scored, and again after.
     with pytest.raises(AlreadyTried) as early:
         await table.guess(NEAR, ADA)
     await table.score(first)
@@ -193,7 +193,7 @@ async def test_the_same_guess_over_and_over_is_a_flood_as_well(store):
 
 
 async def _flood(table, tries):
-    """Submit at one moment, committing refusals as the bot does; what became of each."""
+    """Submit ``tries`` guesses at the same instant, committing refusals as the bot does, and return the outcomes."""
     seen = []
     for wrong in WRONG[:tries]:
 
@@ -215,7 +215,7 @@ async def test_a_flood_is_told_once_and_costs_no_guesses(table):
 
 
 async def test_a_pace_is_kept_by_the_messages_own_times(store):
-    """Eight guesses a second apart, handled in one moment after an outage, are no flood."""
+    """Eight guesses sent a second apart are within the limit, even if they are all handled after an outage."""
     table = await seat(store, limits=Limits())
     for seconds in range(8):
         await table.guess(WRONG[seconds], seconds=seconds)
@@ -243,7 +243,7 @@ async def test_an_id_that_exists_already_is_minted_again(table, monkeypatch):
 
 
 async def test_guesses_at_once_are_admitted_one_after_another(store):
-    """Ordinals have no gaps or twins, and ids and numbers follow them."""
+    """Ordinals have no gaps or duplicates, and ids and numbers follow the same order."""
     table = await group(store)
 
     await asyncio.gather(*(table.guess(wrong, who) for wrong in WRONG[:7] for who in (ADA, BO, CY)))
@@ -274,7 +274,7 @@ async def test_a_guess_that_races_the_end_is_scored_or_refused(store):
 
 
 async def test_a_guess_costs_four_statements_and_one_of_a_puzzle_one_more(store, statements):
-    """The game's lock, what stands there, the pace, the guess; and whether the player has cracked it already."""
+    """The game lock, the stored state, the rate limit and the insert. The daily also checks for an earlier crack."""
     for n, (make, cost) in enumerate([(seat, 4), (group, 4), (circle, 4), (puzzle, 5)], 1):
         table = await make(store, [ADA], limits=Limits())
         with statements(store) as sent:
@@ -284,7 +284,7 @@ async def test_a_guess_costs_four_statements_and_one_of_a_puzzle_one_more(store,
 
 
 async def _admit(table, *entries, limits=makers.EASY_GOING):
-    """Submit guesses in one call; the number of each that was admitted, why another was not."""
+    """Submit guesses in one call, and return each one's number or the reason why it was refused."""
 
     def admit(tx):
         submissions = [
@@ -306,7 +306,7 @@ async def test_each_of_many_guesses_is_judged_as_if_those_before_it_were_written
     day = await puzzle(store)
     day.messages = table.messages
 
-    # then: a repeated one, one too many, one too fast and one after a crack are refused; the others stand
+    # Refused: a repeat, a guess over the limit, guesses that are too fast, and a guess after a crack.
     shots = (NEAR, ADA), (NEAR, BO), (FAR, ADA), (NEAR, ADA), (MISS, BO)
     assert await _admit(table, *shots) == [1, 1, 2, "already_tried", 2]
     assert await _admit(table, (MISS, ADA), (FAR, ADA), (FAR, BO)) == [3, "out_of_guesses", 3]

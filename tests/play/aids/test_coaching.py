@@ -1,4 +1,4 @@
-"""Questions to the coach: asked once, answered once, and from nothing but what their player was told."""
+"""Questions to the coach are stored once, answered once, and contain only scored guesses."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.play.makers import ADA, FAR, NEAR
 
 
 async def _ask(table, **about) -> str:
-    """Ada asks; the id of the job."""
+    """Ask a question as Ada, and return its job id."""
     question = Question(table.game.id, ADA.id, **{"helps": True} | about)
     await table.store.transact(lambda tx: coaching.ask(tx, question, mint, table.at(5)))
     [job] = await table.store.read(lambda tx: coaching.waiting(tx, 10))
@@ -39,7 +39,6 @@ async def test_two_workers_with_one_question_give_one_answer(table):
 
 
 async def test_a_question_holds_only_the_answers_that_were_told(table):
-    # given: one guess has its score, another waits for it
     await table.score(await table.guess(NEAR))
     await table.guess(FAR)
 
@@ -50,7 +49,7 @@ async def test_a_question_holds_only_the_answers_that_were_told(table):
 
 
 async def test_who_was_helped_while_they_played_stays_marked(table):
-    # given: asked within the game and answered, then again after its end
+    # Ask during the game, and again after it has ended.
     job = await _ask(table)
     said = Draft(ADA.id, "coach_waits", {})
     await table.store.transact(lambda tx: coaching.answer(tx, job, said, mint, table.at(6)))
@@ -64,5 +63,5 @@ async def test_who_was_helped_while_they_played_stays_marked(table):
 
 
 def coaching_asked(job: str):
-    """Reads what a job asks."""
+    """Return a function that reads a job's question."""
     return lambda tx: coaching.asked(tx, job)

@@ -1,4 +1,4 @@
-"""Drafts: a guess put together with buttons, submitted once however often they are tapped."""
+"""Drafts: a guess composed with buttons is submitted once, however often the buttons are tapped."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ async def _tap(table, *keys, version=0, person=ADA, seconds=1):
 
 
 async def _submit(table, version=0, person=ADA):
-    """What the button does: one transaction."""
+    """Submit the draft in one transaction, as the submit button does."""
 
     def submit(tx):
         player = table.people[person.id]
@@ -124,7 +124,7 @@ async def test_shared_buttons_submit_each_players_own_draft_once(store):
 
 
 async def test_with_every_position_pinned_a_second_tap_on_shared_buttons_is_no_second_guess(store):
-    # given: nothing is left to choose, so the draft is empty before it is sent as well as after
+    # With every position pinned, the draft is empty both before and after it is submitted.
     table = await group(store)
     for position, symbol in enumerate(SECRET[::-1], 1):
         await table.store.transact(
@@ -137,7 +137,7 @@ async def test_with_every_position_pinned_a_second_tap_on_shared_buttons_is_no_s
 
     assert [row.id for row in await table.guesses()] == [outcomes[0][0].id]
 
-    # and other pins make another guess
+    # Different pins make a new guess.
     await table.store.transact(lambda tx: drafts.unpin(tx, table.game, table.ada, 1))
     await table.store.transact(lambda tx: drafts.pin(tx, table.game, table.ada, 1, "🍋", table.at(3)))
     await _submit(table, None)

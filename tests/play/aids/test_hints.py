@@ -1,4 +1,4 @@
-"""Hints: a symbol of the secret, two each, paid with sixty points of the player's best."""
+"""Hints: each reveals a symbol of the secret and costs 60 points. A player gets two."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ async def test_every_symbol_of_the_secret_can_be_the_first_hint_and_no_other(sto
 
 
 async def test_a_hint_says_nothing_of_positions(store):
-    """The same dice name the same symbol, however the secret is ordered."""
+    """The same seed gives the same symbol, however the secret is ordered."""
     named = set()
     for n, secret in enumerate((SECRET, SECRET[::-1], SECRET[3:] + SECRET[:3])):
         person = Person(8_100_000_000 + n, "Di")
@@ -94,7 +94,7 @@ async def test_who_has_no_guess_left_gets_no_hint(store):
 
 
 async def test_nobody_pays_for_a_hint_once_a_crack_is_admitted(store):
-    """Whatever is guessed from then on comes too late, and so does a hint, before anybody has scored it."""
+    """Any further guess would be late, so a hint is useless even before the crack is scored."""
     table = await group(store)
     await table.guess(NEAR, BO)
     await table.guess(SECRET, ADA)
@@ -117,7 +117,7 @@ async def test_who_has_cracked_the_puzzle_of_the_day_gets_no_hint(store):
 
 
 async def test_a_hint_costs_sixty_of_the_best_when_players_are_ranked(store):
-    # given: 560 with one hint is worth more than an honest 480
+    # 560 with one hint ranks above 480 without hints.
     table = await group(store)
     await _ask(table, ADA)
     third = "🍎🍌🍇🍓🍍🥝"  # 480
@@ -126,7 +126,7 @@ async def test_a_hint_costs_sixty_of_the_best_when_players_are_ranked(store):
         ("Ada Lovelace", 1, 560, 1), ("Bo", 2, 480, 0), ("Cy", 3, 240, 0),
     ]  # fmt: skip
 
-    # when: and with two it is worth less
+    # With two hints, it ranks below.
     await _ask(table, ADA)
 
     board = await _board(table, ADA.id)
@@ -138,7 +138,7 @@ async def test_a_hint_costs_sixty_of_the_best_when_players_are_ranked(store):
 
 @pytest.mark.parametrize("first", [ADA, BO])
 async def test_equal_after_hints_the_earlier_guess_stands_above(store, first):
-    # given: 560 with a hint, and an honest 500
+    # 560 with a hint ties with 500 without one.
     table = await group(store)
     await _ask(table, ADA)
     entries = [(NEAR, ADA), ("🍎🍌🍇🍓🍒🥝", BO)]
@@ -172,7 +172,7 @@ async def test_hints_before_the_first_guess_are_shown_to_who_asked(table):
 
 
 async def test_a_crack_wins_whatever_its_hints(store):
-    # given: another's honest 560 ranks above 600 less two hints
+    # Bo's 560 ranks above Ada's 600 less two hints.
     table = await group(store)
     await _ask(table, ADA)
     await _ask(table, ADA)

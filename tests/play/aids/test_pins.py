@@ -1,4 +1,4 @@
-"""Pins of players: kept until the game ends, each one's own."""
+"""Pins belong to one player and last until the game ends."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The puzzle of the day: one for everybody, by the local date of each message, over when the day is."""
+"""The daily: one game for all players, chosen by each message's local date and closed when the day ends."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ async def _secret(store, game):
 
 
 def _miss(secret):
-    """Another order of its symbols: no crack."""
+    """Return the secret reversed, which is a wrong guess."""
     return "".join(reversed(secret))
 
 
@@ -139,7 +139,6 @@ async def test_a_day_is_due_to_be_closed_after_its_grace_and_only_once(store):
     assert await _due(store, due - timedelta(seconds=1)) == []
     assert await _due(store, due) == [game.id]
 
-    # and once it is settled
     settled = await store.transact(lambda tx: settlement.settle(tx, game.id, due, mint))
     assert settled.cause is EndReason.DAY_OVER
     assert await _due(store, due) == []
@@ -167,7 +166,7 @@ async def test_a_crack_does_not_make_the_puzzle_due_for_the_others(store):
 
 
 async def test_the_earliest_crack_wins_when_the_day_is_over(store):
-    # given: Bo cracks after Ada, both have points
+    # Bo cracks the code after Ada, with fewer guesses.
     game = await _today(store)
     await _finish(store, game, ADA, misses=2)
     await _finish(store, game, BO)
@@ -182,7 +181,7 @@ async def test_the_earliest_crack_wins_when_the_day_is_over(store):
     assert {notice.chat_id for notice in told} == {ADA.id}
 
 
-# ---- where plain guesses go
+# ---- routing
 
 
 async def test_plain_guesses_go_to_the_days_puzzle_only_after_it_was_begun(store):
@@ -233,7 +232,7 @@ async def test_a_guess_for_a_day_that_is_closed_is_told_so_and_goes_nowhere_else
     await _begin(store)
     await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint))
 
-    # then: a message of that day comes hours later
+    # A message from that day arrives hours later.
     with pytest.raises(DayOver):
         await _where(store, at=MIDNIGHT - timedelta(seconds=1))
     with pytest.raises(DayOver):
@@ -275,7 +274,7 @@ async def test_nothing_is_shared_before_the_puzzle_is_finished(store):
 
 
 async def test_nothing_is_shared_while_a_guess_waits_for_its_score(store):
-    # given: nine scored, the tenth admitted
+    # Nine guesses are scored, and the tenth is only admitted.
     game = await _today(store)
     await _finish(store, game, misses=9, crack=False)
     secret = await _secret(store, game)
@@ -293,7 +292,6 @@ async def test_nothing_is_shared_while_a_guess_waits_for_its_score(store):
 
 
 async def test_a_day_shared_later_tells_the_streak_as_of_then(store):
-    # given: two days in a row
     for n in range(2):
         at = T0 + timedelta(days=n)
         await _finish(store, await _today(store, at=at), at=at)

@@ -1,4 +1,4 @@
-"""The puzzle of a day: everybody has their own eight guesses, and a crack ends it for its player only."""
+"""The daily: each player has their own guesses, and a crack ends it only for that player."""
 
 from __future__ import annotations
 
@@ -156,7 +156,7 @@ async def test_the_day_is_finished_once_in_whatever_order_scores_come(store, ord
 
 
 async def test_a_result_counts_the_finishers_and_those_who_did_better(store):
-    # given: nine who took two guesses, and then Ada with her first, and one more who never finds it
+    # Nine players take two guesses, Ada takes one, and Bo fails.
     crowd = [Person(8_500_000_000 + n, "Di") for n in range(9)]
     table = await puzzle(store, [ADA, BO, *crowd], limits=TWO)
     await table.score(*await table.admit(*[(guess, each) for each in crowd for guess in (NEAR, SECRET)]))
@@ -177,10 +177,10 @@ async def test_a_result_counts_the_finishers_and_those_who_did_better(store):
 
 
 async def test_scores_at_the_same_time_never_miss_that_a_player_has_finished(crowd):
-    """Each worker sees only what was committed: of two with one guess each, the later must see both."""
+    """Each worker sees only committed scores, so the last of them must see all the others."""
     table = await puzzle(crowd, limits=Limits(daily=4, per_second=0))
     for round_ in range(25):
-        # given: three people with all their guesses, none of them scored
+        # Three players have used all their guesses, and none is scored yet.
         people = [Person(8_200_000_000 + 10 * round_ + n, "Di") for n in range(3)]
         for person in people:
             await table.join(person)
@@ -197,7 +197,7 @@ async def test_scores_at_the_same_time_never_miss_that_a_player_has_finished(cro
 
 
 async def test_when_the_day_is_over_the_earliest_crack_has_won_and_who_was_not_through_is_told(store):
-    # given: one crack without a score, one later that has it
+    # The first crack is unscored, and a later one is scored.
     table = await puzzle(store)
     first, *others = await table.admit((SECRET, BO), (SECRET, CY), (NEAR, ADA))
     await table.score(*others)

@@ -1,4 +1,4 @@
-"""Reminders: whose time has come hears of it once, however many look, and never before results."""
+"""Reminders are sent once when they are due, at the player's local time, and at bulk priority."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CROWD = [Person(8_600_000_000 + n, "Di") for n in range(12)]
 
 
 async def _want(store, *people):
-    """Have these people reminded at eight."""
+    """Turn on these people's reminders for 20:00."""
 
     def want(tx):
         for person in people:
@@ -73,7 +73,7 @@ async def test_a_reminder_that_may_have_arrived_is_not_sent_again(store):
 
 
 async def test_the_usual_hour_follows_when_somebody_plays(store):
-    # given: always at noon
+    # Ada always finishes at noon.
     def choose(tx):
         seen(tx, ADA, T0)
         finish_days(tx, ADA.id, "2026-11-29", "2026-11-30")
@@ -137,7 +137,7 @@ async def test_a_player_who_has_played_during_their_own_day_is_not_reminded(
 
 
 async def test_an_offset_stored_by_an_earlier_release_keeps_working(store):
-    # given: 20:00 on a clock that is five hours behind
+    # 20:00 in a zone that is five hours behind.
     due = datetime(2026, 12, 2, 1, tzinfo=UTC)
 
     def stored(tx):

@@ -1,4 +1,4 @@
-"""Streaks: days in a row, each counted once, in whatever order their scores come."""
+"""Streaks count each consecutive day once, in any scoring order."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ async def _violations(store):
 
 
 async def test_days_are_the_same_streak_in_whatever_order_they_are_written_down(store, ada):
-    # given: the fourth day is missed, and written down by nobody
+    # The fourth day is missed.
     days = ["2026-12-30", "2026-12-31", "2027-01-01", "2027-01-03", "2027-01-04"]
 
     for day in random.Random(3).sample(days * 2, 10):
@@ -64,13 +64,13 @@ async def test_a_calendar_says_what_each_day_was(store, ada):
         )
     )
 
-    # then: the first of November is too long ago
+    # November 1 is too old to appear.
     for today, marks in (("2026-12-07", "xx*x--x"), ("2026-12-08", "xx*x--xo"), ("2026-12-09", "xx*x--x*o")):
         assert await store.read(lambda tx, day=today: streaks.calendar(tx, ADA.id, day)) == marks
 
 
 async def _crack(store, day):
-    """Ada's crack of a day's puzzle, ``day`` days after the first; scored by the caller."""
+    """Admit Ada's crack of the daily ``day`` days after `T0`, and return its id without scoring it."""
     at = T0 + timedelta(days=day)
 
     def admit(tx):
@@ -101,7 +101,7 @@ async def test_three_days_whose_scores_come_in_any_order_are_a_streak_of_three(s
 
 
 async def test_a_late_score_closes_a_gap_and_gives_the_freeze_back(store):
-    # given: days 0, 1, 3 and 5, of which day 1 is scored last
+    # Days 0, 1, 3 and 5 are played, and day 1 is scored last.
     ids = {day: await _crack(store, day) for day in (0, 1, 3, 5)}
     for day in (0, 3, 5):
         await _score(store, ids[day])

@@ -1,4 +1,4 @@
-"""The end of a game in every kind of room: who is told where, and what is written down of it."""
+"""The end of a game in each kind of room: where its notices go, and which results are stored."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ async def test_a_topic_is_told_in_its_topic(store):
 
 
 async def test_a_group_is_told_in_the_chat_it_is_now(store):
-    """Its guesses keep the id that the group had when they came."""
+    """The guesses keep the id that the group had when they were admitted."""
     table = await group(store)
     await table.guess(NEAR, ADA)
     moved = update(schema.rooms).where(schema.rooms.c.id == table.room.id).values(chat_id=GROUP - 1)
@@ -126,7 +126,7 @@ async def test_how_each_player_ended_is_written_down_and_counts_for_the_seasons(
 
     await table.settle()
 
-    # then: Cy came too late
+    # Cy's guess was late.
     finishes = await rows(store, schema.finishes)
     assert [(row.player_id, row.points, row.rank, row.won) for row in finishes] == [
         (ADA.id, 560, 2, False), (BO.id, 600, 1, True),
@@ -138,7 +138,7 @@ async def test_a_season_counts_by_the_zone_of_the_days(store):
     table = await seat(store)
     await table.score(await table.guess(NEAR))
 
-    # when: noon of the last of December, where the year is over already
+    # At noon UTC on December 31, it is already January in Kiritimati.
     await store.transact(
         lambda tx: settlement.settle(
             tx, table.game.id, table.at(30 * 86_400), mint, EndReason.GAVE_UP, "Pacific/Kiritimati"

@@ -1,4 +1,4 @@
-"""A group becomes a supergroup: everything moves with it, once, however often and in whatever order it is told."""
+"""When a group becomes a supergroup, its data moves once, however often and in whatever order this is reported."""
 
 from __future__ import annotations
 
@@ -70,7 +70,6 @@ async def test_a_chat_that_nobody_knows_moves_nothing(store):
 
 
 async def test_the_new_chat_may_be_met_before_the_move_is_told(store):
-    # given: a game in the old chat, and the new one's first message came in before anything else
     table = await _group(store)
     await _enter(store, NEW, "Fruit, large")
 
@@ -112,7 +111,6 @@ async def test_of_two_open_games_the_old_chats_goes_on_and_the_other_is_settled_
 
 
 async def test_what_waits_is_told_under_the_new_id_and_replies_to_nothing(store):
-    # given: one notice waits, one was told before
     table = await _group(store)
     drafts = [Draft(OLD, "text", {"text": str(n)}, reply_to=7) for n in range(2)]
     told, waits = await store.transact(lambda tx: outbox.write_many(tx, mint, T0, drafts))
@@ -136,7 +134,7 @@ async def test_a_notice_written_for_the_old_id_after_the_move_moves_too(store):
 
 
 async def test_the_board_of_the_open_game_is_shown_anew(store):
-    # given: a board that a message of the old chat shows
+    # The board was already sent to the old chat.
     table = await _group(store)
     card = await store.transact(lambda tx: cards.board_card(tx, table.game.id, OLD))
     shown = update(schema.cards).values(message_id=5, shown_at=T0)
@@ -207,7 +205,7 @@ async def test_told_by_several_at_once_it_moves_once(store, turn):
 
 
 async def test_a_message_from_before_the_move_that_arrives_after_it_plays_the_same_game(store):
-    # given: the sender of messages learned of the move first
+    # The notifier learned of the migration first.
     table = await _group(store)
     await _move(store)
 

@@ -1,4 +1,4 @@
-"""What a notice knows of the guesses before it: a new best, and what a blind game kept back."""
+"""The ``new_best`` flag of result notices."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ async def _told(table):
 
 
 async def test_only_a_guess_above_everything_before_it_is_a_new_best(store):
-    # given: all in one batch, in a group where another does better
+    # All guesses are scored in one batch, together with another player's.
     table = await group(store)
     receipts = [
         await table.guess(symbols, ADA)
@@ -59,7 +59,7 @@ async def test_scores_out_of_order_never_claim_a_best_that_the_player_saw_beaten
     await table.score(third)
     await table.score(first, second)
 
-    # then: nobody knew yet whether the third was better, and then it had been told
+    # The third was scored while the earlier ones were unknown. They were scored after it had been reported.
     assert [(data["total"], data["new_best"]) for _, data in await _notices(table)] == [
         (560, False), (0, False), (240, False),
     ]  # fmt: skip
@@ -75,7 +75,7 @@ async def test_results_told_with_the_ending_know_what_came_before_them(table):
 
 
 async def test_a_result_the_sweep_tells_knows_what_came_before_it(table):
-    # given: two guesses whose scores were committed without their notices
+    # Two scores are committed without their notices.
     await table.score(await table.guess(NEAR))
     await table.guess(MISS)
     await table.guess(FAR)

@@ -1,4 +1,4 @@
-"""Scoring in batches: once each, told by the mode, in a handful of statements."""
+"""Batch scoring: each guess is scored once and reported as its mode allows, in a few statements."""
 
 from __future__ import annotations
 
@@ -107,7 +107,7 @@ async def test_a_blind_notice_tells_nothing_about_points(store):
 
 
 async def test_a_result_is_told_in_the_rooms_chat_under_its_present_id(store):
-    """A group that became a supergroup has another id than when the guess was admitted."""
+    """The group became a supergroup after the guess was admitted."""
     table = await group(store)
     receipt = await table.guess(NEAR, message_id=7)
     moved = update(schema.rooms).where(schema.rooms.c.id == table.room.id).values(chat_id=GROUP - 1)
@@ -115,7 +115,7 @@ async def test_a_result_is_told_in_the_rooms_chat_under_its_present_id(store):
 
     await table.score(receipt)
 
-    # then: the message it would answer is not in the new chat
+    # The message to reply to is not in the new chat.
     [(notice, _)] = await _notices(table)
     assert (notice.chat_id, notice.reply_to) == (GROUP - 1, None)
 

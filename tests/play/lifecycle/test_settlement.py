@@ -1,4 +1,4 @@
-"""Settlement: a game ends once, won by the earliest admitted crack, and everybody is told."""
+"""Settlement: a game ends once, the earliest admitted crack wins, and all players are notified."""
 
 from __future__ import annotations
 
@@ -136,7 +136,7 @@ async def test_guesses_after_the_winner_are_late_and_do_not_count(store):
 
 
 async def test_a_late_guess_whose_result_waits_to_be_sent_is_told_to_be_late(store):
-    # given: Cy's guess was scored before anybody knew of Bo's earlier crack
+    # Cy's guesses are scored before Bo's earlier crack.
     table = await group(store)
     crack = await table.guess(SECRET, BO)
     sent = await table.guess(NEAR, CY)
@@ -244,7 +244,7 @@ async def test_a_blind_game_tells_points_only_with_its_ending(store):
 
 
 async def test_a_game_never_closes_before_its_last_guess(table):
-    """The time of the end may have been read before the last guess came in under the lock."""
+    """Settlement may have read the clock before the last guess took the lock."""
     await table.guess(NEAR, seconds=50)
     await table.settle(EndReason.GAVE_UP, seconds=49)
     assert (await table.row()).closed_at == table.at(50)

@@ -1,4 +1,4 @@
-"""Giving up: alone at once, in company by more than half of those who play, or by an admin."""
+"""Giving up a shared game takes a majority of its players. An admin may vote without guessing."""
 
 from __future__ import annotations
 
@@ -128,16 +128,14 @@ async def test_those_who_were_forgotten_neither_vote_nor_count(store):
 
 
 async def test_friends_who_have_left_the_room_neither_vote_nor_count(store):
-    # given: three have guessed, and one of them wants to give up
     table = await circle(store)
     for person in (ADA, BO, CY):
         await table.guess(NEAR, person)
     assert await table.give_up(ADA) == Vote(1, 2)
 
-    # when the two others leave
     await _leave(table, BO, CY)
 
-    # then the vote that counts already is enough
+    # Ada's earlier vote is now a majority.
     assert isinstance(await table.give_up(ADA), SettledGame)
 
 
@@ -177,7 +175,7 @@ async def test_a_crack_that_was_admitted_before_the_last_vote_wins(store):
 
 
 async def test_votes_at_once_end_the_game_once(store):
-    """Whichever comes last sees the other ones; the vote after the end finds no game."""
+    """Each vote sees the earlier ones, and the vote after the end finds no open game."""
     table = await group(store)
     for person in (ADA, BO, CY):
         await table.guess(NEAR, person)

@@ -1,4 +1,4 @@
-"""Players, rooms, and the marks of updates."""
+"""Players, rooms, and the record of processed updates."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The dossier: people may have everything that is stored about them, as plain JSON."""
+"""The export of a person's data as JSON."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.play.privacy.test_privacy import ZED, live
 
 
 async def _exported(store, player_id, most=500):
-    """Every page of what is stored about somebody, as one."""
+    """Return all pages of a player's export, merged."""
     told, after = {}, None
     while True:
         page = await store.read(lambda tx, after=after: export(tx, player_id, after, most))
@@ -71,7 +71,7 @@ async def test_pages_of_any_length_hold_each_row_once(store, most):
 
 
 async def test_an_export_that_an_older_version_has_begun_goes_on(store):
-    # given: guesses were in the order of their games and numbers
+    # The older version ordered guesses by game and number.
     await live(store)
     older = "[5, [1, 1]]"
 

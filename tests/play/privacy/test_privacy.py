@@ -1,4 +1,4 @@
-"""Privacy: people may have forgotten what is stored about them; games of several stay whole."""
+"""Forgetting a player deletes their data and keeps shared games intact."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ async def _forget(store, person=ZED):
 
 
 async def _everything(store):
-    """Every value of every table, as one text for each row."""
+    """Return every row of every table as a string."""
     found = []
     for table in schema.metadata.sorted_tables:
         query = select(table)
@@ -75,7 +75,7 @@ def _all(tx, query):
 
 
 async def live(store):
-    """Zed plays alone, in a group, with friends and the daily, pins, asks for hints, drafts, votes and talks."""
+    """Give Zed data in as many tables as possible, and return his group game and his solo game."""
     crowd = await group(store, (ZED, BO, CY))
     await crowd.score(*await crowd.admit((NEAR, ZED), (FAR, BO)))
     await crowd.settle(EndReason.GAVE_UP)
@@ -151,7 +151,6 @@ async def test_their_points_are_gone_from_the_boards_and_others_keep_theirs(stor
 
 
 async def test_a_game_of_a_group_goes_on_and_can_be_won_by_others(store):
-    # given: an unscored guess of Zed's among others
     crowd = await group(store, (ZED, BO, CY))
     await crowd.admit((NEAR, ZED), (FAR, BO))
 
@@ -180,7 +179,6 @@ async def test_a_crack_that_waited_for_its_score_ends_the_game_as_nobodys(store)
 
 
 async def test_guesses_with_friends_and_of_the_day_stay_and_nothing_waits_for_nobody(store):
-    # given: two friends in a link room, and the puzzle of the day
     def open_both(tx):
         zed, bo = [players.seen(tx, person, T0) for person in (ZED, BO)]
         room = members.open_link(tx, zed, T0, random.Random(1))
@@ -220,7 +218,7 @@ async def test_who_comes_back_is_somebody_new(store):
 
 
 async def test_a_guess_composed_after_somebody_was_forgotten_is_not_taken_for_theirs(store):
-    """A composed guess is known by its draft's number, so that number must never be given again."""
+    """A draft's id identifies its guesses, so a reused id would make a new guess look like a duplicate."""
     crowd = await group(store, (ZED, BO))
     zeds = await crowd.store.transact(
         lambda tx: drafts.tap(tx, crowd.game, crowd.people[ZED.id], 0, None, T0)
@@ -268,7 +266,7 @@ async def test_a_strange_name_is_forgotten_without_harm_to_what_others_wait_for(
 
 
 async def _asks(store, kind, person=ZED):
-    """Somebody asks for something; who works on it."""
+    """Store a privacy request, and return a worker that can process it."""
 
     def ask(tx):
         player = players.seen(tx, person, LATER)
@@ -279,7 +277,6 @@ async def _asks(store, kind, person=ZED):
 
 
 async def test_a_long_history_is_forgotten_bit_by_bit_and_as_wholly(store, monkeypatch):
-    # given: so little counts as long
     monkeypatch.setattr(forget_, "SOME", 2)
     crowd, _ = await live(store)
     privacy_worker = await _asks(store, RequestKind.FORGET)
@@ -295,7 +292,6 @@ async def test_a_long_history_is_forgotten_bit_by_bit_and_as_wholly(store, monke
 
 
 async def test_what_was_asked_for_goes_on_in_another_process_where_it_was(store):
-    # given: one stops in the middle
     await live(store)
     first = await _asks(store, RequestKind.FORGET)
     first.stop()

@@ -105,7 +105,7 @@ async def test_points_follow_a_chat_that_the_previous_release_migrated(store):
 
 
 async def test_concurrent_sweeps_count_the_previous_releases_results_exactly_once(crowd):
-    # given: results as release 2272a5b writes them
+    # Reset the results to the state in which 0.1.0 writes them.
     await crowd.transact(lambda tx: play_history(tx, 1, 20))
     expected = await rows(crowd, schema.points), await rows(crowd, schema.totals)
     undo = delete(schema.points), delete(schema.totals), update(schema.finishes).values(counted=False)

@@ -1,4 +1,4 @@
-"""Seasons: each game that ends counts once, for the rating or in its group, in its month and ever."""
+"""Seasons: each finished game counts once, for the rating or in its group, for its month and for all time."""
 
 from __future__ import annotations
 
@@ -37,11 +37,11 @@ from tests.play.makers import (
 
 OTHER = -1_009_000_000_009
 MONTH = "2026-12"
-_message_ids = itertools.count(1)  # of several games in one chat
+_message_ids = itertools.count(1)  # shared, because several games use one chat
 
 
 async def play(table, *guesses, cause=EndReason.CLOCK, seconds=6):
-    """A game to its end."""
+    """Play these guesses and settle the game."""
     table.messages = _message_ids
     await table.score(*await table.admit(*guesses))
     await table.settle(cause, seconds)
@@ -49,18 +49,17 @@ async def play(table, *guesses, cause=EndReason.CLOCK, seconds=6):
 
 
 async def season(store, person, scope=EVERYBODY, period=EVER):
-    """(games, wins, rating) of somebody on a board; None where they are not on it."""
+    """Return a person's (games, wins, rating) on a leaderboard, or None if they are not on it."""
     found = await rows(store, schema.seasons, scope=scope, period=period, player_id=person.id)
     return (found[0].games, found[0].wins, found[0].rating) if found else None
 
 
 async def moved(store, table):
-    """By how much a game moved the rating of each player."""
+    """Return each player's rating change in a game."""
     return {row.player_id: row.moved for row in await rows(store, schema.finishes, game_id=table.game.id)}
 
 
 async def test_a_game_that_ends_is_a_finish_for_everybody_who_guessed(store):
-    # given, when
     table = await play(await group(store), (NEAR, ADA), (MISS, BO), (FAR, ADA))
 
     found = {row.player_id: row for row in await rows(store, schema.finishes)}
@@ -114,7 +113,7 @@ async def test_the_coach_forfeits_the_gain_of_that_game_only(store):
 
 
 async def test_in_a_group_it_counts_who_was_first_and_no_rating_moves(store):
-    # when: one is cracked, one ends by its clock, one is given up by an admin
+    # One game is cracked, one runs out of time, and one is given up.
     first = await play(await group(store), (NEAR, ADA), (SECRET, BO), cause=None)
     for cause in (EndReason.CLOCK, EndReason.GAVE_UP):
         await play(await group(store), (NEAR, ADA), (FAR, BO), cause=cause)
@@ -129,7 +128,7 @@ async def test_in_a_group_it_counts_who_was_first_and_no_rating_moves(store):
 
 
 async def test_among_friends_whoever_was_not_through_loses_nothing(store):
-    # when: Bo is first, Cy has guessed once, and Ada has used up all she had
+    # Bo wins, Cy has guessed once, and Ada has used all her guesses.
     table = await circle(store, limits=Limits(alone=10, per_second=0))
     await play(table, *((wrong, ADA) for wrong in WRONG[:10]), (FAR, CY), (SECRET, BO), cause=None)
 
@@ -150,7 +149,7 @@ async def test_a_game_that_is_settled_twice_counts_once(store):
 
 
 async def test_a_game_counts_for_the_month_in_which_it_was_over_however_late_it_is_settled(store):
-    # given: by its clock, by a crack, by the last guess of somebody alone, and the puzzle of the day
+    # A game that runs out of time, a cracked game, and a daily.
     by_clock = await seat(store, [BO], minutes=15)
     cracked = await seat(store, [CY])
     day = await puzzle(store, [ADA], secret=MISS)
@@ -158,7 +157,7 @@ async def test_a_game_counts_for_the_month_in_which_it_was_over_however_late_it_
     await cracked.guess(SECRET, CY)
     await day.guess(MISS, ADA, message_id=99)
 
-    # when: nobody was there to settle them before the year was over
+    # They are settled only in the next year.
     late = 40 * 86_400
     for table in (by_clock, cracked, day):
         await table.score(*[row.id for row in await table.guesses()], seconds=late)
@@ -203,7 +202,7 @@ async def _found(store):
 
 
 async def seen_with(store, person, games):
-    """Somebody with so many games that counted."""
+    """Store a player with this many rated games."""
 
     def write(tx):
         seen(tx, person, T0)
@@ -215,7 +214,7 @@ async def seen_with(store, person, games):
 
 
 async def test_games_of_the_same_players_that_end_at_once_are_all_counted(store):
-    # given: Ada's own game, six groups with the same three players, and a room of theirs
+    # Ada's solo game, a friends' room, and six groups with the same three players.
     tables = [await seat(store, [ADA]), await circle(store)]
     for n in range(6):
         tables.append(await seat(store, (ADA, BO, CY), chat=ChatRef(OTHER - n, "supergroup", "Fruit")))

@@ -1,4 +1,4 @@
-"""What the order of players tells: never more than the numbers beside it, and nothing that its mode hides."""
+"""The order of players reveals no more than their visible scores, and nothing that the mode hides."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ async def _board(table):
 
 
 async def _guess_at_random(table, seed):
-    """Five guesses of each of the crowd, in turn; what each was told, in the order of admission."""
+    """Score five random guesses for each player, and return their rows in admission order."""
     dice = random.Random(seed)
     chars = table.game.keyboard.chars
     entries = [("".join(dice.sample(chars, 6)), person) for _ in range(5) for person in CROWD]
@@ -51,7 +51,7 @@ async def test_pegs_are_ranked_by_what_is_in_place_then_elsewhere_then_by_who_wa
 
 
 async def test_the_best_of_a_day_is_the_guess_with_more_pegs_however_near_the_other_was(store):
-    # given: one in place and four elsewhere, then one in place and three elsewhere that are worth more in classic
+    # One exact and four misplaced beats one exact and three misplaced, although the latter has more classic points.
     table = await puzzle(store, (ADA, BO), secret="🍍🍒🍇🍌🍎🍉")
     more, near = "🍎🍌🍇🍓🍒🍍", "🍋🍉🍎🍌🍇🍓"
 

@@ -1,4 +1,4 @@
-"""Opening a game, and looking at it."""
+"""Opening games and looking them up."""
 
 from __future__ import annotations
 
@@ -90,7 +90,6 @@ async def test_who_wants_another_game_than_the_one_that_runs_is_told_how_to_have
     alone, together = await seat(store), await group(store)
     other = GameOptions(Level.EASY, Mode.CLASSIC, "animals", 15)
 
-    # then: instead of it, or next
     for table in (alone, together):
         with pytest.raises(GameRunning) as refusal:
             await _open(table, other)

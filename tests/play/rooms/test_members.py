@@ -1,4 +1,4 @@
-"""Link rooms: joined by a code, one at a time, left at will."""
+"""Link rooms: players join by a code, are in one room at a time, and can leave."""
 
 from __future__ import annotations
 
@@ -138,7 +138,7 @@ async def test_many_who_invite_at_once_have_rooms_of_their_own_and_one_who_invit
 
 
 class _Loaded:
-    """Dice that always fall the same way."""
+    """A random source that always draws the same sample."""
 
     def sample(self, population, k):
         return [*population[: k - 1], population[-1]]

@@ -1,4 +1,4 @@
-"""What people and groups choose, the language they are spoken to in, and what is told only once."""
+"""Settings of players and groups, their languages, and one-time warnings."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ async def test_a_topic_has_what_was_chosen_there_and_else_what_the_group_has(sto
 
     await _set(store, GROUP, "mode", "pegs", thread_id=7)
     await _set(store, GROUP, "clock", "45", thread_id=7)
-    await _set(store, GROUP, "language", "ru", thread_id=7)  # one for the whole group
+    await _set(store, GROUP, "language", "ru", thread_id=7)  # applies to the whole group
 
     assert await _chosen(store, GROUP, 7) == {
         "level": "hard",

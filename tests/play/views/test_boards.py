@@ -1,4 +1,4 @@
-"""Views: what the mode shows, in the right order, and never the secret of an open game."""
+"""Boards show what the mode allows, in the right order, and never the secret of an open game."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ async def _standing(table, person):
 
 
 async def _played(store, mode=Mode.CLASSIC):
-    """A group in which Ada has 240 and 560, Bo 560 (earlier), Cy nothing but a miss."""
+    """Return a group game in which Ada has scored 240 and 560, Bo 560 before her, and Cy 0."""
     table = await group(store, mode=mode)
     receipts = await table.admit((FAR, ADA), (NEAR, BO), (NEAR, ADA), (MISS, CY))
     await table.score(*receipts)
@@ -136,7 +136,7 @@ async def test_nothing_a_player_can_see_of_an_open_game_holds_its_secret_or_nonc
 
 
 async def test_no_statement_behind_a_view_reads_a_secret_without_asking_whether_the_game_is_closed(store):
-    """Read from the SQL that is really sent."""
+    """Checks the SQL that is actually sent."""
     table = await _played(store)
 
     with sent_by(store) as sent:

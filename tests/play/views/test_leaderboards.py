@@ -1,4 +1,4 @@
-"""The boards of the best: by rating, in a month or ever, among everybody and in a group."""
+"""Rating leaderboards: monthly and all-time, global and per group."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def test_a_period_is_a_month_of_the_calendar(period, day, key):
 
 
 async def write(store, rated, *, scope=EVERYBODY, period=EVER, ranked=True, wins=0):
-    """These ratings, by player, on a board."""
+    """Store these ratings, given by player id, on a leaderboard."""
 
     def put(tx):
         for id, rating in rated.items():
@@ -44,7 +44,7 @@ async def write(store, rated, *, scope=EVERYBODY, period=EVER, ranked=True, wins
 
 
 def numbered(*ratings):
-    """Players 1, 2, 3 …"""
+    """Assign the ratings to the player ids 1, 2, 3 and so on."""
     return dict(enumerate(ratings, 1))
 
 
@@ -63,11 +63,11 @@ async def test_the_first_ten_and_the_own_place_behind_them_are_shown(store):
 
     assert [(row.rank, row.player_id) for row in board.rows] == [(n, 16 - n) for n in range(1, 11)]
     assert board.mine == Leader(13, 3, "P3", 1_420)
-    assert {row.name for row in board.rows} == {None}  # nobody has agreed to be named to others
+    assert {row.name for row in board.rows} == {None}  # no player has agreed to be named
     assert (await everybody(store, viewer=15)).mine is None
     assert (await everybody(store, viewer=99)).mine is None
 
-    # and: nobody stands behind somebody who is banned
+    # A banned player does not count as being ahead.
     await store.transact(lambda tx: access.ban(tx, 5, "mark", T0))
     assert (await everybody(store, viewer=3)).mine == Leader(12, 3, "P3", 1_420)
 
@@ -103,7 +103,7 @@ async def test_which_month_it_is_depends_on_the_zone(store):
 
 
 async def test_a_group_is_ranked_by_ratings_then_by_who_was_first_there(store):
-    # given: 1 has a rating, 2 had another one this month, 3 is provisional, 4 and 5 have none
+    # Player 1 has a rating, 2 has a different one this month, 3 is provisional, and 4 and 5 have none.
     await write(store, {1: 1_600, 2: 1_500})
     await write(store, {2: 1_650}, period=MONTH)
     await write(store, {3: 1_900}, ranked=False)

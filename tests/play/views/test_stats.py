@@ -1,4 +1,4 @@
-"""Stats: what one person has done in the games that are over."""
+"""A player's statistics and history over finished games."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ async def test_who_has_not_played_has_no_numbers(store):
 
 
 async def test_games_that_are_over_add_up(store):
-    # given: two cracked and one given up alone, and in groups one won and one lost
+    # Solo: two games cracked and one given up. In groups: one won and one lost.
     await _play(await seat(store), (FAR, ADA), (SECRET, ADA))
     await _play(await seat(store), (FAR, ADA), (NEAR, ADA), (MISS, ADA), (SECRET, ADA))
     await _play(await seat(store), (FAR, ADA), cause=EndReason.GAVE_UP)
