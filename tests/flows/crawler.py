@@ -50,66 +50,68 @@ class Crawler:
         """Press each kind of button once."""
         route: Path = ()
         for number in itertools.count(1):
-            who = await self.situation(self.game, f"Ada{number}")
+            player = await self.situation(self.game, f"Ada{number}")
             self.refusals.clear()
-            screen = self._opening_screen(who)
+            screen = self._opening_screen(player)
             for kind in route:
-                screen = await self._press(who, screen, kind)
-            await self._explore(who, screen, route)
+                screen = await self._press(player, screen, kind)
+            await self._explore(player, screen, route)
             remaining = [kind for kind in self._paths if kind not in self.pressed]
             if not remaining:
                 break
             self.pressed.add(remaining[0])
             route = (*self._paths[remaining[0]], remaining[0])
 
-    def _opening_screen(self, who: Participant) -> list[Message]:
+    def _opening_screen(self, player: Participant) -> list[Message]:
         """Return the messages with buttons that the person sees without scrolling."""
-        return [each for each in who.chat.messages[-3:] if each.keyboard]
+        return [each for each in player.chat.messages[-3:] if each.keyboard]
 
-    async def _explore(self, who: Participant, screen: list[Message], route: Path) -> None:
+    async def _explore(self, player: Participant, screen: list[Message], route: Path) -> None:
         while kinds := [kind for kind in _offered(screen) if kind not in self.pressed]:
             for kind in kinds:
                 self._paths.setdefault(kind, route)
             self.pressed.add(kinds[0])
-            screen, route = await self._press(who, screen, kinds[0]), (*route, kinds[0])
+            screen, route = await self._press(player, screen, kinds[0]), (*route, kinds[0])
 
-    async def _press(self, who: Participant, screen: list[Message], kind: str) -> list[Message]:
+    async def _press(self, player: Participant, screen: list[Message], kind: str) -> list[Message]:
         """Press a button, check the outcome, and return the messages whose buttons are on offer afterwards."""
         if kind == _SUBMIT:  # like the Enter key in Wordle, it asks for more until the guess is complete
-            screen = await self._fill_draft(who, screen)
+            screen = await self._fill_draft(player, screen)
         message, data = _offered(screen)[kind]
-        before = {each.message_id: each.raw.copy() for each in who.chat.messages}
-        results, games = await self._results(who), self._games()
+        before = {each.message_id: each.raw.copy() for each in player.chat.messages}
+        results, games = await self._results(player), self._games()
 
-        await who.presses(data, on=message)
+        await player.presses(data, on=message)
 
         assert not self.refusals, f"{data} under {message.text!r} was refused: {self.refusals!r}"
-        after = await self._results(who)
+        after = await self._results(player)
         assert results.items() <= after.items(), f"{data} under {message.text!r} destroyed a result"
         descends = data.split()[0] not in self.leaves
         kept = {each.message_id for each in screen} if games == self._games() else set()
         return [
             each
-            for each in who.chat.messages
+            for each in player.chat.messages
             if (descends if each.raw != before.get(each.message_id) else each.message_id in kept)
         ]
 
-    async def _fill_draft(self, who: Participant, screen: list[Message]) -> list[Message]:
+    async def _fill_draft(self, player: Participant, screen: list[Message]) -> list[Message]:
         card = _offered(screen)[_SUBMIT][0]
-        await who.presses("🗑", on=card)
+        await player.presses("🗑", on=card)
         keys = [key["text"] for row in card.keyboard for key in row if len(key["text"]) == 1][:-3]
         for key in reversed(keys):
-            await who.presses(key)
-            if "⬜" not in who.toast:
+            await player.presses(key)
+            if "⬜" not in player.toast:
                 break
-        return [each for each in who.chat.messages if each.message_id in {old.message_id for old in screen}]
+        return [
+            each for each in player.chat.messages if each.message_id in {old.message_id for old in screen}
+        ]
 
-    async def _results(self, who: Participant) -> dict[int, str]:
+    async def _results(self, player: Participant) -> dict[int, str]:
         query = select(notices.c.message_id).where(
-            notices.c.chat_id == who.chat.id, notices.c.kind.in_(RESULTS)
+            notices.c.chat_id == player.chat.id, notices.c.kind.in_(RESULTS)
         )
         ids = await self.game.app.store.read(lambda tx: set(tx.execute(query).scalars()))
-        return {each.message_id: each.text for each in who.chat.messages if each.message_id in ids}
+        return {each.message_id: each.text for each in player.chat.messages if each.message_id in ids}
 
     def _games(self) -> list[tuple[int, bool]]:
         return [(each.id, each.open) for each in self.game.games]

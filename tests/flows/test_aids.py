@@ -21,7 +21,7 @@ async def test_pins_fill_their_positions(game):
     assert ada.chat.winner == "Ada"
 
 
-async def test_a_merged_guess_is_checked(game):
+async def test_a_guess_that_repeats_a_pinned_symbol_is_refused(game):
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎")
 
@@ -32,10 +32,10 @@ async def test_a_merged_guess_is_checked(game):
 
 
 @pytest.mark.parametrize(
-    ("command", "said"),
+    ("command", "expected"),
     [("/pin 7 🍌", "1"), ("/pin 0 🍌", "1"), ("/pin 3 🥦", "🥦"), ("/pin 4 🍎", "🍎"), ("/pin x", "x")],
 )
-async def test_a_pin_that_cannot_be_is_refused(game, command, said):
+async def test_pin_refuses_an_invalid_position_or_symbol(game, command, expected):
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 3 🍎")
 
@@ -44,10 +44,10 @@ async def test_a_pin_that_cannot_be_is_refused(game, command, said):
 
     # Only the first pin took effect.
     assert [each.symbols for each in await ada.chat.guessed()] == ["🍌🍇🍎🍓🍒🍍"]
-    assert ada.saw(said)
+    assert ada.saw(expected)
 
 
-async def test_unpin_frees_a_place_or_all(game):
+async def test_unpin_clears_one_position_or_all(game):
     ada = await game.person("Ada")
     await ada.says("/new", "/pin 1 🍎", "/pin 2 🍌", "/pin 3 🍇")
 
@@ -74,21 +74,21 @@ async def test_two_hints_name_two_symbols_of_the_secret_and_cost_sixty_each(game
     await ada.says("/new 15")
     await ada.guesses(NEAR)
 
-    told = []
+    hinted = []
     for _ in range(2):
         await ada.says("/hint")
         assert "60" in ada.last
-        told += [symbol for symbol in ada.chat.secret if symbol in ada.last]
+        hinted += [symbol for symbol in ada.chat.secret if symbol in ada.last]
     await ada.says("/hint")
     refused = ada.last
     await game.pass_time(minutes=15)
 
-    assert len(set(told)) == len(told) == 2
+    assert len(set(hinted)) == len(hinted) == 2
     assert "in the code" not in refused
     assert [(each.points, each.hints) for each in await game.finishes(ada.chat.played)] == [(440, 2)]
 
 
-async def test_a_crack_wins_whatever_the_hints(game):
+async def test_a_correct_guess_wins_despite_hint_costs(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.alone.starts()
@@ -101,7 +101,7 @@ async def test_a_crack_wins_whatever_the_hints(game):
     assert {each.name: each.points for each in await game.finishes(group.played)} == {"Ada": 560, "Bo": 480}
 
 
-async def test_in_a_group_a_hint_is_told_in_private(game):
+async def test_a_group_hint_is_sent_to_the_private_chat(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
@@ -118,7 +118,7 @@ async def test_in_a_group_a_hint_is_told_in_private(game):
     assert {each.name: each.hints for each in await game.finishes(group.played)}.get("Bo", 0) == 0
 
 
-async def test_who_blocked_the_bot_is_charged_for_no_hint_that_cannot_be_told(game):
+async def test_a_player_who_blocked_the_bot_is_not_charged_for_a_hint(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.bo.alone.starts()
     await group.ada.says("/new")
@@ -136,7 +136,7 @@ async def test_who_blocked_the_bot_is_charged_for_no_hint_that_cannot_be_told(ga
     assert {each.name: each.hints for each in await game.finishes(group.played)} == {"Bo": 1}
 
 
-async def test_a_player_without_points_is_not_placed(game):
+async def test_a_player_without_points_is_unranked(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses("🥝🍑🍋🍉🍈🍐")

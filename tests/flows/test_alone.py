@@ -29,7 +29,7 @@ async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
     assert "10 guesses left" in ada.last
 
 
-async def test_six_right_end_the_game_and_show_the_secret(game):
+async def test_a_correct_guess_ends_the_game_and_reveals_the_secret(game):
     bo = await game.person("Bo")
     await bo.says("/new")
     await bo.guesses(NEAR)
@@ -42,25 +42,25 @@ async def test_six_right_end_the_game_and_show_the_secret(game):
     assert bo.chat.played.nonce not in bo.last
 
 
-async def test_giving_up_alone_asks_once_and_then_ends_the_game(game):
+async def test_giveup_in_a_solo_game_asks_for_confirmation(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
 
     await ada.says("/giveup")
     await ada.presses("Keep playing")
-    still = ada.chat.played.open
+    still_open = ada.chat.played.open
     await ada.says("/giveup")
     await ada.presses("Give up")
 
-    assert still
+    assert still_open
     assert ada.chat.winner is None
     assert ada.chat.played.closed_reason == "gave_up"
     assert "You gave up" in ada.last
     assert ada.chat.secret in ada.last
 
 
-async def test_the_clock_ends_the_game(game):
+async def test_a_game_ends_when_its_time_limit_expires(game):
     ada = await game.person("Ada")
     await ada.says("/new 15")
     await ada.guesses(NEAR)
@@ -74,7 +74,7 @@ async def test_the_clock_ends_the_game(game):
     assert "Time's up!" in ada.last
 
 
-async def test_a_guess_after_the_clock_ran_out_is_refused(game):
+async def test_a_guess_after_the_time_limit_is_refused(game):
     ada = await game.person("Ada")
     await ada.says("/new 1")
     await game.pass_time(minutes=2)
@@ -85,7 +85,7 @@ async def test_a_guess_after_the_clock_ran_out_is_refused(game):
     assert await ada.chat.guessed() == []
 
 
-async def test_a_game_alone_has_no_clock_and_twelve_guesses(game):
+async def test_a_solo_game_has_twelve_guesses_and_no_time_limit(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -98,7 +98,7 @@ async def test_a_game_alone_has_no_clock_and_twelve_guesses(game):
     assert len(await ada.chat.guessed()) == 12
 
 
-async def test_there_is_one_game_at_a_time(game):
+async def test_new_is_refused_while_a_game_is_open(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -108,7 +108,7 @@ async def test_there_is_one_game_at_a_time(game):
     assert len(ada.chat.games) == 1
 
 
-async def test_the_commitment_shown_at_the_start_is_that_of_the_secret_shown_at_the_end(game):
+async def test_the_initial_commitment_matches_the_revealed_secret_and_nonce(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     short = re.search(r"\b[0-9a-f]{16}\b", ada.last)
@@ -124,7 +124,7 @@ async def test_the_commitment_shown_at_the_start_is_that_of_the_secret_shown_at_
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_verify_proves_it_and_its_command_prints_the_same(game):
+async def test_verify_shows_a_shell_command_that_prints_the_commitment(game):
     ada = await game.person("Ada")
     await ada.says("/new", "/giveup yes")
 
@@ -136,7 +136,7 @@ async def test_verify_proves_it_and_its_command_prints_the_same(game):
     assert ada.chat.played.commitment in printed
 
 
-async def test_an_open_game_cannot_be_verified(game):
+async def test_verify_shows_the_commitment_but_not_the_nonce_of_an_open_game(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -157,7 +157,7 @@ async def test_an_open_game_cannot_be_verified(game):
         ("👍🏽🍌🍇🍓🍒🍍", "(spot 1)"),
     ],
 )
-async def test_what_is_no_guess_is_refused_with_the_reason_and_costs_nothing(game, text, reason):
+async def test_an_invalid_guess_is_refused_with_a_reason_and_uses_no_attempt(game, text, reason):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -171,7 +171,7 @@ async def test_what_is_no_guess_is_refused_with_the_reason_and_costs_nothing(gam
 @pytest.mark.parametrize(
     "text", ["🍎 🍌 🍇 🍓 🍒 🍍", "🍎\ufe0f🍌\u200b🍇🍓🍒🍍\u2069", "/guess 🍎🍌🍇🍓🍒🍍"]
 )
-async def test_a_guess_may_be_written_in_many_ways(game, text):
+async def test_a_guess_may_have_spaces_invisible_characters_or_a_command(game, text):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -181,7 +181,7 @@ async def test_a_guess_may_be_written_in_many_ways(game, text):
 
 
 @pytest.mark.game(guesses_per_second=1, guesses_burst=3)
-async def test_a_flood_is_slowed_down_and_told_once(game):
+async def test_a_flood_of_guesses_is_rate_limited_with_one_warning(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 

@@ -47,7 +47,7 @@ async def test_the_last_guess_can_be_edited_into_the_next(game):
     assert ada.chat.winner == "Ada"
 
 
-async def test_the_last_guess_gives_way_to_pins(game):
+async def test_pins_override_a_copied_last_guess(game):
     ada = await playing(game, "/new", WRONG, "/pin 1 🍌")
 
     assert (await ada.presses("↩️ Last guess")).startswith("🍌⬜🍇🍒")
@@ -146,7 +146,7 @@ async def test_the_terminal_explains_each_of_several_equal_results(game, mode, e
         assert explanation in printed.partition(guess)[2]
 
 
-async def test_the_transcript_in_the_readme_is_real(game):
+async def test_the_readme_transcript_matches_a_real_game(game):
     readme = (Path(__file__).parents[2] / "README.md").read_text()
     transcript = re.search(r"```text\n(🔐.*?)\n```", readme, re.DOTALL)[1]
 

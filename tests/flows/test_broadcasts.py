@@ -6,18 +6,18 @@ from codemojex.texts import texts_in
 from codemojex.upkeep.queries import broadcasts
 
 
-async def test_a_broadcast_reaches_everybody_once_who_wants_news(game):
+async def test_a_broadcast_reaches_each_subscribed_player_once(game):
     ada, bo, cy = [
         await game.person(name, language=code) for name, code in (("Ada", "en"), ("Bo", "ru"), ("Cy", "en"))
     ]
     for each in (ada, bo, cy):
         await each.starts()
     await cy.says("/settings news off")
-    words = {code: texts_in(code).news(f"<{code}>") for code in ("en", "ru")}
+    messages = {code: texts_in(code).news(f"<{code}>") for code in ("en", "ru")}
 
     reached = await game.app.store.read(broadcasts.reach)
-    assert await game.app.store.transact(lambda tx: broadcasts.begin(tx, words, game.clock()))
-    assert not await game.app.store.transact(lambda tx: broadcasts.begin(tx, words, game.clock()))
+    assert await game.app.store.transact(lambda tx: broadcasts.begin(tx, messages, game.clock()))
+    assert not await game.app.store.transact(lambda tx: broadcasts.begin(tx, messages, game.clock()))
     for _ in range(2):
         await game.sweep()
 
@@ -35,9 +35,9 @@ async def test_a_broadcast_skips_players_known_only_from_groups_and_counts_failu
     for each in (ada, bo):
         await each.says("/start")
     game.telegram.fail_next("sendMessage", bo.id, 403)
-    store, words = game.app.store, dict.fromkeys(("en", "ru"), "News")
+    store, messages = game.app.store, dict.fromkeys(("en", "ru"), "News")
 
-    await store.transact(lambda tx: broadcasts.begin(tx, words, game.clock()))
+    await store.transact(lambda tx: broadcasts.begin(tx, messages, game.clock()))
     await game.sweep()
 
     last = await store.read(broadcasts.latest)

@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.game(strict=True), pytest.mark.timeout(120)]
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 
-async def test_sixty_guesses_at_once_are_all_scored_and_shown_and_a_guess_elsewhere_is_answered_at_once(game):
+async def test_a_burst_of_group_guesses_is_fully_shown_without_delaying_another_chat(game):
     """Rate limits apply per chat, so one chat's flood delays no other."""
     names = [f"P{n}" for n in range(20)]
     group = await game.group("Storm", *names)
@@ -76,7 +76,7 @@ async def test_a_flood_wait_of_one_chat_delays_no_other(game):
     assert ada.saw("560/600")
 
 
-async def test_an_answer_that_is_lost_is_repeated_once_at_most(game):
+async def test_a_message_whose_api_response_is_lost_is_repeated_at_most_once(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     game.telegram.lose_answer("editMessageText", ada.id)

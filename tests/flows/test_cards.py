@@ -16,26 +16,26 @@ def cards(chat) -> list[str]:
     return [each.text for each in chat.messages if each.callback_data(KEYS)]
 
 
-async def test_all_guesses_stand_on_one_card_that_stays_in_sight(game):
+async def test_one_card_shows_all_guesses_and_is_resent_when_it_scrolls_away(game):
     """Each game has one card per chat. It is sent again when it has scrolled out of view."""
     ada = await game.person("Ada")
     await ada.says("/new pegs")
     first = ada.chat.messages[-1].message_id
 
     # The card is edited while one message is below it, and sent again once there are two.
-    seen = []
+    message_ids = []
     for guess in (NEAR, FAR, MISS, WRONG[5]):
         await ada.guesses(guess)
-        seen.append(ada.chat.messages[-1].message_id)
+        message_ids.append(ada.chat.messages[-1].message_id)
 
-    assert seen[0] == first < seen[1] == seen[2] < seen[3]
+    assert message_ids[0] == first < message_ids[1] == message_ids[2] < message_ids[3]
     [card] = cards(ada.chat)
     assert f"{NEAR}  🟢4 🔶2\n{FAR}  🟢0 🔶6\n{MISS}  🟢0 🔶0\n{WRONG[5]} " in card
     assert "8 guesses left" in card
     assert len(ada.chat.messages) == 1
 
 
-async def test_the_card_comes_back_when_it_is_asked_for(game):
+async def test_board_resends_the_card_without_leaving_a_duplicate(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
@@ -56,7 +56,7 @@ async def test_the_card_comes_back_when_it_is_asked_for(game):
     assert len(cards(ada.chat)) == 2
 
 
-async def test_the_end_leaves_the_card_without_keys_and_says_what_comes_next(game):
+async def test_the_ending_removes_the_cards_keys_and_offers_a_next_game(game):
     ada = await game.person("Ada")
     await ada.says("/new easy")
     await ada.guesses(ada.chat.secret[1] + ada.chat.secret[0] + ada.chat.secret[2:], ada.chat.secret)
@@ -74,7 +74,7 @@ async def test_the_end_leaves_the_card_without_keys_and_says_what_comes_next(gam
     assert ada.chat.played.level == "normal"
 
 
-async def test_in_a_group_every_guess_is_a_page_away_and_all_are_shown_at_the_end(game):
+async def test_a_group_card_pages_through_guesses_and_shows_all_at_the_end(game):
     # More guesses than fit on one page.
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
@@ -112,7 +112,7 @@ async def test_friends_in_a_room_see_each_others_progress_at_once(game):
 
 
 @pytest.mark.parametrize(("where", "boards"), [("alone", 2), ("group", 1)])
-async def test_nothing_superseded_stays_with_keys(game, where, boards):
+async def test_an_old_card_that_cannot_be_deleted_loses_its_keys(game, where, boards):
     # Telegram refuses to delete the card, as it does for old messages.
     group = await game.group("Fruit", "Ada")
     ada = group.ada if where == "group" else group.ada.alone
@@ -129,7 +129,7 @@ async def test_nothing_superseded_stays_with_keys(game, where, boards):
 
 @pytest.mark.game(strict=True)
 @pytest.mark.timeout(120)
-async def test_fifty_who_play_at_once_see_each_guess_soon_and_within_telegrams_budget(game):
+async def test_fifty_simultaneous_guesses_are_shown_promptly_within_telegrams_limits(game):
     names = [f"P{n}" for n in range(50)]
     group = await game.group("Storm", *names)
     await group["P0"].says("/new")
@@ -139,11 +139,11 @@ async def test_fifty_who_play_at_once_see_each_guess_soon_and_within_telegrams_b
         for name, guess in zip(names, guesses, strict=True):
             await group[name].guesses(guess)
 
-    told = [each for each in group.events if each.message is not None]
+    events = [each for each in group.events if each.message is not None]
     for guess in guesses:
-        said = next(each for each in group.group.messages if each.text == guess)
-        shown = next(each for each in told if f"{guess} ▱" in each.text)
-        assert shown.at.timestamp() - int(said.raw["date"]) <= 6
+        message = next(each for each in group.group.messages if each.text == guess)
+        shown = next(each for each in events if f"{guess} ▱" in each.text)
+        assert shown.at.timestamp() - int(message.raw["date"]) <= 6
     assert [each.status for each in game.telegram.requests if each.status == 429] == []
 
 

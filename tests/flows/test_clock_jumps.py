@@ -32,7 +32,7 @@ async def system(own_database_url: str, monkeypatch: pytest.MonkeyPatch) -> Syst
 def deploy(system, own_database_url, codemojex_queue, queue, tmp_path, monkeypatch):
     """Starts a game that reads the time as a deployment does, with rate limits and retention."""
     overrides = setup._overrides
-    monkeypatch.setattr(setup, "_overrides", lambda *given: replace(overrides(*given), clock=None))
+    monkeypatch.setattr(setup, "_overrides", lambda *args: replace(overrides(*args), clock=None))
     # The tests decide when the bot reads the system clock.
     monkeypatch.setattr(SharedClock, "run", lambda clock: clock._stop.wait())
     settings = {"games_kept_days": 90, "notices_kept_days": 14, "guesses_per_second": 1, "guesses_burst": 20}

@@ -8,7 +8,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍋🍉🍎🍌🍇🍓"
 
 
-async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
+async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
     """In a game the coach gives the number of possible codes and one deduction. Later it rates each guess."""
     ada = await game.person("Ada")
     await ada.says("/coach")
@@ -38,18 +38,18 @@ async def test_the_coach_helps_in_a_game_and_looks_back_at_it(game):
     assert "your results." in again
     assert "Possible codes before" in ada.last
     assert all(guess in ada.last for guess in (FAR, NEAR, ada.chat.secret))
-    over = ada.chat.played.id
+    finished_id = ada.chat.played.id
     await ada.says("/new")
-    for ask in (ada.says(f"/coach {over}"), ada.forges("/coach")):  # the second is the ending's button
-        said = len(ada.chat.messages)
+    for ask in (ada.says(f"/coach {finished_id}"), ada.forges("/coach")):  # the second is the ending's button
+        message_count = len(ada.chat.messages)
         await ask
         assert "Possible codes before" in ada.last
-        assert len(ada.chat.messages) == said + 1
+        assert len(ada.chat.messages) == message_count + 1
     await ada.says(f"/coach {ada.chat.played.id}", "/coach please")
     assert "no finished game" in ada.chat.texts[-2]
 
 
-async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_open(game):
+async def test_coach_and_new_game_return_to_the_open_solo_game_after_the_daily(game):
     ada = await game.person("Ada")
     await ada.says("/new hard pegs")
     await ada.guesses(FAR)
@@ -73,7 +73,7 @@ async def test_after_the_daily_play_on_and_the_coach_lead_to_the_game_that_is_op
     assert ada.chat.games[-1].open
 
 
-async def test_whoever_plays_against_others_is_coached_afterwards(game):
+async def test_coach_in_a_group_or_daily_waits_for_the_end_unless_an_admin_allows_it(game):
     group = await game.group("Fruit", "Ada", "Bo", admins=["Olga"])
     ada, bo = group.ada.alone, group.bo
     await group.ada.says("/new normal pegs")
@@ -111,7 +111,7 @@ async def test_whoever_plays_against_others_is_coached_afterwards(game):
     assert "send /start" in group.last
 
 
-async def test_a_blind_game_leaves_nothing_to_know(game):
+async def test_coach_refuses_a_blind_game(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.alone.starts()
     await group.ada.says("/new normal blind")
@@ -122,24 +122,24 @@ async def test_a_blind_game_leaves_nothing_to_know(game):
     assert "marks or points" in group.last
 
 
-async def test_a_question_that_the_queue_has_lost_is_answered_and_only_once(game):
+async def test_a_coach_request_lost_by_the_queue_is_answered_once_when_repeated(game):
     ada = await game.person("Ada")
     await ada.says("/new normal pegs")
     await ada.guesses(FAR, ada.chat.secret)
     queue = game.app.queue.queue(game.app.settings.coach_queue)
 
     async def lacks_the_question() -> str | None:
-        return None if (await queue.admin.counts()).waiting else "the question is not in the queue"
+        return None if (await queue.admin.counts()).waiting else "the coach request is not in the queue"
 
     await queue.admin.pause()
     async with game.hurry():
         await ada.says("/coach")
-        await until_none(lacks_the_question)
+        await until_none(request_is_missing)
 
         # The queue loses the request, and Ada asks again.
         await queue.admin.drain(lanes=True)
         await ada.says("/coach")
-        await until_none(lacks_the_question)
+        await until_none(request_is_missing)
         await queue.admin.resume()
 
     assert [("Possible codes before" in text) for text in ada.chat.texts].count(True) == 1

@@ -7,7 +7,7 @@ import pytest
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 
 
-async def test_a_guess_is_put_together_with_buttons(game):
+async def test_a_guess_can_be_composed_with_buttons(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -17,7 +17,7 @@ async def test_a_guess_is_put_together_with_buttons(game):
     assert ada.chat.winner == "Ada"
 
 
-async def test_the_buttons_are_the_keyboard_in_even_rows_and_three_to_change_and_send(game):
+async def test_the_card_has_even_rows_of_emoji_keys_and_a_row_of_controls(game):
     ada = await game.person("Ada")
 
     await ada.says("/new easy")
@@ -28,7 +28,7 @@ async def test_the_buttons_are_the_keyboard_in_even_rows_and_three_to_change_and
         assert all(len(button["callback_data"].encode()) <= 64 for button in row)
 
 
-async def test_the_message_shows_the_guess_so_far_and_the_last_symbol_or_all_can_be_taken_back(game):
+async def test_the_card_shows_the_draft_after_each_tap_delete_and_clear(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -45,7 +45,7 @@ async def test_the_message_shows_the_guess_so_far_and_the_last_symbol_or_all_can
     assert len(ada.chat.messages) == 1
 
 
-async def test_a_symbol_in_the_guess_already_and_an_unfinished_guess_change_nothing(game):
+async def test_a_repeated_symbol_and_submitting_an_incomplete_draft_change_nothing(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -76,7 +76,7 @@ async def test_a_second_tap_on_submit_is_answered_and_counts_once(game):
     assert sorted(game.answers()) == sorted(game.presses())
 
 
-async def test_buttons_of_an_earlier_guess_are_old(game):
+async def test_a_button_from_an_already_submitted_draft_is_refused(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     old = ada.chat.messages[-1]
@@ -99,7 +99,7 @@ async def test_pins_are_shown_and_filled_in(game):
     assert ada.chat.winner == "Ada"
 
 
-async def test_in_a_group_everybody_has_a_guess_of_their_own_and_nobody_sees_it(game):
+async def test_each_group_member_has_a_private_draft(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     board = await group.board()
@@ -119,7 +119,7 @@ async def test_in_a_group_everybody_has_a_guess_of_their_own_and_nobody_sees_it(
     }
 
 
-async def test_buttons_of_a_game_that_is_over_change_nothing(game):
+async def test_buttons_of_a_finished_game_change_nothing(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     old = group.messages[-1]
@@ -147,7 +147,7 @@ async def test_buttons_of_a_game_that_is_over_change_nothing(game):
         "g:1:0:9" * 9,
     ],
 )
-async def test_data_that_no_button_had_is_answered_and_changes_nothing(game, data):
+async def test_forged_callback_data_is_answered_and_changes_nothing(game, data):
     ada = await game.person("Ada")
     await ada.says("/new")
     before = await ada.chat.guessed(), ada.chat.played
@@ -158,7 +158,7 @@ async def test_data_that_no_button_had_is_answered_and_changes_nothing(game, dat
     assert sorted(game.answers()) == sorted(game.presses())
 
 
-async def test_nobody_plays_in_a_game_of_others(game):
+async def test_a_forged_press_in_another_chats_game_is_refused(game):
     # Cy belongs neither to the group nor to Ada's solo game.
     ada, cy = await game.person("Ada"), await game.person("Cy")
     group = await game.group("Fruit", "Bo")
@@ -172,7 +172,7 @@ async def test_nobody_plays_in_a_game_of_others(game):
     assert all("not in that game" in answer for answer in answers)
 
 
-async def test_a_press_on_a_message_too_old_to_be_seen_is_answered(game):
+async def test_a_press_on_an_inaccessible_message_is_answered(game):
     """Telegram omits the text of an old message from a button press."""
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -182,7 +182,7 @@ async def test_a_press_on_a_message_too_old_to_be_seen_is_answered(game):
     assert "🍎" in answer
 
 
-async def test_an_answer_that_comes_too_late_harms_nobody(game):
+async def test_a_press_counts_even_if_its_callback_query_has_expired(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -192,7 +192,7 @@ async def test_an_answer_that_comes_too_late_harms_nobody(game):
     assert "Your guess: 🍎🍌" in ada.last
 
 
-async def test_a_draft_is_its_players_alone(game):
+async def test_a_player_cannot_change_another_players_draft(game):
     # Ada's draft lacks only its last symbol.
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
@@ -213,7 +213,7 @@ async def test_a_draft_is_its_players_alone(game):
     ]
 
 
-async def test_buttons_of_settings_and_privacy_are_not_anybodys_to_forge(game):
+async def test_forged_settings_and_privacy_buttons_are_refused_in_a_group(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.bo.says("/new")
     await group.bo.guesses(NEAR)

@@ -14,27 +14,27 @@ NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 pytestmark = pytest.mark.game(at=NOON)
 
 
-async def begins(game, name, **about):
+async def start_daily(game, name, **options):
     """Create a player and start the daily puzzle."""
-    seat = await game.person(name, **about)
-    await seat.says("/daily")
-    return seat
+    player = await game.person(name, **options)
+    await player.says("/daily")
+    return player
 
 
-def missing(played) -> str:
+def wrong_guess(played) -> str:
     """Return a wrong guess made of the symbols that are not in the secret, padded with the secret's first ones."""
     others = "".join(symbol for symbol in played.keyboard if symbol not in played.secret)
     return (others + played.secret)[: len(played.secret)]
 
 
-def misses(played, n: int) -> list[str]:
+def wrong_guesses(played, n: int) -> list[str]:
     """Return ``n`` permutations of that wrong guess."""
-    return ["".join(guess) for guess in itertools.islice(itertools.permutations(missing(played)), n)]
+    return ["".join(guess) for guess in itertools.islice(itertools.permutations(wrong_guess(played)), n)]
 
 
-async def test_everybody_has_the_same_secret_ten_guesses_and_pegs(game):
+async def test_the_daily_has_one_secret_for_all_and_ten_guesses_in_pegs_mode(game):
     """The daily is in pegs mode with ten guesses. Its level is easy, or normal at weekends."""
-    ada, bo = await begins(game, "Ada"), await begins(game, "Bo")
+    ada, bo = await start_daily(game, "Ada"), await start_daily(game, "Bo")
 
     (played,) = game.games
     assert (played.kind, played.day) == ("daily", "2026-12-01")
@@ -43,17 +43,17 @@ async def test_everybody_has_the_same_secret_ten_guesses_and_pegs(game):
     assert played.closes_at is None
     await ada.guesses(played.secret[1] + played.secret[0] + played.secret[2:])
     assert "🟢3 🔶2" in ada.last
-    await bo.guesses(*misses(played, 10))
+    await bo.guesses(*wrong_guesses(played, 10))
     assert bo.saw("Out of guesses")
     assert len(await game.guesses_of(played)) == 11
 
 
-async def test_on_saturdays_and_sundays_it_is_bigger(game):
+async def test_the_daily_is_one_level_harder_at_weekends(game):
     # The clock starts on a Tuesday.
     levels, big = [], []
 
     for _ in range(7):
-        ada = await begins(game, "Ada")
+        ada = await start_daily(game, "Ada")
         levels.append(game.games[-1].level)
         big.append("· normal ·" in ada.last)
         await game.pass_time(days=1)
@@ -62,42 +62,42 @@ async def test_on_saturdays_and_sundays_it_is_bigger(game):
     assert big == [level == Level.NORMAL for level in levels]
 
 
-async def test_a_crack_does_not_end_it_for_the_others(game):
-    ada, bo = await begins(game, "Ada"), await begins(game, "Bo")
+async def test_a_win_leaves_the_daily_open_for_other_players(game):
+    ada, bo = await start_daily(game, "Ada"), await start_daily(game, "Bo")
     secret = game.games[0].secret
 
     await ada.guesses(secret)
-    still = game.games[0].open
-    await bo.guesses(missing(game.games[0]), secret)
+    still_open = game.games[0].open
+    await bo.guesses(wrong_guess(game.games[0]), secret)
 
-    assert still
+    assert still_open
     assert ada.saw("Cracked on the first guess")
     assert bo.saw("Cracked in 2 guesses")
     assert game.games[0].open
 
 
-async def test_who_has_not_finished_is_not_told_the_secret_before_the_day_is_over(game):
-    ada, bo = await begins(game, "Ada"), await begins(game, "Bo")
+async def test_the_daily_secret_is_hidden_from_players_who_have_not_finished(game):
+    ada, bo = await start_daily(game, "Ada"), await start_daily(game, "Bo")
     played = game.games[0]
 
-    await bo.guesses(*misses(played, 10))
+    await bo.guesses(*wrong_guesses(played, 10))
 
     assert not bo.saw(played.nonce)
     assert not ada.saw(played.secret)
 
 
-async def test_it_closes_ten_minutes_after_its_day_and_who_was_not_through_is_told_the_code(game):
-    ada, bo, cy = [await begins(game, name) for name in ("Ada", "Bo", "Cy")]
+async def test_the_daily_closes_ten_minutes_after_midnight_and_shows_unfinished_players_the_code(game):
+    ada, bo, cy = [await start_daily(game, name) for name in ("Ada", "Bo", "Cy")]
     secret = game.games[0].secret
     await bo.guesses(secret)
     await ada.guesses(secret)
-    await cy.guesses(missing(game.games[0]))
+    await cy.guesses(wrong_guess(game.games[0]))
 
     await game.pass_time(hours=12, minutes=9)
-    still = game.games[0].open
+    still_open = game.games[0].open
     await game.pass_time(minutes=2)
 
-    assert still
+    assert still_open
     assert not game.games[0].open
     assert game.name_of(game.games[0].winner_id) == "Bo"
     assert bo.saw("You were the first to crack it!")
@@ -106,9 +106,9 @@ async def test_it_closes_ten_minutes_after_its_day_and_who_was_not_through_is_to
     assert not ada.saw("is over")
 
 
-async def test_a_message_of_yesterday_counts_for_yesterday_while_it_may_be_on_its_way(game):
+async def test_a_guess_sent_before_midnight_counts_during_the_grace_period(game):
     """A guess belongs to the day of its message's timestamp, not to the day on which it arrives."""
-    ada = await begins(game, "Ada")
+    ada = await start_daily(game, "Ada")
     played = game.games[0]
     await game.pass_time(hours=12, minutes=5)
 
@@ -118,8 +118,8 @@ async def test_a_message_of_yesterday_counts_for_yesterday_while_it_may_be_on_it
     assert ada.saw("Cracked on the first guess")
 
 
-async def test_after_that_it_is_told_that_the_day_is_over(game):
-    ada = await begins(game, "Ada")
+async def test_a_guess_that_arrives_after_the_grace_period_is_refused(game):
+    ada = await start_daily(game, "Ada")
     played = game.games[0]
     await game.pass_time(hours=13)
 
@@ -129,8 +129,8 @@ async def test_after_that_it_is_told_that_the_day_is_over(game):
     assert await game.guesses_of(played) == []
 
 
-async def test_a_message_of_today_is_not_for_the_puzzle_of_yesterday(game):
-    ada = await begins(game, "Ada")
+async def test_a_guess_sent_after_midnight_is_refused_for_yesterdays_puzzle(game):
+    ada = await start_daily(game, "Ada")
     played = game.games[0]
     await game.pass_time(hours=12, minutes=1)
 
@@ -140,8 +140,8 @@ async def test_a_message_of_today_is_not_for_the_puzzle_of_yesterday(game):
     assert "The puzzle for December 1 has ended" in ada.last
 
 
-async def test_who_was_through_with_it_is_not_told_the_next_day_that_it_is_over(game):
-    ada = await begins(game, "Ada")
+async def test_a_player_who_finished_yesterday_gets_the_no_game_reply(game):
+    ada = await start_daily(game, "Ada")
     await ada.guesses(game.games[0].secret)
     await game.pass_time(hours=12, minutes=1)
 
@@ -150,21 +150,21 @@ async def test_who_was_through_with_it_is_not_told_the_next_day_that_it_is_over(
     assert "No game in progress" in ada.last
 
 
-async def test_a_game_that_is_refused_leaves_guesses_with_the_puzzle(game):
+async def test_guesses_still_go_to_the_daily_after_new_is_refused(game):
     ada = await game.person("Ada")
     await ada.says("/new hard animals", "/daily")
 
     await ada.says("/new")
     refused = ada.last
-    await ada.guesses(missing(game.games[1]))
+    await ada.guesses(wrong_guess(game.games[1]))
 
     assert "in progress" in refused
     own, daily = game.games
     assert (len(await game.guesses_of(own)), len(await game.guesses_of(daily))) == (0, 1)
 
 
-async def test_a_new_game_takes_the_guesses_and_says_so(game):
-    ada = await begins(game, "Ada")
+async def test_new_pauses_the_daily_and_receives_the_guesses(game):
+    ada = await start_daily(game, "Ada")
 
     await ada.says("/new")
     await ada.guesses(game.games[-1].secret)
@@ -173,7 +173,7 @@ async def test_a_new_game_takes_the_guesses_and_says_so(game):
     assert ada.chat.winner == "Ada"
 
 
-async def test_a_game_that_friends_begin_meanwhile_says_that_guesses_are_for_the_puzzle(game):
+async def test_guesses_stay_with_the_daily_when_friends_start_a_room_game(game):
     # Bo shares a room with Ada, and is playing the daily.
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
@@ -181,19 +181,19 @@ async def test_a_game_that_friends_begin_meanwhile_says_that_guesses_are_for_the
     await bo.says(f"/join {code}", "/daily")
 
     await ada.says("/new")
-    told = bo.saw("still playing the daily puzzle")
-    await bo.guesses(missing(game.games[0]))
+    notified = bo.saw("still playing the daily puzzle")
+    await bo.guesses(wrong_guess(game.games[0]))
     await bo.says("/leave")
     await bo.guesses(game.games[-1].secret)
 
-    assert told
+    assert notified
     assert not ada.saw("still playing the daily puzzle")
     daily, room = game.games
     assert len(await game.guesses_of(daily)) == 1
     assert room.winner_id == bo.id
 
 
-async def test_a_day_after_the_other_makes_a_streak_and_days_left_out_end_it(game):
+async def test_consecutive_days_build_a_streak_and_two_missed_days_end_it(game):
     ada = await game.person("Ada")
     days = []
     for _ in range(3):
@@ -216,18 +216,18 @@ async def test_a_day_after_the_other_makes_a_streak_and_days_left_out_end_it(gam
     assert "3" in ada.last
 
 
-async def test_a_day_with_all_guesses_used_is_finished_too(game):
-    ada = await begins(game, "Ada")
+async def test_a_lost_daily_still_counts_toward_the_streak(game):
+    ada = await start_daily(game, "Ada")
 
-    await ada.guesses(*misses(game.games[0], 10))
+    await ada.guesses(*wrong_guesses(game.games[0], 10))
     await ada.says("/share")
 
     assert "X/10" in ada.last
     assert "🔥 1 day" in ada.last
 
 
-async def test_what_is_shared_has_no_symbol_of_the_keyboard_and_only_once_it_is_finished(game):
-    ada = await begins(game, "Ada")
+async def test_share_needs_a_finished_daily_and_reveals_no_symbol(game):
+    ada = await start_daily(game, "Ada")
     played = game.games[0]
 
     await ada.guesses(played.secret[1] + played.secret[0] + played.secret[2:])
@@ -242,7 +242,7 @@ async def test_what_is_shared_has_no_symbol_of_the_keyboard_and_only_once_it_is_
     assert not set(ada.last) & set(played.keyboard)
 
 
-async def test_in_a_group_there_is_a_link_and_the_link_begins_it(game):
+async def test_daily_in_a_group_replies_with_a_link_that_starts_it(game):
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says("/daily")
@@ -253,15 +253,15 @@ async def test_in_a_group_there_is_a_link_and_the_link_begins_it(game):
     assert group.ada.alone.saw("📅 December 1")
 
 
-async def test_it_cannot_be_given_up(game):
-    ada = await begins(game, "Ada")
+async def test_the_daily_cannot_be_given_up(game):
+    ada = await start_daily(game, "Ada")
 
     await ada.says("/giveup")
 
     assert game.games[0].open
 
 
-async def test_who_has_finished_it_plays_on_alone(game):
+async def test_guesses_return_to_the_solo_game_after_the_daily_is_finished(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.says("/daily")
@@ -283,17 +283,17 @@ async def test_who_has_finished_it_plays_on_alone(game):
     ],
 )
 @pytest.mark.game(daily_tz="Europe/Berlin", at=datetime(2026, 3, 1, tzinfo=UTC))
-async def test_a_day_of_23_or_25_hours_is_a_day(game, begins_at, hours):
+async def test_a_day_of_23_or_25_hours_has_exactly_one_puzzle(game, begins_at, hours):
     midnight = datetime.fromisoformat(begins_at)
     await game.pass_time(seconds=(midnight - game.clock()).total_seconds() + 1)
-    ada = await begins(game, "Ada")
+    ada = await start_daily(game, "Ada")
 
     await game.pass_time(hours=hours, seconds=-60)
     await ada.says("/daily")
-    still = len(game.games)
+    games_before_midnight = len(game.games)
     await game.pass_time(seconds=120)
     await ada.says("/daily")
 
-    assert still == 1
+    assert games_before_midnight == 1
     first, second = [datetime.fromisoformat(played.day) for played in game.games]
     assert second - first == timedelta(days=1)

@@ -7,25 +7,25 @@ from datetime import UTC, datetime
 import pytest
 
 from codemojex.play.views import stats
-from tests.flows.test_daily import begins, misses
+from tests.flows.test_daily import start_daily, wrong_guesses
 
 pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 
 
-async def _stats(game, seat):
-    return await game.app.store.read(lambda tx: stats.stats(tx, seat.id, "2026-12-01"))
+async def _stats(game, player):
+    return await game.app.store.read(lambda tx: stats.stats(tx, player.id, "2026-12-01"))
 
 
 @pytest.mark.parametrize("cracks", [True, False])
 async def test_stats_count_a_finished_daily_before_and_after_settlement(game, cracks):
-    first, ada = await begins(game, "Bo"), await begins(game, "Ada")
+    first, ada = await start_daily(game, "Bo"), await start_daily(game, "Ada")
     played = game.games[0]
     await first.guesses(played.secret)
     await ada.says("/hint")
-    await ada.guesses(*misses(played, 9))
+    await ada.guesses(*wrong_guesses(played, 9))
     unfinished = await _stats(game, ada)
 
-    await ada.guesses(played.secret if cracks else misses(played, 10)[-1])
+    await ada.guesses(played.secret if cracks else wrong_guesses(played, 10)[-1])
     before = await _stats(game, ada)
     await game.pass_time(hours=13)
     after = await _stats(game, ada)

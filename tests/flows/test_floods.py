@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import pytest
 
-from tests.flows.test_links import friends
+from tests.flows.test_links import create_room
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FLOOD = "Wait a moment"
@@ -15,9 +15,9 @@ FLOOD = "Wait a moment"
 pytestmark = pytest.mark.game(acts_per_second=0.01)
 
 
-def told(seat) -> int:
+def warning_count(player) -> int:
     """Return the number of flood warnings that the player has received."""
-    return sum(FLOOD in text for text in seat.chat.texts)
+    return sum(FLOOD in text for text in player.chat.texts)
 
 
 @pytest.mark.parametrize(
@@ -27,17 +27,17 @@ def told(seat) -> int:
         *("/rules", "/help", "/privacy", "/leave", "/nonsense", "hello there"),
     ],
 )
-async def test_commands_and_chatter_are_slowed_down_and_told_once(game, text):
+async def test_commands_and_chatter_are_rate_limited_with_one_warning(game, text):
     """Commands, buttons, room codes, exports and invalid input are rate limited too."""
     ada = await game.person("Ada")
 
     await ada.says(*[text] * 14)
 
-    assert told(ada) == 1
+    assert warning_count(ada) == 1
     assert len(ada.chat.messages) <= 11
 
 
-async def test_who_has_been_quiet_may_go_on(game):
+async def test_the_rate_limit_recovers_after_a_pause(game):
     ada = await game.person("Ada")
     await ada.says(*["/ping"] * 14)
 
@@ -48,7 +48,7 @@ async def test_who_has_been_quiet_may_go_on(game):
 
 
 @pytest.mark.game(acts_per_second=1)
-async def test_what_waited_at_telegram_is_no_flood(game):
+async def test_a_backlog_of_updates_is_not_a_flood(game):
     ada = await game.person("Ada")
     then = game.clock() - timedelta(minutes=1)
 
@@ -56,12 +56,12 @@ async def test_what_waited_at_telegram_is_no_flood(game):
     for n in range(20):
         await ada.says("/ping", at=then + timedelta(seconds=3 * n))
 
-    assert told(ada) == 0
+    assert warning_count(ada) == 0
     assert len(ada.chat.messages) == 20
 
 
-async def test_codes_of_rooms_cannot_be_tried_one_after_the_other(game):
-    code = await friends(game)
+async def test_guessing_room_codes_is_rate_limited(game):
+    code = await create_room(game)
     mallory = await game.person("Mallory")
 
     await mallory.says(*(f"/join ZZZZZ{letter}" for letter in "23456"))
@@ -70,7 +70,7 @@ async def test_codes_of_rooms_cannot_be_tried_one_after_the_other(game):
     await mallory.starts(f"r_{code}")
 
     assert sum("can't find room" in text for text in mallory.chat.texts) == 5
-    assert told(mallory) == 1
+    assert warning_count(mallory) == 1
     assert not (await game.person("Ada")).saw("joined your room")
 
     await game.pass_time(hours=6)
@@ -79,31 +79,31 @@ async def test_codes_of_rooms_cannot_be_tried_one_after_the_other(game):
     assert f"room {code}" in mallory.last
 
 
-async def test_exports_have_a_pace_of_their_own(game):
+async def test_exports_have_their_own_rate_limit(game):
     ada = await game.person("Ada")
     await ada.starts()
 
     await ada.says(*["/privacy export"] * 5)
 
     assert sum(message.raw.get("document") is not None for message in ada.chat.messages) == 3
-    assert told(ada) == 1
+    assert warning_count(ada) == 1
 
 
 @pytest.mark.parametrize("text", ["🍎🍎🍎", "/guess 🍎🍌", "🐶🐱🐭🐹🐰🦊"])
-async def test_what_is_no_guess_is_explained_some_times_only(game, text):
+async def test_replies_to_invalid_guesses_are_rate_limited(game, text):
     ada = await game.person("Ada")
     await ada.says("/new")
 
     await ada.says(*[text] * 14)
 
-    assert told(ada) == 1
+    assert warning_count(ada) == 1
     assert len(ada.chat.messages) <= 12
     # Valid guesses have a separate limit.
     await ada.guesses(NEAR)
     assert "560/600" in "\n".join(ada.chat.texts)
 
 
-async def test_taps_are_slowed_down_told_once_and_each_is_answered(game):
+async def test_taps_are_rate_limited_with_one_warning_but_all_are_answered(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     card = ada.chat.messages[-1]
@@ -127,7 +127,7 @@ async def test_a_flood_delays_nobody_else(game):
     assert sum(FLOOD in text for text in group.texts) == 1
 
 
-async def test_people_who_write_as_their_group_do_not_share_a_pace_with_those_of_another(game):
+async def test_anonymous_admins_of_different_groups_have_separate_rate_limits(game):
     first = await game.group("Fruit", admins=["Ada"], supergroup=True)
     second = await game.group("Sport", admins=["Bo"], supergroup=True)
     await first.ada.says(*["/ping"] * 14, send_as=first.group)
@@ -139,7 +139,7 @@ async def test_people_who_write_as_their_group_do_not_share_a_pace_with_those_of
     assert FLOOD not in second.last
 
 
-async def test_commands_for_another_bot_cost_nothing_here(game):
+async def test_commands_for_another_bot_do_not_count_against_the_rate_limit(game):
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says(*["/play@other_bot"] * 14, *["what a day"] * 14)

@@ -19,7 +19,7 @@ async def _change(game, change):
     await game.rest()
 
 
-async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
+async def test_a_banned_player_is_notified_once_and_others_keep_playing(game):
     fruit = await game.group("Fruit", "Ada", "Bo")
     ada, bo = fruit["Ada"], fruit["Bo"]
     await ada.says("/new hard")
@@ -32,8 +32,8 @@ async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
 
     [played] = await game.played()
     assert [guess.player_id for guess in await game.guesses_of(played)] == [bo.id]
-    [told] = ada.alone.chat.texts
-    assert "banned" in told
+    [reply] = ada.alone.chat.texts
+    assert "banned" in reply
 
     # Deleting her data does not lift the ban; unbanning does.
     await ada.alone.says("/privacy forget yes")
@@ -45,7 +45,7 @@ async def test_the_banned_are_told_so_once_and_the_others_play_on(game):
     assert len(await game.guesses_of(played)) == 2
 
 
-async def test_what_is_sent_during_maintenance_is_dealt_with_afterwards(game):
+async def test_guesses_sent_during_maintenance_are_processed_afterwards(game):
     ada = await game.person("Ada", language="ru")
     await ada.says("/new hard")
 

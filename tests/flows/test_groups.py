@@ -14,7 +14,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 MISS = "🥝🍑🍋🍉🍈🍐"  # 0
 
 
-async def test_bo_cracks_it(game):
+async def test_any_member_can_win_a_group_game(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new classic 15")
 
@@ -25,7 +25,7 @@ async def test_bo_cracks_it(game):
     assert "Bo" in await group.board()
 
 
-async def test_the_bot_greets_a_group_and_says_how_to_guess(game):
+async def test_the_bot_greets_a_group_and_explains_how_to_guess(game):
     group = await game.group("Fruit", "Ada")
 
     assert "or just send emojis" in group.last
@@ -56,7 +56,7 @@ async def test_the_board_shows_every_guess_and_a_reply_is_sent_only_once_it_is_o
         assert words in board
 
 
-async def test_a_group_has_fifteen_minutes_and_thirty_guesses_each(game):
+async def test_a_group_game_lasts_fifteen_minutes_with_thirty_guesses_each(game):
     group = await game.group("Fruit", "Ada", "Bo")
 
     await group.ada.says("/new")
@@ -72,7 +72,7 @@ async def test_a_group_has_fifteen_minutes_and_thirty_guesses_each(game):
     assert played.open
 
 
-async def test_the_clock_ends_a_game_and_its_buttons_go(game):
+async def test_a_timeout_ends_a_group_game_and_removes_its_keys(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 5")
     await group.bo.guesses(NEAR)
@@ -102,7 +102,7 @@ async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
     assert "too late" in await group.board()
 
 
-async def test_ranks_go_by_best_then_by_who_was_first(game):
+async def test_players_are_ranked_by_best_score_then_by_earliest_guess(game):
     """Players rank by best total, then earlier guess, then id. A player without points is unranked."""
     group = await game.group("Fruit", "Ada", "Bo", "Cy", "Di")
     await group.ada.says("/new")
@@ -117,31 +117,31 @@ async def test_ranks_go_by_best_then_by_who_was_first(game):
     await game.pass_time(minutes=15)
 
     board = group.last if "Ada" in group.last else await group.board()
-    placed = [board.index(name) for name in ("Ada", "Bo", "Cy")]
-    assert placed == sorted(placed)
+    positions = [board.index(name) for name in ("Ada", "Bo", "Cy")]
+    assert positions == sorted(positions)
     ranks = {each.name: each.rank for each in await game.finishes(group.played)}
     assert ranks == {"Ada": 1, "Bo": 2, "Cy": 3, "Di": None}
 
 
-async def test_a_majority_gives_up(game):
+async def test_giving_up_takes_a_majority_of_the_players_who_guessed(game):
     # Three players guess, and Di only watches.
     group = await game.group("Fruit", "Ada", "Bo", "Cy", "Di")
     await group.ada.says("/new")
-    for seat in (group.ada, group.bo, group.cy):
-        await seat.guesses(FAR)
+    for player in (group.ada, group.bo, group.cy):
+        await player.guesses(FAR)
 
     await group.ada.says("/giveup")
     one = group.last
     await group.ada.says("/giveup")
-    still = group.played.open
+    still_open = group.played.open
     (vote,) = [each for each in group.messages if "wants to give up" in each.text]
     await group.di.presses("🏳️ Give up 1/2", on=vote)
-    watched = group.played.open
+    open_after_onlooker = group.played.open
     await group.bo.presses("🏳️ Give up 1/2", on=vote)
 
     assert "1 of 2 votes" in one
-    assert still
-    assert watched
+    assert still_open
+    assert open_after_onlooker
     assert group.played.closed_reason == "gave_up"
     assert group.saw("You all gave up")
 
@@ -151,37 +151,37 @@ async def test_a_majority_gives_up(game):
     assert group.played.open
 
 
-async def test_an_admin_has_one_vote_and_ends_alone_what_nobody_else_plays(game):
+async def test_an_admin_has_one_vote_but_can_end_an_unplayed_game(game):
     group = await game.group("Fruit", "Ada", "Bo", "Di", admins=["Cy"])
     await group.ada.says("/new")
-    for seat in (group.ada, group.bo, group.di):
-        await seat.guesses(FAR)
+    for player in (group.ada, group.bo, group.di):
+        await player.guesses(FAR)
 
     await group.cy.says("/giveup")
-    voted, still = group.last, group.played.open
+    voted, still_open = group.last, group.played.open
     await group.ada.says("/giveup")
-    await group.until(lambda event: event.kind is EventKind.DELETED, "take away the count of before")
+    await group.until(lambda event: event.kind is EventKind.DELETED, "delete the previous vote count")
     votes = [text for text in group.texts if "wants to give up" in text]
     await group.bo.says("/giveup", "/new")
     given_up = group.games[0].closed_reason
     await group.cy.says("/giveup")
 
     assert "1 of 3 votes" in voted
-    assert still
+    assert still_open
     assert len(votes) == 1
     assert given_up == "gave_up"
     assert group.played.closed_reason == "gave_up"
 
 
-async def test_without_guesses_who_opened_it_ends_it_and_nobody_else(game):
+async def test_a_member_can_give_up_an_unplayed_game_only_if_they_started_it(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
     await group.bo.says("/giveup")
-    still = group.played.open
+    still_open = group.played.open
     await group.ada.says("/giveup")
 
-    assert still
+    assert still_open
     assert group.played.closed_reason == "gave_up"
 
 
@@ -198,7 +198,7 @@ async def test_with_privacy_mode_on_the_command_and_replies_to_the_board_count(g
     assert [each.symbols for each in await group.guessed()] == [NEAR, FAR]
 
 
-async def test_the_board_says_what_works_here(game):
+async def test_the_board_does_not_mention_the_guess_command_with_privacy_mode_off(game):
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says("/new")
@@ -208,7 +208,7 @@ async def test_the_board_says_what_works_here(game):
 
 
 @pytest.mark.game(privacy=True)
-async def test_a_bot_that_was_made_an_admin_says_that_six_emojis_are_enough(game):
+async def test_the_board_invites_plain_emojis_once_the_bot_is_an_admin(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     assert "/guess" in await group.board()
@@ -225,32 +225,32 @@ async def test_a_bot_that_was_made_an_admin_says_that_six_emojis_are_enough(game
     assert "just send emojis" in group.last
 
 
-async def test_the_same_guess_again_is_refused_to_whoever_made_it_alone(game):
+async def test_a_repeated_guess_is_refused_only_for_the_player_who_made_it(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(NEAR)
 
     await group.ada.guesses(NEAR)
-    told = group.last
+    reply = group.last
     await group.bo.guesses(NEAR)
 
-    assert told == "You already tried that and got 560 points. That didn't use up a guess."
+    assert reply == "You already tried that and got 560 points. That didn't use up a guess."
     assert [each.number for each in await group.guessed()] == [1, 1]
 
 
-async def test_what_people_say_to_each_other_is_none_of_the_bots_business(game):
+async def test_the_bot_ignores_group_conversation(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
-    said = len(group.messages)
+    message_count = len(group.messages)
 
     await group.bo.says("hello", "😂😂😂😂😂😂", "🎉", "/new@another_bot", "/fold")
     await group.bo.says("I think 🍎🍌 are in", "🍎!", "ask @codemojex_bot", "123456")
 
-    assert len(group.messages) == said
+    assert len(group.messages) == message_count
     assert await group.guessed() == []
 
 
-async def test_what_is_plainly_a_guess_counts_but_a_remark_about_one_does_not(game):
+async def test_a_guess_with_a_few_words_counts_but_a_remark_about_an_earlier_one_does_not(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
@@ -264,7 +264,7 @@ async def test_what_is_plainly_a_guess_counts_but_a_remark_about_one_does_not(ga
 
 
 @pytest.mark.game(privacy=True)
-async def test_a_command_may_name_the_bot(game):
+async def test_a_command_may_be_addressed_to_the_bot_by_username(game):
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says("/new@codemojex_bot pegs")
@@ -296,7 +296,7 @@ async def test_a_guess_gets_a_reaction(game):
 
 
 @pytest.mark.parametrize("mode", ["pegs", "blind"])
-async def test_the_board_shows_what_the_mode_shows(game, mode):
+async def test_the_group_board_shows_only_the_feedback_that_the_mode_reveals(game, mode):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says(f"/new {mode}")
 
@@ -326,7 +326,7 @@ async def test_a_long_board_stays_one_message(game):
     assert len(board.entities) <= 100
 
 
-async def test_who_was_typing_when_the_game_ended_is_told_that_it_came_too_late(game):
+async def test_a_guess_just_after_the_game_ended_gets_a_game_over_reply(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
@@ -337,24 +337,24 @@ async def test_who_was_typing_when_the_game_ended_is_told_that_it_came_too_late(
 
 
 @pytest.mark.parametrize("words", ["🍌🍎🍇", "😂😂😂😂😂😂", "well played"])
-async def test_after_a_game_other_words_are_nobodys_business(game, words):
+async def test_other_messages_just_after_the_game_ended_are_ignored(game, words):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
-    said = len(group.messages)
+    message_count = len(group.messages)
 
     await group.bo.says(words)
 
-    assert len(group.messages) == said
+    assert len(group.messages) == message_count
 
 
-async def test_six_emojis_long_after_a_game_are_nobodys_business(game):
+async def test_a_guess_long_after_the_game_ended_is_ignored(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
-    said = len(group.messages)
+    message_count = len(group.messages)
     await game.pass_time(seconds=30)
 
     await group.bo.guesses(NEAR)
 
-    assert len(group.messages) == said
+    assert len(group.messages) == message_count

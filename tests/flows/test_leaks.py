@@ -12,7 +12,7 @@ import emq
 from codemojex.game.modes import Mode
 from codemojex.testing.leaks import LeakScan
 from codemojex.texts import language, symbols, texts_in
-from tests.flows.roaming import Roamers
+from tests.flows.roaming import RandomPlayers
 
 STEPS = 120
 
@@ -20,10 +20,10 @@ STEPS = 120
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.game(secret=None, dice=3)
-async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed):
+async def test_a_long_random_session_in_all_modes_leaks_no_secret(game, seed):
     scan = LeakScan(game)
-    roamers = Roamers(game, random.Random(seed))
-    await roamers.gather()
+    random_players = RandomPlayers(game, random.Random(seed))
+    await random_players.set_up()
 
     leaks = await scan.look()
     for n in range(STEPS):
@@ -31,10 +31,10 @@ async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed)
             # On every tenth step, pause the workers so that pending jobs are scanned too.
             async with game.paused():
                 for _ in range(4):
-                    await roamers.guesses(roamers.dice.choice(roamers.seats))
+                    await random_players.guesses(random_players.rng.choice(random_players.players))
                 await game.taken()
                 leaks += await scan.look()
-        await roamers.step()
+        await random_players.step()
         leaks += await scan.look()
 
     assert leaks == []
@@ -44,7 +44,7 @@ async def test_a_long_random_session_in_all_modes_gives_nothing_away(game, seed)
     assert sum(not each.open for each in game.games) >= 3
 
 
-def spelt(code: str, secret: str) -> str:
+def symbol_names(code: str, secret: str) -> str:
     """Return the names of the secret's symbols in a language."""
     return ", ".join(str(symbols.name(language.language(code), char)) for char in secret)
 
@@ -54,8 +54,8 @@ PLANTED = {
     "spread out": lambda played: " - ".join(played.secret),
     "joined as for the seal": lambda played: "\x1e".join(played.secret),
     "in JSON's escapes": lambda played: '{"secret": "' + played.secret.encode("utf-16-be").hex("~", 2) + '"}',
-    "by name": lambda played: spelt("en", played.secret),
-    "by name in Russian": lambda played: spelt("ru", played.secret).upper(),
+    "by name": lambda played: symbol_names("en", played.secret),
+    "by name in Russian": lambda played: symbol_names("ru", played.secret).upper(),
     "the nonce": lambda played: f"nonce {played.nonce.upper()}",
 }
 
@@ -66,7 +66,7 @@ def planted(form, played) -> str:
 
 
 @pytest.mark.parametrize("form", PLANTED)
-async def test_a_leak_that_is_planted_is_found_wherever_it_is(game, form):
+async def test_leak_scan_finds_a_planted_secret_in_messages_logs_and_jobs(game, form):
     ada = await game.person("Ada")
     await ada.says("/new hard animals")
     scan = LeakScan(game)
@@ -95,7 +95,7 @@ async def test_a_leak_that_is_planted_is_found_wherever_it_is(game, form):
     assert {leak.game_id for leak in found} == {ada.chat.played.id}
 
 
-async def test_what_is_told_after_the_end_is_no_leak(game):
+async def test_leak_scan_ignores_a_secret_revealed_after_the_game(game):
     ada = await game.person("Ada")
     scan = LeakScan(game)
     await ada.says("/new hard animals")
@@ -106,7 +106,7 @@ async def test_what_is_told_after_the_end_is_no_leak(game):
     assert await scan.look() == []
 
 
-def test_the_names_that_are_looked_for_are_those_that_players_see():
+def test_leak_tests_use_the_emoji_names_that_players_see():
     assert "apple" in texts_in("en").rules(None)
-    assert spelt("en", "🍎🍌") == "apple, banana"
-    assert spelt("ru", "🍎") in texts_in("ru").rules(None)
+    assert symbol_names("en", "🍎🍌") == "apple, banana"
+    assert symbol_names("ru", "🍎") in texts_in("ru").rules(None)

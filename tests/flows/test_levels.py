@@ -10,12 +10,12 @@ from codemojex.play.rooms.game_options import Wishes
 pytestmark = pytest.mark.game(usual="", secret=None, dice=3)
 
 
-def kind(played) -> tuple[str, str, int]:
+def describe(played) -> tuple[str, str, int]:
     """Return a game's level, mode and code length."""
     return played.level, played.mode, len(played.secret)
 
 
-async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_played_last(game):
+async def test_new_defaults_to_the_first_level_and_then_to_the_level_played_last(game):
     ada = await game.person("Ada")
 
     await ada.says("/new")
@@ -26,17 +26,17 @@ async def test_a_newcomer_begins_at_the_first_level_and_goes_on_at_the_one_they_
     await ada.guesses(lost.secret[1:] + lost.secret[0])
     await ada.says("/giveup yes", "/new")
 
-    assert kind(first) == ("first", "pegs", 4)
+    assert describe(first) == ("first", "pegs", 4)
     assert ada.saw("🟢2 🔶2")
     assert ada.saw("You cracked it in 2 guesses")
-    assert kind(ada.chat.played) == ("normal", "pegs", 6)
+    assert describe(ada.chat.played) == ("normal", "pegs", 6)
 
     # The terminal's key letters match the level of the next game.
     await ada.says("/giveup")
     assert len((await CurrentGame.of(game.app, ada.person, Wishes())).keys()) == 8
 
 
-async def test_a_group_begins_at_the_first_level_too_and_what_somebody_plays_there_is_not_their_own(game):
+async def test_a_group_and_its_members_remember_their_levels_separately(game):
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says("/new")
@@ -47,10 +47,10 @@ async def test_a_group_begins_at_the_first_level_too_and_what_somebody_plays_the
     await group.ada.alone.says("/new")
 
     assert [played.level for played in group.games] == ["first", "easy", "easy"]
-    assert kind(group.ada.alone.chat.played) == ("first", "pegs", 4)
+    assert describe(group.ada.alone.chat.played) == ("first", "pegs", 4)
 
 
-async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
+async def test_a_solo_player_can_replace_their_open_game(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(ada.chat.secret[1:] + ada.chat.secret[0])
@@ -63,7 +63,7 @@ async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
     assert refused not in ada.chat.texts
     before, now = ada.chat.games
     assert (before.closed_reason, now.open) == ("gave_up", True)
-    assert (kind(now), now.theme) == (("easy", "pegs", 5), "animals")
+    assert (describe(now), now.theme) == (("easy", "pegs", 5), "animals")
 
     # She wins, plays again, and picks a harder level before guessing.
     await ada.guesses(now.secret)
@@ -75,7 +75,7 @@ async def test_who_is_in_a_game_already_may_have_the_other_one_instead(game):
     assert ada.chat.played.level == "normal"
 
 
-async def test_in_a_group_nobody_ends_the_game_of_all_but_theirs_can_be_next(game):
+async def test_a_group_member_can_queue_the_next_game_but_not_replace_the_open_one(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
 
@@ -104,7 +104,7 @@ async def test_levels_and_modes_are_chosen_with_buttons(game):
     assert "first: pick 4 out of 6 emojis" in levels
     assert "blind" in offered
     assert ada.saw("Each guess earns points")
-    assert kind(ada.chat.played) == ("hard", "classic", 6)
+    assert describe(ada.chat.played) == ("hard", "classic", 6)
 
 
 @pytest.mark.parametrize("commands", [["/settings mode blind", "/new hard"], ["/new hard blind"]])
@@ -124,14 +124,14 @@ async def test_a_solo_blind_game_reveals_its_scores_at_the_end(game, commands):
     assert ada.chat.played.mode == "blind"
 
 
-async def test_the_words_are_those_of_the_players_language_too(game):
+async def test_new_accepts_options_in_the_players_language(game):
     ira = await game.person("Ира", language="ru")
 
     await ira.says("/new легкий очки звери 15")
     played = ira.chat.played
     await ira.says("/giveup yes", "/new шахматы")
 
-    assert (kind(played), played.theme) == (("easy", "classic", 5), "animals")
+    assert (describe(played), played.theme) == (("easy", "classic", 5), "animals")
     assert played.closes_at is not None
     assert "первый, лёгкий, обычный, сложный или эксперт" in ira.last
 

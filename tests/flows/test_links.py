@@ -12,7 +12,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
-async def friends(game, *names):
+async def create_room(game, *names):
     """Create Ada's room, add the named players, and return its join code."""
     ada = await game.person("Ada")
     await ada.says("/invite")
@@ -23,7 +23,7 @@ async def friends(game, *names):
 
 
 async def test_friends_play_one_secret_in_their_own_chats(game):
-    await friends(game, "Bo", "Cy")
+    await create_room(game, "Bo", "Cy")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
 
     await ada.says("/new")
@@ -33,14 +33,14 @@ async def test_friends_play_one_secret_in_their_own_chats(game):
     assert game.games[-1].kind == "link"
     assert len(game.games) == 1
     assert game.name_of(game.games[-1].winner_id) == "Cy"
-    assert all(seat.saw("Crack the code") for seat in (ada, bo, cy))
+    assert all(player.saw("Crack the code") for player in (ada, bo, cy))
     assert ada.saw("Cy cracked the code")
     assert bo.saw("Cy cracked the code")
     assert cy.saw("on your first guess")
 
 
-async def test_members_see_names_and_bests_and_never_a_guess_of_another(game):
-    await friends(game, "Bo")
+async def test_members_see_each_others_names_and_best_scores_but_not_guesses(game):
+    await create_room(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
 
@@ -61,8 +61,8 @@ LINK = "https://t.me/codemojex_bot?start=r_{code}"
     "written",
     ["/join {code}", "/join {lower}", "/start r_{code}", "{code}", f"come! {LINK}", f"/join {LINK}"],
 )
-async def test_a_code_is_typed_or_followed(game, written):
-    code = await friends(game)
+async def test_a_room_is_joined_by_code_or_by_link(game, written):
+    code = await create_room(game)
     bo = await game.person("Bo")
 
     await bo.says(written.format(code=code, lower=code.lower()))
@@ -83,8 +83,8 @@ async def test_a_wrong_code_is_refused(game):
     assert game.games == []
 
 
-async def test_who_leaves_plays_alone_again(game):
-    await friends(game, "Bo")
+async def test_a_player_who_leaves_a_room_plays_solo_again(game):
+    await create_room(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
 
@@ -100,7 +100,7 @@ async def test_who_leaves_plays_alone_again(game):
 
 
 async def test_a_room_has_twelve_guesses_each_and_fifteen_minutes(game):
-    await friends(game, "Bo")
+    await create_room(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     played = game.games[-1]
@@ -112,20 +112,20 @@ async def test_a_room_has_twelve_guesses_each_and_fifteen_minutes(game):
     assert (played.closes_at - played.opened_at).total_seconds() == 15 * 60
 
 
-async def test_a_room_gives_up_by_majority_and_everybody_is_told(game):
-    await friends(game, "Bo", "Cy")
+async def test_a_room_gives_up_by_majority_and_every_member_is_notified(game):
+    await create_room(game, "Bo", "Cy")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await ada.says("/new")
-    for seat in (ada, bo, cy):
-        await seat.guesses(FAR)
+    for player in (ada, bo, cy):
+        await player.guesses(FAR)
 
     await ada.says("/giveup")
-    still = game.games[-1].open
+    still_open = game.games[-1].open
     await bo.says("/giveup")
 
-    assert still
+    assert still_open
     assert game.games[-1].closed_reason == "gave_up"
-    assert all(seat.saw("gave up") and seat.saw(game.games[-1].secret) for seat in (ada, bo, cy))
+    assert all(player.saw("gave up") and player.saw(game.games[-1].secret) for player in (ada, bo, cy))
 
 
 @pytest.mark.parametrize(
@@ -143,8 +143,8 @@ async def test_a_room_gives_up_by_majority_and_everybody_is_told(game):
         "A" * 64,
     ],
 )
-async def test_a_link_that_nobody_made_leads_nowhere(game, payload):
-    code = await friends(game)
+async def test_a_malformed_start_payload_joins_no_room(game, payload):
+    code = await create_room(game)
     mallory = await game.person("Mallory")
 
     await mallory.starts(payload.format(code=code))
@@ -154,8 +154,8 @@ async def test_a_link_that_nobody_made_leads_nowhere(game, payload):
     assert game.games == []
 
 
-async def test_who_has_left_a_room_plays_in_it_no_more(game):
-    await friends(game, "Bo")
+async def test_a_former_member_cannot_use_the_buttons_of_the_rooms_game(game):
+    await create_room(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     played = game.games[-1]
@@ -167,8 +167,8 @@ async def test_who_has_left_a_room_plays_in_it_no_more(game):
     assert await game.guesses_of(played) == []
 
 
-async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
-    code = await friends(game, "Bo")
+async def test_a_room_game_starts_automatically_once_enough_players_have_joined(game):
+    code = await create_room(game, "Bo")
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await bo.says("/daily")
     await ada.says("/invite")
@@ -197,7 +197,7 @@ async def test_a_game_begins_by_itself_when_enough_friends_are_there(game):
     assert len([each for each in game.games if each.kind == "link"]) == 1
 
 
-async def test_who_has_been_there_the_longest_puts_somebody_out_and_the_old_code_is_dead(game):
+async def test_the_owner_can_remove_a_member_which_changes_the_join_code(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
     old = ada.last.split("/join ")[1][:6]

@@ -22,7 +22,7 @@ from tests.outbound.desk import SteeredClock, until
 CODES = ["".join(order) for order in itertools.permutations("🍋🍉🥝🍑🍈🍐")]
 
 
-class Table(SteeredClock):
+class GroupDriver(SteeredClock):
     """The notifier's clock, and the steps of a test that drives one group with it."""
 
     game: Game
@@ -77,15 +77,15 @@ class Table(SteeredClock):
 
 
 @pytest.fixture
-def table(monkeypatch) -> Table:
+def driver(monkeypatch) -> GroupDriver:
     """Request it before ``game``. Shared rate limits are off, because they use the queue server's clock."""
-    table = Table()
-    monkeypatch.setattr("codemojex.process.bot.Clock", table.follow)
+    driver = GroupDriver()
+    monkeypatch.setattr("codemojex.process.bot.Clock", driver.follow)
     monkeypatch.setattr("codemojex.testing.setup.Budgets", lambda: Budgets(shared=False))
-    return table
+    return driver
 
 
-def most_per_minute(times: list[datetime]) -> int:
+def max_per_minute(times: list[datetime]) -> int:
     return max(sum(timedelta(0) <= other - at < timedelta(minutes=1) for other in times) for at in times)
 
 
@@ -97,48 +97,48 @@ def most_per_minute(times: list[datetime]) -> int:
         pytest.param(False, False, marks=pytest.mark.game(strict=True, privacy=True), id="privacy-on-basic"),
     ],
 )
-async def test_five_lively_minutes_lose_no_guess_and_stay_within_the_limits(table, game, admin, supergroup):
-    group, dice = await table.start(game, admin=admin, supergroup=supergroup), random.Random(1)
-    guesses, board = {}, table.boards()[-1]
+async def test_five_busy_minutes_lose_no_guess_and_stay_within_the_limits(driver, game, admin, supergroup):
+    group, rng = await driver.start(game, admin=admin, supergroup=supergroup), random.Random(1)
+    guesses, board = {}, driver.boards()[-1]
 
     # One message per second, every fifth a guess. Half of the guesses reply to a ten-second-old board.
     for n, code in enumerate(CODES[:60]):
-        await table.chatter(dice.randint(2, 6))
+        await driver.chatter(rng.randint(2, 6))
         if n % 2:
-            guesses[code] = await table.say("ABCDE"[n % 5], code, reply_to=board)
-            board = table.boards()[-1]
+            guesses[code] = await driver.say("ABCDE"[n % 5], code, reply_to=board)
+            board = driver.boards()[-1]
         else:
-            guesses[code] = await table.say("ABCDE"[n % 5], code if admin else f"/guess {code}")
-        await table.tick(5)
-    await table.finish()
+            guesses[code] = await driver.say("ABCDE"[n % 5], code if admin else f"/guess {code}")
+        await driver.tick(5)
+    await driver.finish()
 
     assert [each.symbols for each in await group.guessed()] == list(guesses)
-    place = {message.message_id: n for n, message in enumerate(group.group.messages)}
+    position = {message.message_id: n for n, message in enumerate(group.group.messages)}
     writes = [each for each in group.events if each.kind in (EventKind.MESSAGE, EventKind.EDITED)]
     for code, guess in guesses.items():
         result = next(each.message for each in writes if code in each.text)
-        assert abs(place[result.message_id] - place[guess.message_id]) <= 15
+        assert abs(position[result.message_id] - position[guess.message_id]) <= 15
     new = [each for each in writes if each.kind is EventKind.MESSAGE]
-    assert most_per_minute([each.at for each in new if each.message.keyboard][1:]) <= 2
-    assert most_per_minute([each.at for each in writes]) <= 20
+    assert max_per_minute([each.at for each in new if each.message.keyboard][1:]) <= 2
+    assert max_per_minute([each.at for each in writes]) <= 20
     assert game.telegram.chat_violations == 0
     assert len(new) <= len(guesses) + 3  # the greeting, the first board and its pin
-    assert table.calls("pinChatMessage") == admin
-    assert len(table.boards()) == 1
+    assert driver.calls("pinChatMessage") == admin
+    assert len(driver.boards()) == 1
 
 
 @pytest.mark.game(strict=True, privacy=True)
-async def test_an_old_board_takes_replies_until_it_is_deleted(table, game):
-    group = await table.start(game)
-    old = table.boards()[0]
-    await table.chatter(40)
-    await table.tick(30)
-    await table.say("A", f"/guess {CODES[0]}")
+async def test_an_old_board_takes_replies_until_it_is_deleted(driver, game):
+    group = await driver.start(game)
+    old = driver.boards()[0]
+    await driver.chatter(40)
+    await driver.tick(30)
+    await driver.say("A", f"/guess {CODES[0]}")
 
-    await table.tick(OLD_BOARD_KEPT_S - 5)
-    await table.say("B", CODES[1], reply_to=old)
+    await driver.tick(OLD_BOARD_KEPT_S - 5)
+    await driver.say("B", CODES[1], reply_to=old)
     shrunk = next(message for message in group.messages if message.message_id == old.message_id)
-    await table.finish()
+    await driver.finish()
 
     assert len(await group.guessed()) == 2
     assert not shrunk.keyboard
@@ -146,63 +146,65 @@ async def test_an_old_board_takes_replies_until_it_is_deleted(table, game):
 
 
 @pytest.mark.game(strict=True)
-async def test_a_result_beside_a_resting_board_is_one_reply_and_the_board_catches_up(table, game):
-    group = await table.start(game, admin=True)
-    await table.chatter(5)
-    await table.tick(10)
-    before = table.calls("sendMessage", "editMessageText")
+async def test_a_result_is_sent_as_one_reply_when_the_board_is_out_of_view_and_added_to_it_later(
+    driver, game
+):
+    group = await driver.start(game, admin=True)
+    await driver.chatter(5)
+    await driver.tick(10)
+    before = driver.calls("sendMessage", "editMessageText")
 
-    guess = await table.say("A", CODES[0])
+    guess = await driver.say("A", CODES[0])
 
-    assert table.calls("sendMessage", "editMessageText") == before + 1
+    assert driver.calls("sendMessage", "editMessageText") == before + 1
     assert group.messages[-1].raw["reply_to_message"]["message_id"] == guess.message_id
     assert CODES[0] in group.messages[-1].text
-    await table.finish()
+    await driver.finish()
     assert CODES[0] in await group.board()
 
 
 @pytest.mark.game(strict=True)
-async def test_repeated_requests_for_the_board_move_it_twice_a_minute(table, game):
-    await table.start(game)
-    before = table.calls("sendMessage")
+async def test_repeated_requests_for_the_board_move_it_twice_a_minute(driver, game):
+    await driver.start(game)
+    before = driver.calls("sendMessage")
 
     for _ in range(5):
-        await table.tick(5)
-        await table.say("A", "/board")
-    early = table.calls("sendMessage") - before
-    await table.finish()
+        await driver.tick(5)
+        await driver.say("A", "/board")
+    early = driver.calls("sendMessage") - before
+    await driver.finish()
 
-    assert (early, table.calls("sendMessage") - before) == (1, 2)
+    assert (early, driver.calls("sendMessage") - before) == (1, 2)
 
 
 @pytest.mark.game(strict=True)
-async def test_a_board_that_was_posted_while_the_clock_was_ahead_still_moves(table, game):
-    await table.start(game)
-    await table.tick(5)
-    await table.say("A", "/board")
+async def test_a_board_that_was_posted_while_the_clock_was_ahead_still_moves(driver, game):
+    await driver.start(game)
+    await driver.tick(5)
+    await driver.say("A", "/board")
     postdate = (
         update(notices).where(notices.c.sent_at.is_not(None)).values(sent_at=game.clock() + timedelta(days=1))
     )
     await game.app.store.transact(lambda tx: tx.execute(postdate))
-    before = table.calls("sendMessage")
+    before = driver.calls("sendMessage")
 
-    await table.tick(5)
-    await table.say("A", "/board")
+    await driver.tick(5)
+    await driver.say("A", "/board")
 
-    assert table.calls("sendMessage") == before + 1
+    assert driver.calls("sendMessage") == before + 1
 
 
 @pytest.mark.game(strict=True)
 @pytest.mark.parametrize("ended", [False, True])
-async def test_a_flood_wait_on_the_pin_delays_only_the_pin(table, game, ended):
+async def test_a_flood_wait_on_the_pin_delays_only_the_pin(driver, game, ended):
     game.telegram.fail_next("pinChatMessage", status=429, retry_after=300)
-    group = await table.start(game, admin=True)
+    group = await driver.start(game, admin=True)
 
-    await table.tick(5)
-    await table.say("A", SECRET if ended else CODES[0])
+    await driver.tick(5)
+    await driver.say("A", SECRET if ended else CODES[0])
     answered = group.saw(SECRET if ended else CODES[0])
-    await table.tick(300)
-    await table.finish()
+    await driver.tick(300)
+    await driver.finish()
 
     assert answered
     assert sum("call=pin" in line and "send.optional_call_failed" in line for line in game.log.lines) == 1
@@ -210,18 +212,18 @@ async def test_a_flood_wait_on_the_pin_delays_only_the_pin(table, game, ended):
 
 
 @pytest.mark.game(strict=True)
-async def test_the_pin_survives_a_move_and_goes_when_the_game_ends(table, game):
-    group = await table.start(game, admin=True)
-    first = table.boards()[0].message_id
-    await table.tick(5)
-    await table.say("A", "/board")
-    await table.tick(OLD_BOARD_KEPT_S)
-    await table.finish()
+async def test_the_pin_survives_a_board_move_and_is_removed_when_the_game_ends(driver, game):
+    group = await driver.start(game, admin=True)
+    first = driver.boards()[0].message_id
+    await driver.tick(5)
+    await driver.say("A", "/board")
+    await driver.tick(OLD_BOARD_KEPT_S)
+    await driver.finish()
     during = [message.message_id for message in group.group.pinned]
 
-    await table.say("A", SECRET)
-    await table.finish()
-    await table.tick(OLD_BOARD_KEPT_S)
+    await driver.say("A", SECRET)
+    await driver.finish()
+    await driver.tick(OLD_BOARD_KEPT_S)
 
     assert (during, group.group.pinned) == ([first], [])
     assert first not in [message.message_id for message in group.messages]

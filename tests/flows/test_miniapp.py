@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.local.telegram import CannotDo
 from codemojex.testing.miniapp import ApiError
-from tests.flows.test_privacy import LEFT
+from tests.flows.test_privacy import KEPT_AFTER_FORGET
 from tests.miniapp.scenes import assert_served, every_route
 
 pytestmark = pytest.mark.game(
@@ -31,7 +31,7 @@ def sent_to(game, player):
     return [each.method for each in game.telegram.requests if each.chat_id == player.id]
 
 
-async def test_a_first_game_by_a_player_who_never_started_the_bot(game):
+async def test_a_player_who_never_started_the_bot_can_play_without_any_chat_message(game):
     ada = await game.person("Ada")
     app = await ada.open_app()
     assert (app.session["learning"], app.session["game"]) == (True, None)
@@ -80,7 +80,7 @@ async def test_the_daily_ranks_app_and_chat_players_together_and_keeps_a_streak(
     assert sent_to(game, ada) == before
 
 
-async def test_a_duel_and_its_rematch_between_the_app_and_the_chat(game):
+async def test_a_duel_and_its_rematch_work_between_the_app_and_the_chat(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     await ada.guesses(swapped(ada.chat.secret), ada.chat.secret)
@@ -379,7 +379,7 @@ async def test_forget_removes_app_data_and_an_open_page_does_not_restore_it(game
     await app.reload()
     assert {each.status for each in resent} <= {403, 404}
     assert (app.session["game"], app.room, (await app.stats())["games"]) == (None, None, 0)
-    assert set(await game.mentions(ada.id)) <= LEFT
+    assert set(await game.mentions(ada.id)) <= KEPT_AFTER_FORGET
 
 
 async def test_forget_removes_a_name_from_the_open_apps_of_a_group(game):
@@ -411,7 +411,7 @@ async def test_init_data_expires_by_the_clock_of_the_test(game):
 
 
 @pytest.mark.game(miniapp=False)
-async def test_without_the_option_there_is_no_listener_and_no_button(game):
+async def test_a_disabled_mini_app_has_no_listener_and_no_button(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
 

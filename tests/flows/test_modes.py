@@ -12,7 +12,7 @@ from codemojex.game.modes import Mode
 NEAR = "🍌🍎🍇🍓🍒🍍"  # four in place, two elsewhere; 560
 
 
-async def test_classic_tells_points_and_never_a_mark_for_a_position(game):
+async def test_classic_mode_shows_points_but_no_marks(game):
     ada = await game.person("Ada")
     await ada.says("/new classic")
 
@@ -22,7 +22,7 @@ async def test_classic_tells_points_and_never_a_mark_for_a_position(game):
     assert not any(word in ada.last for word in ("in place", "elsewhere", "✅", "❌", "🟩", "🟨"))
 
 
-async def test_pegs_counts_what_is_right_and_what_is_misplaced(game):
+async def test_pegs_mode_shows_exact_and_misplaced_counts_but_no_points(game):
     ada = await game.person("Ada")
     await ada.says("/new pegs")
 
@@ -32,7 +32,7 @@ async def test_pegs_counts_what_is_right_and_what_is_misplaced(game):
     assert not re.search(r"\b560\b", ada.last)  # the fingerprint may contain these digits
 
 
-async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
+async def test_the_ending_of_a_pegs_game_shows_marks_but_no_points(game):
     ada = await game.person("Ada")
     await ada.says("/new pegs")
 
@@ -44,14 +44,14 @@ async def test_the_end_of_a_pegs_game_tells_pegs_and_no_points(game):
 
 
 @pytest.mark.parametrize(
-    ("mode", "told"),
+    ("mode", "expected"),
     [
         ("classic", "560 points"),
         ("pegs", "4 in the right spot, 2 in the wrong spot"),
         ("blind", "on guess 1"),
     ],
 )
-async def test_the_same_guess_again_costs_nothing_and_tells_what_its_mode_tells(game, mode, told):
+async def test_a_repeated_guess_uses_no_attempt_and_restates_its_feedback(game, mode, expected):
     ada = await game.person("Ada")
     await ada.says("/invite", f"/new {mode}")
     await ada.guesses(NEAR)
@@ -59,11 +59,11 @@ async def test_the_same_guess_again_costs_nothing_and_tells_what_its_mode_tells(
     await ada.guesses(NEAR)
 
     assert ada.last.startswith("You already tried that")
-    assert told in ada.last
+    assert expected in ada.last
     assert len(await game.guesses_of(game.games[-1])) == 1
 
 
-async def test_the_same_guess_again_before_its_score_is_known_is_refused_too(game):
+async def test_a_repeated_guess_is_refused_before_the_first_is_scored(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -74,7 +74,7 @@ async def test_the_same_guess_again_before_its_score_is_known_is_refused_too(gam
     assert len(await ada.chat.guessed()) == 1
 
 
-async def test_blind_says_nothing_until_the_end(game):
+async def test_blind_mode_shows_no_score_until_the_end(game):
     ada = await game.person("Ada")
     await ada.says("/invite", "/new blind")
 
@@ -98,7 +98,7 @@ async def test_a_crack_wins_in_every_mode(game, mode):
 
 
 @pytest.mark.parametrize("level", list(Level))
-async def test_codes_keyboards_and_guesses_are_those_of_the_level(game, level):
+async def test_the_level_sets_the_code_length_keyboard_and_guess_limit(game, level):
     ada = await game.person("Ada")
 
     await ada.says(f"/new {level}")
@@ -122,7 +122,7 @@ async def test_every_theme_can_be_played(game, theme):
     assert len(set(ada.chat.secret)) == 6
 
 
-async def test_options_come_in_any_order_and_what_is_none_is_explained(game):
+async def test_new_accepts_options_in_any_order_and_refuses_unknown_ones(game):
     ada = await game.person("Ada")
 
     await ada.says("/new 15 animals pegs hard")
@@ -136,7 +136,7 @@ async def test_options_come_in_any_order_and_what_is_none_is_explained(game):
 
 
 @pytest.mark.game(secret=None, dice=7)
-async def test_known_dice_draw_the_same_secret_again(game):
+async def test_a_seeded_rng_draws_a_reproducible_secret(game):
     ada = await game.person("Ada")
 
     await ada.says("/new")

@@ -8,7 +8,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
-async def test_who_blocks_the_bot_is_left_alone_until_they_write_again(game):
+async def test_a_player_who_blocks_the_bot_gets_no_messages_until_they_return(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new 5")
     await bo.says("/new")
@@ -27,7 +27,7 @@ async def test_who_blocks_the_bot_is_left_alone_until_they_write_again(game):
     assert ada.saw("Crack the code")
 
 
-async def test_a_block_in_the_middle_of_a_room_delays_nobody(game):
+async def test_a_room_member_who_blocks_the_bot_does_not_delay_the_others(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
     await bo.starts(ada.last.partition("start=")[2].split()[0])
@@ -66,7 +66,7 @@ async def test_a_name_is_shown_literally(game, name, shown):
         assert "\u202e" not in text
 
 
-async def test_a_blank_name_is_told_apart_by_its_last_four_digits(game):
+async def test_a_blank_name_is_shown_as_the_last_four_digits_of_the_id(game):
     group = await game.group("Fruit", "Ada", "\u200b")
     blank = group["\u200b"]
     await group.ada.says("/new")
@@ -76,7 +76,7 @@ async def test_a_blank_name_is_told_apart_by_its_last_four_digits(game):
     assert f"Player {str(blank.id)[-4:]}" in await group.board()
 
 
-async def test_ids_beyond_32_bits_go_all_the_way(game):
+async def test_a_player_with_a_52_bit_id_can_win_a_game(game):
     large = 2**52 - 1
     ada = await game.person("Ada", id=large)
 
@@ -93,44 +93,44 @@ async def test_a_group_that_becomes_a_supergroup_keeps_its_game_and_its_settings
     await group.ada.says("/settings mode pegs", "/new classic")
     await group.bo.guesses(FAR)
 
-    became = await group.upgrades(new_first=new_first)
-    await became.bo.guesses(NEAR)
+    supergroup = await group.upgrades(new_first=new_first)
+    await supergroup.bo.guesses(NEAR)
     await game.pass_time(minutes=15)
-    await became.ada.says("/top chat all")
-    top = became.last
-    await became.ada.says("/new")
+    await supergroup.ada.says("/top chat all")
+    top = supergroup.last
+    await supergroup.ada.says("/new")
 
-    first, second = became.games
+    first, second = supergroup.games
     assert [each.symbols for each in await game.guesses_of(first)] == [FAR, NEAR]
     assert second.mode == "pegs"
     assert "Bo" in top
-    assert became.saw("560")
+    assert supergroup.saw("560")
 
 
 async def test_a_group_that_becomes_a_supergroup_is_not_greeted_again(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/new")
 
-    became = await group.upgrades()
+    supergroup = await group.upgrades()
 
     assert group.saw("Hi, everyone!")
-    assert not became.saw("Hi, everyone!")
+    assert not supergroup.saw("Hi, everyone!")
 
 
-async def test_a_migration_that_is_learnt_of_while_sending_keeps_the_game_too(game):
+async def test_a_supergroup_migration_discovered_while_sending_keeps_the_game(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 5")
     await group.bo.guesses(FAR)
 
     # The bot gets no migration update, and finds out when it announces the timeout.
-    became = await group.upgrades(told=False)
+    supergroup = await group.upgrades(told=False)
     await game.pass_time(minutes=6)
 
-    assert "Time's up" in became.last
-    assert became.games[-1].closed_reason == "clock"
+    assert "Time's up" in supergroup.last
+    assert supergroup.games[-1].closed_reason == "clock"
 
 
-async def test_somebody_who_joins_later_plays_along(game):
+async def test_a_member_who_joins_mid_game_can_play(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
 
@@ -140,7 +140,7 @@ async def test_somebody_who_joins_later_plays_along(game):
     assert group.winner == "Cy"
 
 
-async def test_a_bot_thrown_out_leaves_the_game_and_comes_back_to_it(game):
+async def test_a_game_continues_after_the_bot_is_removed_and_added_again(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new 30")
 

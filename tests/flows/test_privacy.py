@@ -12,10 +12,10 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 # What remains after a deletion: the confirmation notice, and the record that deduplicates the update.
-LEFT = {"notices.chat_id", "updates.chat_id"}
+KEPT_AFTER_FORGET = {"notices.chat_id", "updates.chat_id"}
 
 
-async def test_it_is_said_what_is_stored(game):
+async def test_privacy_describes_the_stored_data(game):
     ada = await game.person("Ada")
 
     await ada.says("/privacy")
@@ -23,7 +23,7 @@ async def test_it_is_said_what_is_stored(game):
     assert "What I store about you" in ada.last
 
 
-async def test_everything_is_handed_over_as_a_file(game):
+async def test_export_sends_a_file_with_the_players_data_but_no_open_secret(game):
     ada = await game.person("Ada", username="lovelace")
     await ada.says("/new")
     await ada.guesses(NEAR)
@@ -39,7 +39,7 @@ async def test_everything_is_handed_over_as_a_file(game):
     assert ada.chat.played.nonce not in text
 
 
-async def test_forgetting_asks_first(game):
+async def test_forget_asks_for_confirmation(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -51,7 +51,7 @@ async def test_forgetting_asks_first(game):
     assert ada.chat.played.open
 
 
-async def test_who_is_forgotten_leaves_their_guesses_behind_without_a_name(game):
+async def test_forget_anonymizes_a_players_group_guesses(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.guesses(NEAR)
@@ -66,10 +66,10 @@ async def test_who_is_forgotten_leaves_their_guesses_behind_without_a_name(game)
     await group.ada.says("/board")
     assert "560" in await group.board()
     assert "Bo" not in await group.board()
-    assert set(await game.mentions(bo.id)) <= LEFT
+    assert set(await game.mentions(bo.id)) <= KEPT_AFTER_FORGET
 
 
-async def test_a_game_alone_is_given_up_and_the_button_does_it(game):
+async def test_the_forget_button_ends_the_open_solo_game_and_deletes_the_data(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)
@@ -78,10 +78,10 @@ async def test_a_game_alone_is_given_up_and_the_button_does_it(game):
     await ada.presses("Delete my data")
 
     assert not game.games[0].open
-    assert set(await game.mentions(ada.id)) <= LEFT
+    assert set(await game.mentions(ada.id)) <= KEPT_AFTER_FORGET
 
 
-async def test_who_comes_back_begins_anew(game):
+async def test_a_forgotten_player_starts_over_with_empty_stats(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(ada.chat.secret)
@@ -97,7 +97,7 @@ async def test_who_comes_back_begins_anew(game):
 
 
 @pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
-async def test_being_forgotten_brings_no_new_guesses_and_no_new_hints(game):
+async def test_forget_does_not_reset_the_guesses_or_hints_of_the_daily(game):
     ada = await game.person("Ada")
     await ada.says("/daily", "/hint", "/hint")
     [played] = game.games
@@ -114,7 +114,7 @@ async def test_being_forgotten_brings_no_new_guesses_and_no_new_hints(game):
     assert not ada.saw("Cracked")
 
 
-async def test_who_is_forgotten_in_a_group_goes_on_with_the_guesses_they_had_left(game):
+async def test_forget_does_not_reset_the_guess_count_of_a_group_game(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.guesses(FAR, NEAR)

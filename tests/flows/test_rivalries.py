@@ -14,45 +14,45 @@ from codemojex.testing.leaks import LeakScan
 from codemojex.texts import texts_in
 from codemojex.texts.markup import plain
 from codemojex.upkeep.queries import retention
-from tests.flows.test_privacy import LEFT
+from tests.flows.test_privacy import KEPT_AFTER_FORGET
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
 
 TEXTS = texts_in("en")
 
 
-def said(key, n=None, /, **values):
+def message_text(key, n=None, /, **values):
     return plain(TEXTS.say(key, n, **values))
 
 
-def buttons(seat):
+def buttons(player):
     """Return the commands and links below the last message."""
-    rows = seat.chat.messages[-1].keyboard
+    rows = player.chat.messages[-1].keyboard
     return [button.get("callback_data") or button["url"] for row in rows for button in row]
 
 
-async def press(seat, start):
+async def press(player, start):
     """Press the newest button whose command starts with ``start``."""
     found = [
         data
-        for message in seat.chat.messages
+        for message in player.chat.messages
         for row in message.keyboard
         for button in row
         if (data := button.get("callback_data", "")).startswith(start)
     ]
-    await seat.presses(found[-1])
+    await player.presses(found[-1])
 
 
-async def crack(seat, guesses=1, *, by_buttons=False):
-    code = seat.chat.secret
+async def crack(player, guesses=1, *, by_buttons=False):
+    code = player.chat.secret
     for guess in [*(code[n:] + code[:n] for n in range(1, guesses)), code]:
-        await (seat.composes(guess) if by_buttons else seat.guesses(guess))
+        await (player.composes(guess) if by_buttons else player.guesses(guess))
 
 
-async def challenge_link(seat):
+async def challenge_link(player):
     """Share the last game, and return the ``/start`` payload that Send passes to a friend."""
-    await press(seat, "/share")
-    [link] = parse_qs(urlsplit(buttons(seat)[0]).query)["url"]
+    await press(player, "/share")
+    [link] = parse_qs(urlsplit(buttons(player)[0]).query)["url"]
     return link.partition("start=")[2]
 
 
@@ -66,8 +66,8 @@ async def duel(game, first=2, second=1):
     return ada, bo
 
 
-async def stats_of(game, seat):
-    return await game.app.store.read(lambda tx: stats.stats(tx, seat.id, "2000-01-01"))
+async def stats_of(game, player):
+    return await game.app.store.read(lambda tx: stats.stats(tx, player.id, "2000-01-01"))
 
 
 async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only(game):
@@ -80,20 +80,20 @@ async def test_a_new_player_goes_from_a_link_through_a_rematch_with_buttons_only
     await bo.starts(await challenge_link(ada))
     await crack(bo, 1, by_buttons=True)
 
-    assert bo.last.splitlines()[-1] == said("duel-score", won=1, lost=0, name="Ada")
-    assert ada.last.splitlines()[-1] == said("duel-score", won=0, lost=1, name="Bo")
+    assert bo.last.splitlines()[-1] == message_text("duel-score", won=1, lost=0, name="Ada")
+    assert ada.last.splitlines()[-1] == message_text("duel-score", won=0, lost=1, name="Bo")
     assert buttons(ada) == buttons(bo) == [f"/rematch {bo.chat.played.id}"]
 
     # Ada plays a new code first, and Bo accepts it.
     await press(ada, "/rematch")
     await crack(ada, 1, by_buttons=True)
-    await bo.presses(said("rematch-accept"))
-    assert not any(said("rematch-offered", name="Ada") in text for text in bo.chat.texts)
+    await bo.presses(message_text("rematch-accept"))
+    assert not any(message_text("rematch-offered", name="Ada") in text for text in bo.chat.texts)
     await crack(bo, 2, by_buttons=True)
 
     assert ada.chat.games[0].commitment != ada.chat.played.commitment == bo.chat.played.commitment
-    assert ada.last.splitlines()[-1] == said("duel-score", won=1, lost=1, name="Bo")
-    assert any(text.startswith(said("duel-lost", name="Bo")) for text in ada.chat.texts)
+    assert ada.last.splitlines()[-1] == message_text("duel-score", won=1, lost=1, name="Bo")
+    assert any(text.startswith(message_text("duel-lost", name="Bo")) for text in ada.chat.texts)
 
 
 async def test_challenges_count_in_both_players_stats_and_in_the_history(game):
@@ -108,9 +108,9 @@ async def test_challenges_count_in_both_players_stats_and_in_the_history(game):
 
     assert (theirs.duels, mine.duels) == (DuelScore(lost=1), DuelScore(won=1))
     assert (mine.games, mine.cracked, mine.rated, mine.rating) == (1, 1, 0, None)
-    assert said("stats-duels", won=1, lost=0) in summary
+    assert message_text("stats-duels", won=1, lost=0) in summary
     assert rivals == [f"/rematch {bo.chat.played.id}", "/stats"]
-    assert said("played-challenge") in bo.last
+    assert message_text("played-challenge") in bo.last
 
 
 async def test_a_hint_counts_as_a_guess_and_giving_up_unplayed_loses(game):
@@ -142,9 +142,9 @@ async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
     await crack(ada)
     await ada.presses(command)
 
-    assert refused == said("refused-not-coached-link")
+    assert refused == message_text("refused-not-coached-link")
     assert len(ada.chat.games) == 2
-    assert ada.last == said("rematch-pending", name="Bo")
+    assert ada.last == message_text("rematch-pending", name="Bo")
 
     # Bo's button from the first round accepts the pending rematch.
     await bo.presses(command)
@@ -155,14 +155,14 @@ async def test_a_player_can_send_only_one_rematch_until_the_rival_answers(game):
 
 async def test_rematches_started_at_the_same_time_are_both_played(game):
     ada, bo = await duel(game)
-    for seat in (ada, bo):
-        await press(seat, "/rematch")
-    for seat in (ada, bo):
-        await crack(seat, 2)
+    for player in (ada, bo):
+        await press(player, "/rematch")
+    for player in (ada, bo):
+        await crack(player, 2)
 
-    for seat in (ada, bo):
-        await press(seat, "/rematch")
-        await crack(seat, 1)
+    for player in (ada, bo):
+        await press(player, "/rematch")
+        await crack(player, 1)
 
     assert (await stats_of(game, ada)).duels == DuelScore(won=1, lost=2)
 
@@ -175,7 +175,7 @@ async def test_a_rematch_waits_for_the_open_game_and_is_not_sent_unplayed(game):
     await press(ada, "/rematch")
     waiting = len(ada.chat.games)
     await crack(ada)
-    await ada.presses(said("challenge-again"))
+    await ada.presses(message_text("challenge-again"))
     await ada.says("/giveup yes")
 
     assert (waiting, len(ada.chat.games)) == (2, 3)
@@ -186,9 +186,9 @@ async def test_only_the_two_rivals_can_ask_for_a_rematch(game):
     ada, bo = await duel(game)
     cy = await game.person("Cy")
 
-    for seat, game_id in ((cy, bo.chat.played.id), (ada, ada.chat.played.id), (ada, 10**17)):
-        await seat.says(f"/rematch {game_id}")
-        assert seat.last == said("refused-no-such-challenge")
+    for player, game_id in ((cy, bo.chat.played.id), (ada, ada.chat.played.id), (ada, 10**17)):
+        await player.says(f"/rematch {game_id}")
+        assert player.last == message_text("refused-no-such-challenge")
 
     assert len(game.games) == 2
 
@@ -203,8 +203,8 @@ async def test_a_forgotten_rival_leaves_the_score_but_no_name_and_gets_no_rematc
     await ada.says("/rivals")
 
     assert len(bo.chat.messages) == messages
-    assert set(await game.mentions(bo.id)) <= LEFT
-    assert said("rivals-none") in ada.last
+    assert set(await game.mentions(bo.id)) <= KEPT_AFTER_FORGET
+    assert message_text("rivals-none") in ada.last
     assert (await stats_of(game, ada)).duels == DuelScore(lost=1)
 
 
@@ -231,6 +231,6 @@ def test_a_duel_notice_of_the_previous_release_renders_with_a_rematch_button():
     data = {"name": "Bo", "id": 5, "mine": {"cracked": True, "guesses": 3}}
     data["theirs"] = {"cracked": False, "guesses": 10}
 
-    assert plain(TEXTS.notice("duel", data)).startswith(said("duel-won", name="Bo"))
+    assert plain(TEXTS.notice("duel", data)).startswith(message_text("duel-won", name="Bo"))
     [[button]] = TEXTS.buttons("duel", data, 7)["inline_keyboard"]
     assert button["callback_data"] == "/rematch 7"

@@ -6,7 +6,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests.flows.test_rivalries import buttons, crack, said
+from tests.flows.test_rivalries import buttons, crack, message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
 
@@ -20,12 +20,12 @@ async def room(game, command="/invite"):
     return ada, bo
 
 
-async def race(game, *seats):
+async def race(game, *players):
     """Everyone guesses once; the last player cracks the code."""
     code = game.games[-1].secret
-    for seat in seats[:-1]:
-        await seat.guesses(code[::-1])
-    await seats[-1].guesses(code)
+    for player in players[:-1]:
+        await player.guesses(code[::-1])
+    await players[-1].guesses(code)
 
 
 def kinds(game):
@@ -35,8 +35,8 @@ def kinds(game):
 async def test_start_opens_one_game_however_many_members_press_it(game):
     ada, bo = await room(game)
 
-    for seat in (ada, bo):
-        await seat.presses(said("room-start"))
+    for player in (ada, bo):
+        await player.presses(message_text("room-start"))
     await race(game, ada, bo)
 
     assert kinds(game) == ["link"]
@@ -52,10 +52,10 @@ async def test_invite_with_a_number_creates_the_room_and_waits_for_that_many(gam
 async def test_room_commands_outside_a_room_say_so(game, command):
     ada = await game.person("Ada")
     await ada.says(command)
-    assert (ada.last, buttons(ada)) == (said("left-none"), ["/invite"])
+    assert (ada.last, buttons(ada)) == (message_text("left-none"), ["/invite"])
 
 
-async def test_play_means_solo_in_a_dormant_room_and_disturbs_nobody(game):
+async def test_new_starts_a_solo_game_in_a_dormant_room_without_notifying_members(game):
     ada, bo = await room(game)
     await ada.says("/new")
     await race(game, ada, bo)
@@ -72,7 +72,7 @@ async def test_play_means_solo_in_a_dormant_room_and_disturbs_nobody(game):
     assert sum(text.startswith("💤") for text in ada.chat.texts) == 1
 
 
-async def test_a_room_stays_awake_only_for_those_who_use_it(game):
+async def test_a_room_is_dormant_only_for_members_who_have_not_played_there_recently(game):
     # Ada has played in the room within the last day, and Bo has not.
     ada, bo = await room(game)
     await game.pass_time(hours=20)

@@ -13,7 +13,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 CYRILLIC = re.compile("[а-яё]", re.IGNORECASE)
 
 
-async def test_a_game_alone_from_the_greeting_to_the_proof(game):
+async def test_a_solo_game_is_in_russian_from_greeting_to_verify(game):
     ira = await game.person("Ира", language="ru")
 
     await ira.starts()
@@ -37,15 +37,15 @@ async def test_a_game_alone_from_the_greeting_to_the_proof(game):
 
 
 @pytest.mark.parametrize(
-    ("left", "said"), [(1, "осталась 1 попытка"), (2, "осталось 2 попытки"), (5, "осталось 5 попыток")]
+    ("left", "expected"), [(1, "осталась 1 попытка"), (2, "осталось 2 попытки"), (5, "осталось 5 попыток")]
 )
-async def test_numbers_have_the_right_form(game, left, said):
+async def test_guesses_left_use_the_right_russian_plural(game, left, expected):
     ira = await game.person("Ира", language="ru-RU")
     await ira.says("/new")
 
     await ira.guesses(*WRONG[: 12 - left])
 
-    assert said in ira.last
+    assert expected in ira.last
 
 
 async def test_a_refusal_is_in_russian(game):
@@ -59,7 +59,7 @@ async def test_a_refusal_is_in_russian(game):
     assert "6" in ira.last
 
 
-async def test_a_group_speaks_the_language_of_who_brought_the_bot(game):
+async def test_a_group_uses_the_language_of_the_member_who_added_the_bot(game):
     group = await game.group("Фрукты", "Боря", admins=["Ира"], language="ru")
 
     await group.ира.says("/new")
@@ -71,7 +71,7 @@ async def test_a_group_speaks_the_language_of_who_brought_the_bot(game):
     assert "код разгадан!" in await group.board()
 
 
-async def test_everybody_in_a_room_is_told_in_their_own_language(game):
+async def test_each_room_member_gets_messages_in_their_own_language(game):
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
     await ada.says("/invite")
     await ira.starts(re.search(r"start=(r_\w+)", ada.last)[1])

@@ -10,7 +10,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"
 MORNING = datetime(2026, 12, 1, 9, tzinfo=UTC)
 
 
-async def test_the_next_round_begins_by_itself_until_nobody_plays_one(game):
+async def test_the_next_round_starts_automatically_until_one_goes_unplayed(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings next on", "/settings clock 5", "/new")
 
@@ -36,7 +36,7 @@ async def test_the_next_round_begins_by_itself_until_nobody_plays_one(game):
     assert "next round" not in group.last
 
 
-async def test_a_round_that_somebody_began_meanwhile_is_the_next_one(game):
+async def test_a_manually_started_game_replaces_the_automatic_next_round(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings next on", "/new")
     await group.bo.guesses(group.secret)
@@ -47,7 +47,7 @@ async def test_a_round_that_somebody_began_meanwhile_is_the_next_one(game):
     assert [each.level for each in group.games][1:] == ["hard"]
 
 
-async def test_anybody_may_end_a_round_that_began_by_itself_and_nobody_plays(game):
+async def test_any_member_can_give_up_an_unplayed_automatic_round(game):
     group = await game.group("Fruit", "Bo", "Cy", admins=["Ada"])
     await group.ada.says("/settings next on", "/new")
     await group.bo.guesses(group.secret)
@@ -59,7 +59,7 @@ async def test_anybody_may_end_a_round_that_began_by_itself_and_nobody_plays(gam
     assert len(group.games) == 2
 
 
-async def test_a_group_that_the_bot_was_put_out_of_is_due_for_nothing(game):
+async def test_no_round_starts_in_a_group_that_removed_the_bot(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings next on", "/new")
     await group.bo.guesses(group.secret)
@@ -71,7 +71,7 @@ async def test_a_group_that_the_bot_was_put_out_of_is_due_for_nothing(game):
 
 
 @pytest.mark.game(at=MORNING)
-async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished_and_the_day_after_its_code(
+async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reveals_the_code(
     game,
 ):
     forum = await game.group("Fruit", "Bo", "Cy", admins=["Ada"], forum=True)
@@ -115,7 +115,7 @@ async def test_the_daily_is_posted_in_its_topic_at_an_hour_with_who_has_finished
 
 
 @pytest.mark.game(at=MORNING)
-async def test_the_daily_of_a_group_outlives_a_closed_topic_a_removed_bot_and_a_supergroup(game):
+async def test_the_daily_post_resumes_after_a_closed_topic_a_bot_removal_and_a_migration(game):
     forum = await game.group("Fruit", "Bo", admins=["Ada"], forum=True)
     topic = await forum.opens_topic("Puzzles")
     small = await game.group("Small", "Cy", admins=["Ada"])

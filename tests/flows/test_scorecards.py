@@ -11,13 +11,13 @@ from codemojex.game.keyboards import Level
 from codemojex.outbound.pictures import ResultCard
 from codemojex.play.views.scorecards import Scorecard
 from codemojex.texts import texts_in
-from tests.flows.test_daily import begins, misses
+from tests.flows.test_daily import start_daily, wrong_guesses
 
 pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 
 
 async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
-    ada = await begins(game, "Ada")
+    ada = await start_daily(game, "Ada")
     secret = game.games[0].secret
     await ada.says("/hint")
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
@@ -39,7 +39,7 @@ async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new normal")
     played = game.games[0]
-    for guess in [each for each in misses(played, 15) if each != played.secret][:14]:
+    for guess in [each for each in wrong_guesses(played, 15) if each != played.secret][:14]:
         await group.ada.says(f"/guess {guess}")
     await group.bo.says(f"/guess {played.secret}")
 
@@ -60,7 +60,7 @@ async def test_a_game_cannot_be_shared_before_it_ends_or_from_another_chat(game)
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new normal")
     played = game.games[0]
-    await group.ada.says(f"/guess {misses(played, 2)[1]}")
+    await group.ada.says(f"/guess {wrong_guesses(played, 2)[1]}")
 
     await group.bo.says(f"/share {played.id}")
     early = group.last

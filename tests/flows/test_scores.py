@@ -14,7 +14,7 @@ ROWS = sorted(VECTORS["rows"], key=lambda row: row["total"])
 
 
 @pytest.mark.game(secret=VECTORS["secret"])
-async def test_a_guess_earns_what_the_vectors_say(game):
+async def test_scores_shown_in_the_chat_match_the_test_vectors(game):
     """A symbol earns 100 points, minus 20 for each position that it is off."""
     ada = await game.person("Ada")
     await ada.says("/new hard")
@@ -22,11 +22,11 @@ async def test_a_guess_earns_what_the_vectors_say(game):
     for row in ROWS:
         await ada.guesses(row["guess"])
 
-        told = "🎉" if row["total"] == 600 else f"{row['total']}/600 · {row['percent']}%"
-        assert any(f"\n{row['guess']} " in text and told in text for text in ada.chat.texts)
+        expected = "🎉" if row["total"] == 600 else f"{row['total']}/600 · {row['percent']}%"
+        assert any(f"\n{row['guess']} " in text and expected in text for text in ada.chat.texts)
 
 
-async def test_540_and_580_never_come_about(game):
+async def test_swapping_two_symbols_never_scores_540_or_580(game):
     # Swapping two positions gives the highest totals below 600.
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -39,16 +39,16 @@ async def test_540_and_580_never_come_about(game):
     assert {each.points for each in await ada.chat.guessed()} == {560, 520, 480, 440, 400}
 
 
-async def test_results_that_wait_for_one_chat_are_told_at_once(game):
+async def test_pending_results_for_one_chat_are_delivered_in_one_card(game):
     ada = await game.person("Ada")
     await ada.says("/new")
-    said = len(ada.chat.messages)
+    message_count = len(ada.chat.messages)
 
     # All three guesses are admitted before the worker scores any.
     async with game.paused():
         await ada.guesses("🍌🍎🍇🍓🍒🍍", "🍍🍒🍓🍇🍌🍎", "🥝🍑🍋🍉🍈🍐")
 
-    assert len(ada.chat.messages) == said
+    assert len(ada.chat.messages) == message_count
     assert all(
         row in ada.last
         for row in ("🍌🍎🍇🍓🍒🍍 ▰▰▰▰▱ 560", "🍍🍒🍓🍇🍌🍎 ▰▰▱▱▱ 240", "🥝🍑🍋🍉🍈🍐 ▱▱▱▱▱ 0")

@@ -12,12 +12,12 @@ pytestmark = pytest.mark.game(at=datetime(2026, 11, 30, 12, tzinfo=UTC))
 NEAR, FAR = "🍌🍎🍇🍓🍒🍍", "🍍🍒🍓🍇🍌🍎"
 
 
-async def cracks(seat, *options, before=0):
+async def win_game(player, *options, before=0):
     """Start a solo game and win it after ``before`` wrong guesses."""
-    await seat.says(" ".join(("/new", *options)))
-    code = seat.chat.secret
+    await player.says(" ".join(("/new", *options)))
+    code = player.chat.secret
     misses = [code[n:] + code[:n] for n in range(1, before + 1)]
-    await seat.guesses(*misses, code)
+    await player.guesses(*misses, code)
 
 
 def rating(text):
@@ -25,17 +25,17 @@ def rating(text):
     return next(int(word) for word in text.replace(",", " ").split() if word.isdigit() and len(word) == 4)
 
 
-async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whether_to_be_named(game):
+async def test_a_player_is_ranked_after_ten_games_and_asked_once_to_show_their_name(game):
     """The global leaderboard names only players who consented. Each player is asked once."""
     ada, bo = await game.person("Ada"), await game.person("Bo")
     for _ in range(9):
-        await cracks(ada, "easy", "pegs")
+        await win_game(ada, "easy", "pegs")
     await ada.says("/stats")
     before = ada.last
     await ada.says("/top")
     assert "Finish ten games" in ada.last
 
-    await cracks(ada, "easy", "pegs")
+    await win_game(ada, "easy", "pegs")
     await bo.says("/top")
     unnamed = bo.last
 
@@ -46,22 +46,22 @@ async def test_a_rating_settles_with_ten_games_and_then_they_are_asked_once_whet
 
     await ada.presses("Yes, show my name")
     await bo.says("/top")
-    await cracks(ada, "easy", "pegs")
+    await win_game(ada, "easy", "pegs")
 
     assert "1. Ada" in bo.last
     assert ada.saw("1. Ada")
     assert "You're ranked" not in ada.last
 
 
-async def test_fewer_guesses_and_harder_codes_are_worth_more_and_giving_up_alone_is_a_loss(game):
+async def test_fewer_guesses_and_harder_levels_earn_more_rating_than_giving_up(game):
     """A rating depends on the level and the guesses used, and is provisional for ten games."""
     found = {}
     for name, level, before in (("Ada", "easy", 1), ("Bo", "easy", 4), ("Cy", "hard", 4)):
-        seat = await game.person(name)
+        player = await game.person(name)
 
-        await cracks(seat, level, "pegs", before=before)
-        await seat.says("/stats")
-        found[name] = rating(seat.last)
+        await win_game(player, level, "pegs", before=before)
+        await player.says("/stats")
+        found[name] = rating(player.last)
     dot = await game.person("Dot")
     await dot.says("/new easy pegs")
     await dot.guesses("".join(dot.chat.played.keyboard[:5]))
@@ -72,9 +72,9 @@ async def test_fewer_guesses_and_harder_codes_are_worth_more_and_giving_up_alone
     assert found["Cy"] > found["Bo"]
 
 
-async def test_in_a_group_nobodys_rating_moves_and_the_board_counts_who_was_first(game):
+async def test_group_games_are_unrated_but_count_as_wins_on_the_leaderboard(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
-    await cracks(group.bo.alone)
+    await win_game(group.bo.alone)
     await group.bo.alone.says("/stats")
     before = rating(group.bo.alone.last)
 
@@ -96,7 +96,7 @@ async def test_in_a_group_nobodys_rating_moves_and_the_board_counts_who_was_firs
     assert "2. Ada · 1 win" in group.last
 
 
-async def test_boards_go_by_months_and_change_in_place(game):
+async def test_top_switches_between_periods_in_the_same_message(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     await group.ada.guesses(group.secret)
@@ -123,9 +123,9 @@ async def test_boards_go_by_months_and_change_in_place(game):
 
 async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
     ada = await game.person("Ada")
-    await cracks(ada, "first", "pegs", before=1)
+    await win_game(ada, "first", "pegs", before=1)
     for before in (0, 2, 2):
-        await cracks(ada, "easy", "pegs", before=before)
+        await win_game(ada, "easy", "pegs", before=before)
     await ada.says("/new easy pegs")
     code = ada.chat.secret
     await ada.guesses(code[1:] + code[0])
@@ -160,9 +160,9 @@ async def test_stats_show_the_guesses_of_each_level_and_the_last_games(game):
     assert len(ada.chat.messages) == messages
 
 
-async def test_nobody_sees_an_open_game_or_one_of_others_by_its_number(game):
+async def test_stats_game_refuses_an_open_game_or_another_players_game(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
-    await cracks(ada)
+    await win_game(ada)
     await bo.says("/new")
     await bo.guesses(NEAR if bo.chat.secret != NEAR else FAR)
 
@@ -174,7 +174,7 @@ async def test_nobody_sees_an_open_game_or_one_of_others_by_its_number(game):
 
 async def test_points_and_totals_are_shown_in_russian(game):
     ada = await game.person("Ada")
-    await cracks(ada, "first", "pegs", before=1)
+    await win_game(ada, "first", "pegs", before=1)
 
     await ada.says("/settings language ru", "/top")
     await ada.presses("Сегодня")

@@ -9,7 +9,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"
 
 
-async def test_a_person_chooses_their_language_whatever_telegram_says(game):
+async def test_the_language_setting_overrides_the_telegram_language(game):
     ada = await game.person("Ada", language="en")
 
     await ada.says("/settings language ru", "/new")
@@ -20,7 +20,7 @@ async def test_a_person_chooses_their_language_whatever_telegram_says(game):
     assert "You gave up" in ada.last
 
 
-async def test_a_person_chooses_the_mode_of_games_without_one(game):
+async def test_the_mode_setting_is_the_default_for_new_games(game):
     ada = await game.person("Ada")
 
     await ada.says("/settings mode pegs", "/new")
@@ -28,7 +28,7 @@ async def test_a_person_chooses_the_mode_of_games_without_one(game):
     assert ada.chat.played.mode == "pegs"
 
 
-async def test_a_menu_shows_what_is_set_and_each_button_leads_to_what_it_can_be(game):
+async def test_the_settings_menu_shows_current_values_and_changes_them_in_place(game):
     ada = await game.person("Ada")
     await ada.says("/settings")
     messages = len(ada.chat.messages)
@@ -50,7 +50,7 @@ async def test_a_menu_shows_what_is_set_and_each_button_leads_to_what_it_can_be(
     assert ada.saw("Разгадай код")
 
 
-async def test_in_a_group_admins_choose_and_nobody_else(game):
+async def test_only_admins_can_change_group_settings(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
 
     await group.bo.says("/settings mode pegs")
@@ -84,7 +84,7 @@ async def test_a_group_sees_four_settings_and_reaches_the_others_through_more(ga
     assert "Quiet mode: on" in group.buttons
 
 
-async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game):
+async def test_group_settings_are_the_defaults_for_new_and_a_topic_can_override_them(game):
     forum = await game.group("Fruit", "Bo", admins=["Ada"], forum=True)
     topic = await forum.opens_topic("Hard ones")
     await forum.ada.says("/settings level easy", "/settings clock 45", "/settings theme food")
@@ -104,7 +104,7 @@ async def test_a_group_chooses_what_a_bare_new_opens_and_a_topic_for_itself(game
     assert "Time limit: 45 min\n" in topic.last
 
 
-async def test_a_group_may_leave_it_to_its_admins_to_begin_games(game):
+async def test_a_group_can_allow_only_admins_to_start_games(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await group.ada.says("/settings start admins")
 
@@ -116,16 +116,20 @@ async def test_a_group_may_leave_it_to_its_admins_to_begin_games(game):
     assert (games, len(group.games)) == (0, 1)
 
 
-async def test_the_card_is_pinned_and_guesses_go_where_the_bot_may_and_the_group_wants_it(game):
+async def test_an_admin_bot_pins_the_card_and_deletes_guesses_if_the_group_chose_that(game):
     # Pinning and deleting need admin rights.
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     group.group.promote_bot()
     await group.ada.says("/settings clean on", "/settings quiet on", "/new normal")
 
-    await group.until(lambda event: event.kind is EventKind.DELETED, "take away the word of a pin")
+    await group.until(
+        lambda event: event.kind is EventKind.DELETED, "delete the service message about the pin"
+    )
     during = [message.text for message in group.group.pinned]
     await group.bo.guesses(FAR)
-    await group.until(lambda event: event.kind is EventKind.DELETED and _says(event, FAR), "delete a guess")
+    await group.until(
+        lambda event: event.kind is EventKind.DELETED and _has_text(event, FAR), "delete a guess"
+    )
     left = [message.text for message in group.group.messages]
     reactions = group.reactions()
     await group.bo.guesses(group.secret)
@@ -138,11 +142,11 @@ async def test_the_card_is_pinned_and_guesses_go_where_the_bot_may_and_the_group
     assert group.group.pinned == []
 
 
-def _says(event: Event, text: str) -> bool:
+def _has_text(event: Event, text: str) -> bool:
     return event.message is not None and event.message.text == text
 
 
-async def test_what_cannot_be_set_is_said(game):
+async def test_an_invalid_setting_value_gets_a_reply_and_changes_nothing(game):
     ada = await game.person("Ada")
 
     await ada.says("/settings mode chess")
@@ -152,30 +156,30 @@ async def test_what_cannot_be_set_is_said(game):
     assert ada.chat.played.mode == "classic"
 
 
-async def test_ping_rules_and_help_answer(game):
+async def test_ping_rules_help_and_unknown_commands_get_replies(game):
     ada = await game.person("Ada")
     await ada.says("/new animals")
 
-    said = []
+    replies = []
     for command in ("/ping", "/rules", "/help", "/nonsense"):
         await ada.says(command)
-        said.append(ada.last)
+        replies.append(ada.last)
 
-    assert "🏓" in said[0]
-    assert "🐶 dog" in said[1]  # the open game's symbols
-    assert "How to play" in said[2]
-    assert "/nonsense" in said[3]
+    assert "🏓" in replies[0]
+    assert "🐶 dog" in replies[1]  # the open game's symbols
+    assert "How to play" in replies[2]
+    assert "/nonsense" in replies[3]
 
 
-async def test_rules_without_a_game_name_the_symbols_of_every_theme_at_a_press(game):
+async def test_rules_without_a_game_has_a_button_for_each_themes_emoji_names(game):
     ada = await game.person("Ada")
     await ada.says("/rules")
-    said = [ada.last]
+    replies = [ada.last]
 
     for theme in ("Animals", "Food", "Nature", "Travel", "Things"):
         await ada.presses(theme)
-        said.append(ada.last)
+        replies.append(ada.last)
 
     assert len(ada.chat.messages) == 1
     names = ("apple", "dog", "pizza", "cactus", "rocket", "guitar")
-    assert all(name in each for name, each in zip(names, said, strict=True))
+    assert all(name in each for name, each in zip(names, replies, strict=True))

@@ -20,7 +20,7 @@ def link_in(text: str) -> str:
 
 
 @pytest.mark.game(secret=None, dice=7)
-async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went(game):
+async def test_a_challenge_uses_the_same_code_and_both_players_get_the_outcome(game):
     """The friend cannot learn the code early from the challenge, /verify, /board or an export."""
 
     ada, bo = await game.person("Ada"), await game.person("Bo", language="ru")
@@ -50,7 +50,7 @@ async def test_a_friend_plays_the_same_sealed_code_and_both_are_told_how_it_went
     assert ada.last.splitlines()[:3] == ["⚔️ Bo wins this round.", "You: 2 guesses", "Bo: 1 guess"]
 
 
-async def test_nobody_gets_a_code_twice_and_a_challenge_waits_for_the_game_that_is_on(game):
+async def test_a_challenge_is_refused_for_a_known_code_and_waits_for_an_open_game(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     await ada.guesses(game.games[-1].secret)
@@ -73,7 +73,7 @@ async def test_nobody_gets_a_code_twice_and_a_challenge_waits_for_the_game_that_
     assert "no longer available" in ada.last
 
 
-async def test_who_was_forgotten_challenges_nobody(game):
+async def test_the_challenges_of_a_forgotten_player_are_withdrawn(game):
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await ada.says("/new")
     await ada.guesses(game.games[-1].secret)
@@ -89,7 +89,7 @@ async def test_who_was_forgotten_challenges_nobody(game):
     assert not bo.saw("You beat")
 
 
-async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(game):
+async def test_a_result_can_be_shared_as_marks_words_or_a_picture(game):
     """The picture is captioned with the words, and uploaded only once."""
     pytest.importorskip("PIL")
     ada = await game.person("Ada")
@@ -116,7 +116,7 @@ async def test_a_result_is_sent_to_a_friend_in_marks_in_words_or_as_a_picture(ga
     assert ["<file" in str(each.params["photo"]) for each in uploads] == [True, False]
 
 
-async def test_in_any_chat_the_bot_offers_ones_last_code_ones_day_and_todays_puzzle(game):
+async def test_inline_mode_offers_the_last_game_the_daily_result_and_todays_puzzle(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     group = await game.group("Fruit", "Ada", "Bo")
     assert [each.id for each in await bo.asks_inline()] == ["puzzle"]

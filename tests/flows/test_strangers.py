@@ -8,7 +8,7 @@ NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 
 
-async def test_an_edited_message_never_counts_and_is_told_once(game):
+async def test_an_edited_message_never_counts_and_is_explained_once(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.says("hello")
@@ -20,7 +20,7 @@ async def test_an_edited_message_never_counts_and_is_told_once(game):
     assert sum("Edited messages don't count" in text for text in ada.chat.texts) == 1
 
 
-async def test_an_edited_guess_is_not_guessed_again(game):
+async def test_editing_a_guess_does_not_submit_another(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.guesses(FAR)
@@ -44,7 +44,7 @@ async def test_a_forwarded_guess_does_not_count(game, hidden):
     assert await bo.chat.guessed() == []
 
 
-async def test_an_anonymous_admin_cannot_score_and_is_told_once(game):
+async def test_an_anonymous_admin_cannot_guess_and_is_notified_once(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"], supergroup=True)
     await group.bo.says("/new")
 
@@ -70,7 +70,7 @@ async def test_an_anonymous_admin_may_end_a_game_that_nobody_plays(game):
     assert "as yourself" in group.last
 
 
-async def test_who_writes_as_a_channel_cannot_score(game):
+async def test_a_user_posting_as_a_channel_cannot_guess(game):
     group = await game.group("Fruit", "Ada", "Bo", supergroup=True)
     news = game.telegram.channel("News", [group.bo.person], bot=False)
     await group.ada.says("/new")
@@ -81,47 +81,47 @@ async def test_who_writes_as_a_channel_cannot_score(game):
     assert "channels can't play" in group.last
 
 
-async def test_channel_posts_and_what_a_linked_channel_forwards_are_ignored(game):
+async def test_channel_posts_and_their_automatic_forwards_are_ignored(game):
     group = await game.group("Fruit", "Ada", "Bo", supergroup=True)
     news = game.telegram.channel("News", [group.bo.person])
     news.link(group.group)
     await group.ada.says("/new")
-    said = len(group.messages)
+    message_count = len(group.messages)
 
     await group.bo.person.say(news, group.secret)
     await game.rest()
 
     assert await group.guessed() == []
-    assert len(group.messages) == said
+    assert len(group.messages) == message_count
 
 
-async def test_a_lone_dice_is_passed_over(game):
+async def test_a_dice_message_is_ignored(game):
     """Telegram delivers a lone dice emoji as a dice message without text."""
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
-    said = len(group.messages)
+    message_count = len(group.messages)
 
     for emoji in "🎲🎯🏀⚽🎳🎰":
         await group.ada.throws(emoji)
 
     assert await group.guessed() == []
-    assert len(group.messages) == said
+    assert len(group.messages) == message_count
 
 
 async def test_another_bot_does_not_play(game):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
     robot = {"id": 6_000_000_001, "is_bot": True, "first_name": "Robot"}
-    said = len(group.messages)
+    message_count = len(group.messages)
 
     game.telegram.inject({"message": group.ada.said.raw | {"from": robot, "text": NEAR, "message_id": 900}})
     await game.rest()
 
     assert await group.guessed() == []
-    assert len(group.messages) == said
+    assert len(group.messages) == message_count
 
 
-async def test_an_update_of_a_kind_nobody_knows_holds_nobody_up(game):
+async def test_an_update_of_an_unknown_kind_does_not_block_later_ones(game):
     """An update of an unknown kind arrives with all fields set to None."""
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -132,7 +132,7 @@ async def test_an_update_of_a_kind_nobody_knows_holds_nobody_up(game):
     assert "560/600" in ada.last
 
 
-async def test_the_same_message_twice_is_one_guess(game):
+async def test_a_message_delivered_twice_counts_as_one_guess(game):
     """Telegram has been seen to deliver one message under two update ids."""
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -144,7 +144,7 @@ async def test_the_same_message_twice_is_one_guess(game):
     assert len(await ada.chat.guessed()) == 1
 
 
-async def test_two_thousand_joiners_cost_nothing(game):
+async def test_a_long_chain_of_joined_emojis_is_refused_as_too_long(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 

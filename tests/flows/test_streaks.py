@@ -8,19 +8,19 @@ import pytest
 
 from codemojex.local.telegram import EventKind
 from codemojex.play.daily.reminders import chosen as reminder_of
-from tests.flows.test_daily import misses
+from tests.flows.test_daily import wrong_guesses
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)  # a Tuesday
 pytestmark = pytest.mark.game(at=NOON)
 
 
-async def plays(seat):
+async def win_daily(player):
     """Crack today's puzzle at once."""
-    await seat.says("/daily")
-    await seat.guesses(seat._game.games[-1].secret)
+    await player.says("/daily")
+    await player.guesses(player._game.games[-1].secret)
 
 
-def hidden(message) -> str:
+def spoiler_text(message) -> str:
     """Return the text of a message's spoiler."""
     [spoiler] = [each for each in message.entities if each["type"] == "spoiler"]
     units = message.text.encode("utf-16-le")
@@ -28,37 +28,37 @@ def hidden(message) -> str:
     return units[begin : begin + length].decode("utf-16-le")
 
 
-def reminders(seat) -> int:
+def reminder_count(player) -> int:
     """Return the number of reminders that the player has received."""
-    new = [event for event in seat.chat.events if event.kind is EventKind.MESSAGE]
+    new = [event for event in player.chat.events if event.kind is EventKind.MESSAGE]
     return sum("Today's puzzle is waiting" in event.text for event in new)
 
 
-def asked_for(game, seat) -> int:
+def request_count(game, player) -> int:
     """Return the number of Bot API requests for the player's chat."""
-    return sum(each.chat_id == seat.id for each in game.telegram.requests)
+    return sum(each.chat_id == player.id for each in game.telegram.requests)
 
 
-def commands(seat) -> dict[str, str]:
+def commands(player) -> dict[str, str]:
     """Map the commands of the buttons on the player's last message to their labels."""
-    rows = seat.chat.messages[-1].keyboard
+    rows = player.chat.messages[-1].keyboard
     return {button.get("callback_data"): button["text"] for row in rows for button in row}
 
 
-async def runs(seat, command: str) -> None:
+async def press_command(player, command: str) -> None:
     """Press the button on the last message that runs a command."""
-    await seat.presses(commands(seat)[command])
+    await player.presses(commands(player)[command])
 
 
 async def test_the_result_has_the_rank_the_streak_and_the_time_of_the_next_puzzle(game):
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
-    await plays(ira)
+    await win_daily(ira)
     await ada.says("/daily", "/hint")
     secret = game.games[0].secret
 
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
     result = ada.chat.messages[-1]
-    await runs(ada, f"/coach {game.games[0].id}")
+    await press_command(ada, f"/coach {game.games[0].id}")
 
     assert ada.saw("Possible codes before")
     assert "Cracked in 2 guesses! (1 hint)\n🏅 You're #2 of 2" in result.text
@@ -74,9 +74,9 @@ async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calenda
     await bo.says("/daily")
     played = game.games[0]
 
-    await bo.guesses(*misses(played, 10))
+    await bo.guesses(*wrong_guesses(played, 10))
 
-    assert hidden(bo.chat.messages[-1]) == played.secret
+    assert spoiler_text(bo.chat.messages[-1]) == played.secret
     assert "\n⬜⬜❌⬜⬜⬜⬜" in bo.last
     assert not ada.saw(played.secret)
 
@@ -91,16 +91,16 @@ async def test_a_player_from_a_daily_link_reaches_stats_and_a_local_reminder_by_
     await ada.presses(buttons["/stats"])
     await ada.presses(buttons["/daily remind usual"])
     for command in ("/daily remind 20:00", "/daily zone Europe/Berlin", "/daily zone Africa/Lagos"):
-        await runs(ada, command)
+        await press_command(ada, command)
 
     chosen = await game.app.store.read(lambda tx: reminder_of(tx, ada.id, NOON, "UTC"))
     assert (chosen.at, chosen.zone) == (NOON.replace(hour=19), "Africa/Lagos")
     assert text in [message.text for message in ada.chat.messages]
 
 
-async def test_daily_shows_it_again_with_the_calendar(game):
+async def test_daily_repeats_the_result_and_calendar_once_finished(game):
     ada = await game.person("Ada")
-    await plays(ada)
+    await win_daily(ada)
     first = ada.last
 
     await game.pass_time(hours=2)
@@ -113,48 +113,48 @@ async def test_daily_shows_it_again_with_the_calendar(game):
 async def test_a_missed_day_is_forgiven_once_in_seven(game):
     # Ada misses Wednesday and Friday, and then two days in a row.
     ada = await game.person("Ada")
-    told = []
+    results = []
     for days in (2, 2, 3):
-        await plays(ada)
-        told.append(next(text for text in reversed(ada.chat.texts) if "Cracked" in text))
+        await win_daily(ada)
+        results.append(next(text for text in reversed(ada.chat.texts) if "Cracked" in text))
         await game.pass_time(days=days)
 
-    await plays(ada)
+    await win_daily(ada)
 
-    assert "2-day streak!\n🧊 " in told[1]
-    assert "⬜⬜✅🧊✅⬜⬜" in told[1]
-    assert "2-day streak!" in told[2]
+    assert "2-day streak!\n🧊 " in results[1]
+    assert "⬜⬜✅🧊✅⬜⬜" in results[1]
+    assert "2-day streak!" in results[2]
     assert "Day 1 of your streak! Your best is 2 days." in ada.chat.texts[-1]
 
 
 async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
     # Ada plays at noon on two days, which sets her usual time.
     ada, bo = await game.person("Ada"), await game.person("Bo")
-    await plays(ada)
+    await win_daily(ada)
     await game.pass_time(days=1)
-    await plays(ada)
-    await runs(ada, "/daily remind usual")
+    await win_daily(ada)
+    await press_command(ada, "/daily remind usual")
     chosen = ada.last
-    await plays(bo)
+    await win_daily(bo)
 
     # She is late on the next day, and on time on the day after.
     await game.pass_time(days=1, hours=2)
     for _ in range(3):
         await game.sweep()
-    first = reminders(ada)
+    first = reminder_count(ada)
     streak = "2-day streak" in ada.last
     await ada.presses("▶️ Play")
     await ada.guesses(game.games[-1].secret)
     await game.pass_time(hours=22)
-    await plays(ada)
+    await win_daily(ada)
     await game.pass_time(hours=3)
 
     assert "13:00 UTC" in chosen
-    assert (first, streak, reminders(ada), reminders(bo)) == (1, True, 1, 0)
+    assert (first, streak, reminder_count(ada), reminder_count(bo)) == (1, True, 1, 0)
     assert "/daily remind" in commands(ada)
 
 
-async def test_reminders_end_after_three_that_nobody_answers(game):
+async def test_reminders_stop_after_three_are_ignored(game):
     ada = await game.person("Ada")
     await ada.says("/daily remind 20:00")
 
@@ -162,11 +162,11 @@ async def test_reminders_end_after_three_that_nobody_answers(game):
         await game.pass_time(hours=9)
         await game.pass_time(hours=15)
 
-    assert reminders(ada) == 3
+    assert reminder_count(ada) == 3
     assert "I'll stop reminding you" in ada.last
 
 
-async def test_a_reminder_comes_at_the_players_own_hour_or_not_at_all(game):
+async def test_a_reminder_comes_at_the_players_local_time_until_turned_off(game):
     # Ира is three hours ahead of UTC.
     ira = await game.person("Ира", language="ru")
     await ira.says("/settings")
@@ -185,25 +185,25 @@ async def test_a_reminder_comes_at_the_players_own_hour_or_not_at_all(game):
     assert sum("Загадка дня ждёт тебя" in event.text for event in ira.chat.events) == 1
 
 
-async def test_who_has_blocked_the_bot_is_not_reminded(game):
+async def test_a_player_who_blocked_the_bot_is_not_reminded(game):
     ada = await game.person("Ada")
     await ada.says("/daily remind 20:00")
     await ada.blocks()
-    before = asked_for(game, ada)
+    before = request_count(game, ada)
 
     await game.pass_time(hours=9)
 
-    assert asked_for(game, ada) == before
+    assert request_count(game, ada) == before
 
 
-async def test_what_is_no_time_is_explained(game):
+async def test_daily_remind_explains_an_invalid_time(game):
     ada = await game.person("Ada")
     await ada.says("/daily remind tomorrow")
     assert "/daily" in ada.last
     assert "remind 20:00" in ada.last
 
 
-async def test_the_words_after_daily_are_those_of_the_players_language_too(game):
+async def test_daily_accepts_arguments_in_the_players_language(game):
     ira = await game.person("Ира", language="ru")
     await ira.says("/daily напомни в 9:30 вечера по Москве")
     assert "21:30 (Москва)" in ira.last

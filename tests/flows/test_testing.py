@@ -25,17 +25,17 @@ pytestmark = pytest.mark.timeout(300)
 PLUGIN = ("codemojex.testing.plugin",)
 
 # Plugins with process-wide state are left to the outer pytest run.
-ALONE = ("no:cacheprovider", "no:faulthandler", "no:timeout", "no:xdist", "no:codemojex")
+DISABLED_PLUGINS = ("no:cacheprovider", "no:faulthandler", "no:timeout", "no:xdist", "no:codemojex")
 
 
 def run(
-    folder: Path, flows: str, *options: str, asked: Sequence[str] = PLUGIN
+    folder: Path, flows: str, *options: str, enabled: Sequence[str] = PLUGIN
 ) -> subprocess.CompletedProcess[str]:
     """Run ``flows`` as a user of the plugin would: in their own folder, with the plugin enabled explicitly."""
     file = folder / f"test_{folder.name}.py"
     file.write_text(flows, "utf-8")
-    plugins = [word for name in (*ALONE, *asked) for word in ("-p", name)]
-    words = [
+    plugins = [word for name in (*DISABLED_PLUGINS, *enabled) for word in ("-p", name)]
+    args = [
         "-o",
         "asyncio_mode=auto",
         "-o",
@@ -46,11 +46,11 @@ def run(
         *options,
         str(file),
     ]
-    said = io.StringIO()
-    keep = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
-    with mock.patch.dict(os.environ, keep, clear=True), redirect_stdout(said), chdir(folder):
-        code = pytest.main(words)
-    return subprocess.CompletedProcess(words, int(code), said.getvalue())
+    output = io.StringIO()
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
+    with mock.patch.dict(os.environ, environment, clear=True), redirect_stdout(output), chdir(folder):
+        code = pytest.main(args)
+    return subprocess.CompletedProcess(args, int(code), output.getvalue())
 
 
 def example() -> str:
@@ -60,16 +60,16 @@ def example() -> str:
 
 @pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("database", ["sqlite", POSTGRES], ids=["sqlite", "postgres"])
-def test_the_flows_on_the_page_pass_on_each_database(tmp_path, database):
+def test_the_documented_examples_pass_on_each_database(tmp_path, database):
     if database == POSTGRES:
         try:
             psycopg.connect(POSTGRES, connect_timeout=3).close()
         except psycopg.OperationalError:
             pytest.skip("no PostgreSQL answers")
 
-    done = run(tmp_path, example(), "--codemojex-database", database)
+    result = run(tmp_path, example(), "--codemojex-database", database)
 
-    assert "4 passed" in done.stdout, done.stdout
+    assert "4 passed" in result.stdout, result.stdout
 
 
 FLOW = """
@@ -82,25 +82,25 @@ async def test_it(game):
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_flow_runs_where_pytest_asyncio_is_as_it_comes(tmp_path):
-    done = run(tmp_path, FLOW, "-o", "asyncio_mode=strict")
-    assert "1 passed" in done.stdout, done.stdout
+def test_the_plugin_works_with_pytest_asyncio_in_strict_mode(tmp_path):
+    result = run(tmp_path, FLOW, "-o", "asyncio_mode=strict")
+    assert "1 passed" in result.stdout, result.stdout
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_flow_in_another_event_loop_than_its_game_is_told_the_setting(tmp_path):
-    done = run(tmp_path, FLOW, "-o", "asyncio_default_test_loop_scope=session")
-    assert "1 failed" in done.stdout, done.stdout
-    assert "asyncio_default_fixture_loop_scope" in done.stdout
+def test_a_mismatched_event_loop_scope_fails_and_names_the_setting(tmp_path):
+    result = run(tmp_path, FLOW, "-o", "asyncio_default_test_loop_scope=session")
+    assert "1 failed" in result.stdout, result.stdout
+    assert "asyncio_default_fixture_loop_scope" in result.stdout
 
 
 def test_disabling_the_plugin_removes_the_game_fixture(tmp_path):
-    done = run(tmp_path, "def test_it(game):\n    pass\n", asked=())
-    assert "fixture 'game' not found" in done.stdout
+    result = run(tmp_path, "def test_it(game):\n    pass\n", enabled=())
+    assert "fixture 'game' not found" in result.stdout
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_flow_that_fails_shows_what_was_said(tmp_path):
+def test_a_failing_test_shows_the_chat_transcript(tmp_path):
     flow = """
     async def test_it(game):
         ada = await game.person("Ada")
@@ -109,16 +109,16 @@ def test_a_flow_that_fails_shows_what_was_said(tmp_path):
         assert "something else" in ada.last
     """
 
-    done = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
+    result = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
 
-    assert done.returncode == 1
-    said = done.stdout.partition("what was said")[2]
+    assert result.returncode == 1
+    output = result.stdout.partition("what was said")[2]
     for words in ("Ada #1: /new", "Crack the code", "[🍎] [🍌]", "Ada presses [🍎]", "toast"):
-        assert words in said
+        assert words in output
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_what_goes_wrong_unseen_fails_the_flow(tmp_path):
+def test_a_logged_error_or_a_poison_update_fails_the_test(tmp_path):
     # One test logs an error, and the other injects an update that cannot be processed.
     flow = """
     import structlog
@@ -130,15 +130,15 @@ def test_what_goes_wrong_unseen_fails_the_flow(tmp_path):
         game.telegram.inject({"message": {"message_id": 1, "date": 0, "chat": {"id": 5, "type": "private"}, "from": 7}})
     """
 
-    done = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
+    result = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
 
-    assert "2 errors" in done.stdout, done.stdout
-    assert "the log has errors" in done.stdout
-    assert "an update could not be handled" in done.stdout
+    assert "2 errors" in result.stdout, result.stdout
+    assert "the log has errors" in result.stdout
+    assert "an update could not be handled" in result.stdout
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_a_keyword_the_marker_does_not_know_is_refused(tmp_path):
+def test_the_game_marker_rejects_unknown_keywords(tmp_path):
     flow = """
     import pytest
 
@@ -147,19 +147,21 @@ def test_a_keyword_the_marker_does_not_know_is_refused(tmp_path):
         pass
     """
 
-    done = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
+    result = run(tmp_path, re.sub(r"^ {4}", "", flow, flags=re.MULTILINE))
 
-    assert "@pytest.mark.game got unknown keywords: secrets" in done.stdout
+    assert "@pytest.mark.game got unknown keywords: secrets" in result.stdout
 
 
-async def test_the_words_of_the_page_are_those_there_are(game):
+async def test_every_method_in_the_testing_docs_exists(game):
     group = await game.group("Fruit", "Ada")
     ada = await game.person("Ada")
-    words = set(re.findall(r"`(?:await )?(?:(?:ada|app|group|game)\.)?([a-z_]+)\(", PAGE.read_text("utf-8")))
+    documented = set(
+        re.findall(r"`(?:await )?(?:(?:ada|app|group|game)\.)?([a-z_]+)\(", PAGE.read_text("utf-8"))
+    )
 
     known = {name for thing in (game, group, ada, ada.chat, game.telegram, MiniApp) for name in dir(thing)}
-    assert len(words) > 20
-    assert sorted(words - known) == []
+    assert len(documented) > 20
+    assert sorted(documented - known) == []
 
 
 async def test_a_transcript_names_people_and_groups_from_its_first_line_on(game):

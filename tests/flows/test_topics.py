@@ -20,7 +20,7 @@ async def test_each_topic_has_a_game_of_its_own(game):
     assert not fruit.saw("Bo cracked the code")
 
 
-async def test_general_is_a_room_too_and_is_answered_without_a_thread(game):
+async def test_the_general_topic_is_a_room_whose_messages_have_no_thread_id(game):
     """A reply in a forum's General topic has no usable thread id."""
     forum = await game.group("Forum", "Ada", "Bo", forum=True)
     topic = await forum.opens_topic("Fruit")
@@ -46,7 +46,7 @@ async def test_a_reply_in_general_is_played_in_general(game):
     assert forum.winner == "Bo"
 
 
-async def test_the_topics_of_a_private_chat_are_one_room_and_each_answers_what_was_asked_there(game):
+async def test_private_chat_topics_share_one_game_and_get_replies_in_the_same_topic(game):
     game.telegram.allow_topics()
     ada = await game.person("Ada")
     one, other = ada.person.topic("One"), ada.person.topic("Other")

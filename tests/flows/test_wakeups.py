@@ -6,7 +6,7 @@ from codemojex.testing.game import Game
 from tests.play.makers import NEAR
 
 
-async def test_bot_and_worker_in_one_process_put_no_wake_up_into_the_queue(game: Game) -> None:
+async def test_a_worker_in_the_bots_process_enqueues_no_wake_up_job(game: Game) -> None:
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses(NEAR)

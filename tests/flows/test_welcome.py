@@ -8,7 +8,7 @@ SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"
 
 
-async def test_the_greeting_is_short_and_its_buttons_lead_on(game):
+async def test_the_greeting_is_short_and_its_play_button_starts_a_game(game):
     ada = await game.person("Ada")
 
     await ada.starts()
@@ -43,7 +43,7 @@ async def test_help_is_one_message_with_a_page_for_each_button(game):
     assert ada.last == pages["Daily puzzle"]
 
 
-async def test_who_is_refused_is_shown_the_next_step(game):
+async def test_a_refusal_offers_buttons_for_the_next_step(game):
     ada = await game.person("Ada")
 
     await ada.guesses(SECRET)
@@ -78,7 +78,7 @@ async def test_a_guess_in_words_counts_in_private(game, language, text):
     assert [each.symbols for each in await ada.chat.guessed()] == [NEAR]
 
 
-async def test_talk_costs_nothing_and_a_guess_within_it_is_asked_about(game):
+async def test_conversation_uses_no_attempt_and_a_guess_within_it_needs_confirmation(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -93,7 +93,7 @@ async def test_talk_costs_nothing_and_a_guess_within_it_is_asked_about(game):
     assert [each.symbols for each in await ada.chat.guessed()] == [NEAR]
 
 
-async def test_an_unknown_name_is_told_and_costs_nothing(game):
+async def test_an_unknown_emoji_name_is_reported_and_uses_no_attempt(game):
     ada = await game.person("Ada")
     await ada.says("/new")
 
@@ -108,22 +108,22 @@ async def test_an_unknown_name_is_told_and_costs_nothing(game):
     assert "This game doesn't use 🐱" in ada.last
 
 
-async def test_in_a_group_words_are_guesses_only_where_they_are_meant_for_the_game(game):
+async def test_typed_guesses_in_a_group_count_as_a_command_or_reply_but_not_as_chatter(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     before = len(group.messages)
 
     await group.bo.says("I had a banana and an apple for lunch", "bacdef")
-    talk, silent = await group.guessed(), len(group.messages) == before
+    guesses_from_chatter, silent = await group.guessed(), len(group.messages) == before
     await group.bo.says("/guess banana apple grapes strawberry cherries pineapple")
     await group.ada.replies("2 1 3 4 5 6")
 
-    assert talk == []
+    assert guesses_from_chatter == []
     assert silent
     assert [each.symbols for each in await group.guessed()] == [NEAR, NEAR]
 
 
-async def test_a_pasted_link_is_followed_whatever_it_opens(game):
+async def test_a_pasted_daily_link_starts_the_daily(game):
     ada = await game.person("Ada")
 
     await ada.says("look: https://t.me/codemojex_bot?start=daily")
@@ -132,10 +132,10 @@ async def test_a_pasted_link_is_followed_whatever_it_opens(game):
 
 
 @pytest.mark.parametrize(
-    ("language", "apple", "told"),
+    ("language", "apple", "expected"),
     [("en", "apple", "4 in the right spot"), ("ru", "яблоко", "4 на месте")],
 )
-async def test_for_a_screen_reader_everything_is_in_words(game, language, apple, told):
+async def test_screen_reader_mode_uses_words_in_messages_buttons_and_toasts(game, language, apple, expected):
     """Screen reader mode has no bars, reports results in words and labels buttons with names."""
     ada = await game.person("Ada", language=language)
     await ada.says("/settings reader on", "/new pegs")
@@ -144,34 +144,34 @@ async def test_for_a_screen_reader_everything_is_in_words(game, language, apple,
     await ada.guesses(NEAR)
 
     assert toast.startswith(apple)
-    assert ada.saw(told)
+    assert ada.saw(expected)
     shown = "".join(ada.chat.texts) + "".join(ada.chat.buttons)
     assert not set(shown) & set(f"▰▱🟢🔶⬜{SECRET}")
     assert apple in shown
 
 
 @pytest.mark.game(usual="", secret="🍌🍎🍇🍓")
-async def test_the_first_game_is_led_by_the_hand_and_then_let_go(game):
+async def test_tips_cover_only_the_first_three_guesses_of_the_first_game(game):
     """The tutorial covers the first three guesses. It can be skipped and is shown only once."""
     ada = await game.person("Ada")
     await ada.starts()
 
     await ada.presses("▶️ Play")
-    said = [ada.last]
+    cards = [ada.last]
     for guess in ("🍎🍌🍒🍍", "🍌🍎🍒🍇", "🍌🍎🍍🍓", "🍌🍇🍎🍓"):
         await ada.guesses(guess)
-        said.append(ada.last)
+        cards.append(ada.last)
     await ada.guesses(ada.chat.secret)
     await ada.says("/new first")
 
-    assert "Tap any 4" in said[0]
-    assert "must also include 🍇🍓" in said[1]
-    assert all("👉" in each for each in said[:4])
-    assert "👉" not in said[4] + ada.last
+    assert "Tap any 4" in cards[0]
+    assert "must also include 🍇🍓" in cards[1]
+    assert all("👉" in each for each in cards[:4])
+    assert "👉" not in cards[4] + ada.last
 
 
 @pytest.mark.game(usual="", secret="🍌🍎🍇🍓")
-async def test_who_knows_the_game_skips_the_tips(game):
+async def test_a_new_player_can_turn_off_the_tips(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     before = ada.last

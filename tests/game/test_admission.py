@@ -17,77 +17,77 @@ GUESS = Guess(T0, TODAY)
 
 GAME = GameFacts(open=True, day=None, mode=Mode.CLASSIC, guess_limit=12)
 CLOSED = replace(GAME, open=False)
-PUZZLE = replace(GAME, day=TODAY, guess_limit=8)
+DAILY = replace(GAME, day=TODAY, guess_limit=8)
 FIRST = Facts(GAME, guesses=0, tried=None, solved=False, pace=Pace(), rate=Rate(1, 3))
 
-TIRED = Pace(tokens=0.5, at=T0)
-TOLD = Pace(tokens=0.5, at=T0, told=True)
-SAME = Tried(2)
+EMPTY_BUCKET = Pace(tokens=0.5, at=T0)
+WARNED_BUCKET = Pace(tokens=0.5, at=T0, told=True)
+REPEAT = Tried(2)
 
 
 @pytest.mark.parametrize(
-    ("known", "reason"),
+    ("changes", "reason"),
     [
         ({}, None),
         ({"guesses": 11}, None),
         ({"guesses": 12}, "out_of_guesses"),
         ({"game": CLOSED}, "game_over"),
-        ({"tried": SAME}, "already_tried"),
-        ({"pace": TIRED}, "too_fast"),
-        ({"pace": TIRED, "rate": Rate(0, 0)}, None),
+        ({"tried": REPEAT}, "already_tried"),
+        ({"pace": EMPTY_BUCKET}, "too_fast"),
+        ({"pace": EMPTY_BUCKET, "rate": Rate(0, 0)}, None),
         ({"solved": True}, None),  # outside the daily, a guess after the crack is admitted and marked late
-        ({"game": PUZZLE}, None),
-        ({"game": PUZZLE, "solved": True}, "already_solved"),
-        ({"game": replace(PUZZLE, day=YESTERDAY)}, "day_over"),
-        ({"game": replace(PUZZLE, open=False)}, "day_over"),
+        ({"game": DAILY}, None),
+        ({"game": DAILY, "solved": True}, "already_solved"),
+        ({"game": replace(DAILY, day=YESTERDAY)}, "day_over"),
+        ({"game": replace(DAILY, open=False)}, "day_over"),
         # If several refusals apply, the first check wins.
-        ({"game": CLOSED, "guesses": 12, "pace": TIRED, "tried": SAME}, "game_over"),
-        ({"game": replace(PUZZLE, day=YESTERDAY), "solved": True}, "day_over"),
-        ({"game": PUZZLE, "solved": True, "guesses": 8}, "already_solved"),
-        ({"guesses": 12, "pace": TIRED, "tried": SAME}, "out_of_guesses"),
-        ({"pace": TIRED, "tried": SAME}, "too_fast"),
+        ({"game": CLOSED, "guesses": 12, "pace": EMPTY_BUCKET, "tried": REPEAT}, "game_over"),
+        ({"game": replace(DAILY, day=YESTERDAY), "solved": True}, "day_over"),
+        ({"game": DAILY, "solved": True, "guesses": 8}, "already_solved"),
+        ({"guesses": 12, "pace": EMPTY_BUCKET, "tried": REPEAT}, "out_of_guesses"),
+        ({"pace": EMPTY_BUCKET, "tried": REPEAT}, "too_fast"),
     ],
     ids=str,
 )
-def test_a_guess_is_admitted_or_refused_for_the_first_reason_there_is(known, reason):
-    refusal = judge(replace(FIRST, **known), GUESS).refusal
+def test_judge_admits_a_guess_or_returns_the_first_applicable_refusal(changes, reason):
+    refusal = judge(replace(FIRST, **changes), GUESS).refusal
     assert (None if refusal is None else refusal.reason) == reason
 
 
 @pytest.mark.parametrize(
-    ("known", "left"),
+    ("changes", "tokens_left"),
     [
         ({}, 2),
-        ({"tried": SAME}, 2),  # repeating one guess is a flood too
-        ({"pace": TIRED}, 0.5),
+        ({"tried": REPEAT}, 2),  # repeating one guess is a flood too
+        ({"pace": EMPTY_BUCKET}, 0.5),
         ({"game": CLOSED}, None),
         ({"guesses": 12}, None),
-        ({"game": PUZZLE, "solved": True}, None),
+        ({"game": DAILY, "solved": True}, None),
         ({"rate": Rate(0, 0)}, None),
     ],
     ids=str,
 )
-def test_only_a_guess_that_might_count_counts_for_the_pace(known, left):
-    assert judge(replace(FIRST, **known), GUESS).pace.tokens == left
+def test_judge_takes_a_token_only_after_the_game_and_guess_limit_checks_pass(changes, tokens_left):
+    assert judge(replace(FIRST, **changes), GUESS).pace.tokens == tokens_left
 
 
-@pytest.mark.parametrize(("pace", "tell"), [(TIRED, True), (TOLD, False)])
-def test_a_flood_is_told_once_and_with_the_pace(pace, tell):
+@pytest.mark.parametrize(("pace", "tell"), [(EMPTY_BUCKET, True), (WARNED_BUCKET, False)])
+def test_judge_warns_once_per_flood_and_reports_the_rate(pace, tell):
     refusal = judge(replace(FIRST, pace=pace), GUESS).refusal
     assert isinstance(refusal, TooFast)
     assert (refusal.per_second, refusal.tell) == (1, tell)
 
 
-def test_a_pace_goes_by_the_time_of_the_message():
+def test_judge_refills_the_bucket_by_message_time():
     later = Guess(T0 + timedelta(seconds=1), TODAY)
-    assert judge(replace(FIRST, pace=TOLD), later).refusal is None
+    assert judge(replace(FIRST, pace=WARNED_BUCKET), later).refusal is None
 
 
 @pytest.mark.parametrize(
     ("mode", "shown"),
     [(Mode.CLASSIC, (560, None, None)), (Mode.PEGS, (None, 4, 2)), (Mode.BLIND, (None, None, None))],
 )
-def test_a_repeated_guess_is_answered_with_what_its_mode_has_shown(mode, shown):
+def test_judge_restates_only_the_visible_feedback_for_a_repeated_guess(mode, shown):
     tried = Tried(2, points=560, exact=4, misplaced=2)
     refusal = judge(replace(FIRST, game=replace(GAME, mode=mode), tried=tried), GUESS).refusal
     assert isinstance(refusal, AlreadyTried)

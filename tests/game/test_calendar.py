@@ -20,7 +20,7 @@ ZONES = (
 @pytest.mark.parametrize(
     ("day", "hours"), [("2026-03-28", 24), ("2026-03-29", 23), ("2026-10-25", 25), ("2026-10-26", 24)]
 )
-def test_a_day_has_the_hours_its_clocks_give_it(day, hours):
+def test_day_length_follows_daylight_saving_time(day, hours):
     begins, ends = day_end(day_before(day), BERLIN), day_end(day, BERLIN)
     assert ends - begins == timedelta(hours=hours)
     minutes = [begins + timedelta(minutes=n) for n in range(hours * 60)]
@@ -37,12 +37,12 @@ def test_a_day_has_the_hours_its_clocks_give_it(day, hours):
         ("2026-12-01T04:30:00+05:45", "2026-11-30"),
     ],
 )
-def test_the_day_is_the_local_date_of_the_messages_own_time(at, day):
+def test_local_day_converts_a_timestamp_to_the_zones_date(at, day):
     assert local_day(datetime.fromisoformat(at), BERLIN) == day
 
 
 @given(st.dates(date(2000, 1, 1), date(2037, 12, 30)), st.sampled_from(ZONES))
-def test_a_day_ends_with_its_last_moment_wherever_it_is(day, tz):
+def test_day_end_is_the_first_instant_of_the_next_day_in_every_zone(day, tz):
     ends = day_end(day.isoformat(), tz)
     last = local_day(ends - timedelta(microseconds=1), tz)
     # Samoa had no 30 December 2011.
@@ -50,7 +50,7 @@ def test_a_day_ends_with_its_last_moment_wherever_it_is(day, tz):
     assert local_day(ends, tz) > day.isoformat()
 
 
-def test_where_the_clocks_skip_midnight_the_day_ends_as_they_do():
+def test_day_end_is_the_clock_change_when_midnight_is_skipped():
     # Cairo, 24 April 2026: after 23:59 comes 01:00.
     ends = day_end("2026-04-23", "Africa/Cairo")
     assert ends == datetime(2026, 4, 23, 22, tzinfo=UTC)

@@ -6,7 +6,7 @@ import random
 from itertools import permutations
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import settings
 from hypothesis import strategies as st
 
 from codemojex.game.candidates import Code, Pegs, Total, everything
@@ -23,7 +23,7 @@ def answer(secret: Code, guess: Code, kind: type[Pegs] | type[Total]) -> Pegs | 
 
 
 @st.composite
-def played(draw: st.DrawFn):
+def random_games(draw: st.DrawFn):
     """Generate a keyboard size, a code length, a secret, some guesses and a kind of feedback."""
     symbols = draw(st.integers(2, 7))
     places = draw(st.integers(2, min(symbols, 6 if symbols < 7 else 4)))
@@ -32,16 +32,16 @@ def played(draw: st.DrawFn):
 
 
 @settings(max_examples=150, deadline=None)
-@given(played())
-def test_what_is_possible_is_what_would_have_answered_the_same(given):
-    symbols, places, secret, guesses, kind = given
+@game(random_games())
+def test_candidates_match_a_brute_force_search(game):
+    symbols, places, secret, guesses, kind = game
     left = everything(symbols, places)
     codes = list(permutations(range(symbols), places))
 
     for guess in guesses:
-        told = answer(secret, guess, kind)
-        left = left.after(guess, told)
-        codes = [code for code in codes if answer(code, guess, kind) == told]
+        feedback = answer(secret, guess, kind)
+        left = left.after(guess, feedback)
+        codes = [code for code in codes if answer(code, guess, kind) == feedback]
 
     assert len(left) == len(codes)
     assert left.sample(len(codes), random.Random(1)) == codes
@@ -54,13 +54,13 @@ def test_what_is_possible_is_what_would_have_answered_the_same(given):
         assert left.number_of(some) == (numbers.pop() if len(numbers) == 1 else None)
 
 
-@pytest.mark.parametrize("told", [Pegs(3, 0), Pegs(0, 5), Total(130), Total(700), Total(-20)])
-def test_an_answer_that_no_code_gives_leaves_none(told):
-    assert len(everything(6, 4).after((0, 1, 2, 3), told)) == (0 if told != Pegs(3, 0) else 8)
+@pytest.mark.parametrize("feedback", [Pegs(3, 0), Pegs(0, 5), Total(130), Total(700), Total(-20)])
+def test_after_leaves_no_codes_for_impossible_feedback(feedback):
+    assert len(everything(6, 4).after((0, 1, 2, 3), feedback)) == (0 if feedback != Pegs(3, 0) else 8)
 
 
 @pytest.mark.parametrize(("symbols", "count"), [(8, 20_160), (12, 665_280), (18, 13_366_080)])
-def test_every_keyboard_is_counted(symbols, count):
+def test_all_codes_are_counted_and_sampled_for_every_keyboard_size(symbols, count):
     codes = everything(symbols, 6)
 
     drawn = codes.sample(500, random.Random(1))

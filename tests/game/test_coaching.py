@@ -6,12 +6,12 @@ import random
 from itertools import permutations
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import settings
 from hypothesis import strategies as st
 
 from codemojex.game.candidates import Pegs, Total, everything
 from codemojex.game.coaching import CountFact, Placed, Turn, consequence, review
-from tests.game.test_candidates import answer, played
+from tests.game.test_candidates import answer, random_games
 
 
 def holds(fact, code) -> bool:
@@ -22,9 +22,9 @@ def holds(fact, code) -> bool:
 
 
 @settings(max_examples=150, deadline=None)
-@given(played(), st.integers(0, 99))
-def test_what_is_said_leaves_the_codes_that_the_answers_leave(given, seed):
-    symbols, places, secret, guesses, kind = given
+@game(random_games(), st.integers(0, 99))
+def test_a_deduction_holds_for_every_possible_code(game, seed):
+    symbols, places, secret, guesses, kind = game
     turns = [Turn(guess, answer(secret, guess, kind)) for guess in guesses]
     possible = [
         code
@@ -51,17 +51,17 @@ def test_what_is_said_leaves_the_codes_that_the_answers_leave(given, seed):
         ([Turn((0, 1, 2, 3), Pegs(0, 3)), Turn((4, 1, 2, 3), Pegs(0, 4))], CountFact((0,), 0)),
     ],
 )
-def test_rather_what_no_answer_says_by_itself(turns, fact):
+def test_deductions_prefer_facts_that_no_single_result_states(turns, fact):
     before = left = everything(6, 4)
     for turn in turns:
         before, left = left, left.after(turn.guess, turn.answer)
 
-    said = consequence(left, before, turns, random.Random(1))
+    deduced = consequence(left, before, turns, random.Random(1))
 
-    assert said == fact
+    assert deduced == fact
 
 
-def test_a_guess_is_judged_by_what_was_known_before_it():
+def test_review_rates_a_guess_by_what_was_known_before_it():
     secret = (0, 1, 2, 3)
     guesses = [(4, 1, 0, 5), (4, 1, 0, 5), (0, 1, 2, 3)]
 
@@ -77,7 +77,7 @@ def test_a_guess_is_judged_by_what_was_known_before_it():
     assert all(0 <= each.luck <= 99 for each in (first, again, last))
 
 
-def test_symbols_that_were_ruled_out_are_named():
+def test_review_lists_guessed_symbols_that_were_already_ruled_out():
     # No symbol of the first guess is in the code.
     turns = [Turn((0, 1, 2), Total(0)), Turn((0, 3, 4), Total(100)), Turn((3, 4, 1), Total(180))]
     secret = next(

@@ -43,7 +43,7 @@ def _themes():
 
 
 @pytest.mark.parametrize(("theme", "symbol"), SYMBOLS)
-def test_a_symbol_is_one_code_point_shown_as_an_emoji_by_default_since_emoji_11(theme, symbol):
+def test_every_symbol_is_a_single_code_point_emoji_from_version_11_or_older(theme, symbol):
     assert len(symbol.char) == 1
     assert regex.fullmatch(r"\p{Emoji_Presentation}", symbol.char)
     assert not regex.fullmatch(r"\p{Emoji_Modifier}|\p{Regional_Indicator}", symbol.char)
@@ -96,23 +96,23 @@ def test_each_level_has_a_longer_code_or_more_symbols_than_the_one_before():
         ("🍎🍌🍇", None),
     ],
 )
-def test_a_secret_belongs_to_the_easiest_level_that_may_have_it(secret, level):
+def test_level_of_returns_the_easiest_level_that_fits_the_secret(secret, level):
     assert level_of(secret) == level
 
 
-def test_the_keyboard_of_a_hard_game_plays_every_score_vector():
+def test_the_hard_keyboard_contains_every_symbol_of_the_score_vectors():
     used = set(VECTORS["secret"]).union(*(row["guess"] for row in VECTORS["rows"]))
     assert used <= set(keyboard(level=Level.HARD).chars)
     assert set("🍎🍌🍇🍓🍒🍍") <= set(keyboard("fruit", Level.FIRST).chars)
 
 
-def test_an_unknown_theme_is_refused_by_name():
+def test_keyboard_refuses_an_unknown_theme():
     with pytest.raises(BadOption) as refusal:
         keyboard("vegetables")
     assert refusal.value.option == "vegetables"
 
 
-def test_a_game_keeps_the_symbols_it_was_opened_with_and_their_names():
+def test_keyboard_of_keeps_stored_symbols_whose_theme_no_longer_exists():
     kept = keyboard_of("gone", Level.EASY, "🍎🐶\U0001f9ff")
 
     assert kept.chars == ("🍎", "🐶", "\U0001f9ff")

@@ -35,7 +35,7 @@ PIECES = st.sampled_from(
 TEXTS = st.lists(PIECES | st.characters(exclude_categories=("Cs",)), max_size=60).map("".join)
 
 
-def _seen(text):
+def _reference_clusters(text):
     """Reimplement `clusters` with wcwidth's grapheme segmentation."""
     kept = "".join(
         char for char in text if char not in IGNORABLE and char not in SEPARATORS and not char.isspace()
@@ -51,28 +51,28 @@ def test_six_plain_emojis_are_a_guess():
     assert parse_guess("🍎🍌🍇🍓🍒🍍", FRUIT) == SIX
 
 
-def test_selectors_white_space_and_invisible_characters_change_nothing():
+def test_parse_guess_ignores_selectors_whitespace_and_invisible_characters():
     """The text is the recorded `variation-selectors` message."""
     assert parse_guess("🍎️ 🍌︎\n🍇​🍓🍒🍍‎", FRUIT) == SIX
 
 
 @pytest.mark.parametrize("char", INVISIBLE, ids=lambda char: f"U+{ord(char):04X}")
-def test_each_invisible_character_is_dropped_wherever_it_stands(char):
+def test_parse_guess_drops_each_invisible_character_in_any_position(char):
     assert parse_guess(char + char.join(SIX) + char, FRUIT) == SIX
 
 
 @pytest.mark.parametrize("between", [", ", ",", " / ", "、", " · "])
-def test_what_stands_between_the_emojis_of_a_list_is_no_emoji(between):
+def test_parse_guess_ignores_list_separators(between):
     assert parse_guess(between.join(SIX), FRUIT) == SIX
     assert looks_like_guess(between.join(SIX))
 
 
-def test_a_joiner_left_over_from_a_deleted_half_is_dropped():
+def test_parse_guess_drops_a_trailing_joiner():
     assert parse_guess("🍎🍌🍇🍓🍒🍍\u200d", FRUIT) == SIX
 
 
 @pytest.mark.parametrize("selector", ["", "\ufe0f", "\ufe0e"])
-def test_a_symbol_that_arrives_with_and_without_selector_is_the_same(selector):
+def test_a_variation_selector_does_not_change_a_symbol(selector):
     nature = keyboard("nature", Level.HARD)
     assert parse_guess(f"⚡{selector}🌵🍄🌻🌊🌈", nature)[0] == "⚡"
 
@@ -81,8 +81,8 @@ def test_a_symbol_that_arrives_with_and_without_selector_is_the_same(selector):
 @example("🍎️ 🍌︎\n🍇​🍓🍒🍍‎")
 @example("\ufe0f🍎\u200d")
 @example("\u200d\u200d🍎🏽\u200d🍌")
-def test_symbols_are_what_another_library_counts_too(text):
-    assert clusters(text) == _seen(text)
+def test_clusters_agrees_with_wcwidth(text):
+    assert clusters(text) == _reference_clusters(text)
 
 
 @given(
@@ -94,7 +94,7 @@ def test_any_six_distinct_symbols_are_read_back_in_their_order(chars, noise):
 
 
 @given(TEXTS)
-def test_whatever_arrives_is_a_guess_or_a_refusal(text):
+def test_parse_guess_returns_a_valid_guess_or_raises_a_refusal_for_any_text(text):
     try:
         guess = parse_guess(text, FRUIT)
     except (NotSix, Unknown, Repeated):
@@ -104,7 +104,7 @@ def test_whatever_arrives_is_a_guess_or_a_refusal(text):
 
 
 @pytest.mark.parametrize("text", ["", " \n\t", INVISIBLE, "\ufe0f", "\u200d", "\u3000\u00a0"])
-def test_nothing_to_see_is_empty(text):
+def test_parse_guess_raises_empty_for_invisible_text(text):
     with pytest.raises(Empty) as refusal:
         parse_guess(text, FRUIT)
     assert (refusal.value.reason, refusal.value.count) == ("empty", 0)
@@ -113,7 +113,7 @@ def test_nothing_to_see_is_empty(text):
 @pytest.mark.parametrize(
     ("text", "count"), [("🍎🍌🍇🍓🍒🍍🥝", 7), ("🍎🍌🍇🍓🍒", 5), ("🍎", 1), ("hello you", 8)]
 )
-def test_more_or_fewer_than_six_are_counted(text, count):
+def test_parse_guess_reports_the_count_of_a_guess_with_the_wrong_length(text, count):
     with pytest.raises(NotSix) as refusal:
         parse_guess(text, FRUIT)
     assert (refusal.value.reason, refusal.value.count, refusal.value.places) == ("not_six", count, 6)
@@ -130,19 +130,19 @@ def test_a_guess_has_as_many_symbols_as_the_codes_of_its_level(level):
 
 
 @pytest.mark.parametrize("length", [MAX_CODE_POINTS + 1, 4_000])
-def test_a_long_message_is_not_looked_at(length):
+def test_parse_guess_raises_too_long_above_the_limit(length):
     with pytest.raises(TooLong) as refusal:
         parse_guess("🍎" * length, FRUIT)
     assert (refusal.value.reason, refusal.value.length, refusal.value.limit) == ("too_long", length, 256)
     assert isinstance(refusal.value, NotSix)
 
 
-def test_the_longest_message_that_is_looked_at_is_256_code_points():
+def test_parse_guess_accepts_a_message_of_256_code_points():
     assert parse_guess("".join(SIX) + " " * 250, FRUIT) == SIX
 
 
 @pytest.mark.parametrize("text", ["🍎\u200d" * 2_000, "\u200d" * 200_000, "🍎\u200d" * 128])
-def test_a_joiner_chain_costs_nothing(text):
+def test_a_long_joiner_chain_is_refused_quickly(text):
     """The first text is the recorded `joiner-chain` message, which has blocked the event loops of other bots."""
     costs = []
     for _ in range(5):
@@ -171,13 +171,13 @@ def test_unknown_symbols_are_named_by_position():
         pytest.param("🥥", id="a symbol of the larger keyboard"),
     ],
 )
-def test_another_symbol_is_never_folded_into_one_of_the_keyboard(other):
+def test_a_similar_symbol_is_not_accepted_as_a_keyboard_symbol(other):
     with pytest.raises(Unknown) as refusal:
         parse_guess(f"{other} 🍇🍓🍒🍍🥝", FRUIT)
     assert refusal.value.found == ((1, other),)
 
 
-def test_a_tower_of_marks_is_shown_cut():
+def test_an_unknown_symbol_with_many_combining_marks_is_truncated():
     with pytest.raises(Unknown) as refusal:
         parse_guess("z" + "\u0301" * 100 + "🍎🍌🍇🍓🍒", FRUIT)
     assert refusal.value.shown == "z" + "\u0301" * 7 + "…"
@@ -190,12 +190,12 @@ def test_a_repeated_symbol_names_both_positions():
     assert (repeated.reason, repeated.first, repeated.position, repeated.symbol) == ("repeated", 2, 4, "🍌")
 
 
-def test_an_unknown_symbol_is_named_before_a_repeated_one():
+def test_an_unknown_symbol_is_reported_before_a_repeated_one():
     with pytest.raises(Unknown):
         parse_guess("🍎🍎🚀🍌🍒🍍", FRUIT)
 
 
-def test_symbols_that_come_from_elsewhere_are_checked_the_same_way():
+def test_check_guess_validates_a_list_of_symbols_against_the_keyboard():
     assert check_guess(list(SIX), FRUIT) == SIX
     with pytest.raises(Unknown):
         check_guess([*SIX[:5], "🥥"], FRUIT)
@@ -210,5 +210,5 @@ def test_emojis_alone_look_like_a_guess(text):
 
 
 @pytest.mark.parametrize("text", ["", "hello", "🍎 apple", "123456", "/new", "🍎🍌🍇🍓🍒.", INVISIBLE])
-def test_words_digits_and_nothing_do_not_look_like_a_guess(text):
+def test_words_digits_and_empty_text_do_not_look_like_a_guess(text):
     assert not looks_like_guess(text)

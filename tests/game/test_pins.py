@@ -26,70 +26,70 @@ from codemojex.game.refusals import (
 KEYS = keyboard(level=Level.HARD)
 A, B, C, D, E, F, G, H = KEYS.chars[:8]
 NO_PINS = no_pins(KEYS.places)
-TWO = (None, B, None, None, E, None)  # pins at 2 and 5
+TWO_PINS = (None, B, None, None, E, None)  # pins at 2 and 5
 
 
-def test_without_pins_a_guess_is_what_was_sent():
+def test_merge_returns_the_symbols_unchanged_without_pins():
     assert merge([A, B, C, D, E, F], NO_PINS, KEYS) == (A, B, C, D, E, F)
     assert merge([A, B, C, D, E, F], (), KEYS) == (A, B, C, D, E, F)
 
 
-def test_as_many_symbols_as_free_positions_fill_them_in_order():
-    assert merge([A, C, D, F], TWO, KEYS) == (A, B, C, D, E, F)
+def test_merge_fills_the_unpinned_positions_in_order():
+    assert merge([A, C, D, F], TWO_PINS, KEYS) == (A, B, C, D, E, F)
 
 
-def test_of_six_symbols_those_at_pinned_positions_give_way():
-    assert merge([A, G, C, D, H, F], TWO, KEYS) == (A, B, C, D, E, F)
+def test_merge_overrides_the_pinned_positions_of_a_full_guess():
+    assert merge([A, G, C, D, H, F], TWO_PINS, KEYS) == (A, B, C, D, E, F)
 
 
-def test_what_stands_under_a_pin_is_not_even_looked_at():
-    assert merge([A, "🚀", C, D, "🚀", F], TWO, KEYS) == (A, B, C, D, E, F)
+def test_merge_does_not_validate_symbols_that_pins_override():
+    assert merge([A, "🚀", C, D, "🚀", F], TWO_PINS, KEYS) == (A, B, C, D, E, F)
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 5, 7, 12])
-def test_any_other_number_of_symbols_is_refused_with_what_is_free(count):
+def test_merge_refuses_any_other_length_and_reports_the_free_positions(count):
     with pytest.raises(NotFilling) as refusal:
-        merge(KEYS.chars[:count], TWO, KEYS)
+        merge(KEYS.chars[:count], TWO_PINS, KEYS)
     assert (refusal.value.count, refusal.value.free) == (count, 4)
     assert isinstance(refusal.value, NotSix)
 
 
-def test_the_merged_guess_is_validated_at_its_own_positions():
+def test_merge_reports_errors_at_positions_in_the_merged_guess():
     with pytest.raises(Repeated) as twice:
-        merge([A, C, B, F], TWO, KEYS)
+        merge([A, C, B, F], TWO_PINS, KEYS)
     assert (twice.value.first, twice.value.position, twice.value.symbol) == (2, 4, B)
     with pytest.raises(Unknown) as unknown:
-        merge([A, C, "🚀", F], TWO, KEYS)
+        merge([A, C, "🚀", F], TWO_PINS, KEYS)
     assert unknown.value.position == 4
 
 
-def test_six_pins_are_a_guess_by_themselves():
+def test_merge_accepts_no_symbols_only_if_every_position_is_pinned():
     assert merge([], (A, B, C, D, E, F), KEYS) == (A, B, C, D, E, F)
     with pytest.raises(Empty):
-        merge([], TWO, KEYS)
+        merge([], TWO_PINS, KEYS)
 
 
-def test_text_is_read_like_any_guess():
-    assert read_guess(f" {A}\ufe0f {C} {D}{F}", TWO, KEYS) == (A, B, C, D, E, F)
+def test_read_guess_parses_text_and_merges_the_pins():
+    assert read_guess(f" {A}\ufe0f {C} {D}{F}", TWO_PINS, KEYS) == (A, B, C, D, E, F)
     with pytest.raises(TooLong):
-        read_guess(A * 257, TWO, KEYS)
+        read_guess(A * 257, TWO_PINS, KEYS)
 
 
-def test_a_pin_goes_where_it_is_put_and_takes_the_place_of_what_was_there():
+def test_pinning_sets_a_position_and_replaces_its_previous_pin():
     assert placed(NO_PINS, 3, f" {A} ", KEYS) == (None, None, A, None, None, None)
-    assert placed(TWO, 2, C, KEYS) == (None, C, None, None, E, None)
-    assert placed(TWO, 2, B, KEYS) == TWO
-    assert placed(TWO, 6, F, KEYS) == (None, B, None, None, E, F)
+    assert placed(TWO_PINS, 2, C, KEYS) == (None, C, None, None, E, None)
+    assert placed(TWO_PINS, 2, B, KEYS) == TWO_PINS
+    assert placed(TWO_PINS, 6, F, KEYS) == (None, B, None, None, E, F)
 
 
 @pytest.mark.parametrize("position", [-1, 0, 7, 99])
-def test_there_are_six_positions(position):
+def test_pinning_refuses_a_position_outside_the_code(position):
     with pytest.raises(BadPosition) as refusal:
         placed(NO_PINS, position, A, KEYS)
     assert (refusal.value.position, refusal.value.places) == (str(position), 6)
 
 
-def test_pins_and_guesses_are_as_long_as_the_code():
+def test_pins_follow_the_code_length_of_the_level():
     first = keyboard(level=Level.FIRST)
     assert merge([A, C, D], (None, B, None, None), first) == (A, B, C, D)
     with pytest.raises(NotFilling) as other:
@@ -100,22 +100,22 @@ def test_pins_and_guesses_are_as_long_as_the_code():
 
 
 @pytest.mark.parametrize(("text", "count"), [("", 0), (" \u200b", 0), (A + B, 2), ("x" * 300, 256)])
-def test_a_pin_is_one_symbol(text, count):
+def test_pinning_requires_exactly_one_symbol(text, count):
     with pytest.raises(NotOneSymbol) as refusal:
         placed(NO_PINS, 1, text, KEYS)
     assert refusal.value.count == count
 
 
 @pytest.mark.parametrize("symbol", ["🚀", "x", "🥕"])
-def test_a_pin_is_on_the_keyboard(symbol):
+def test_pinning_refuses_a_symbol_that_is_not_on_the_keyboard(symbol):
     with pytest.raises(NotOnKeyboard) as refusal:
         placed(NO_PINS, 1, symbol, KEYS)
     assert refusal.value.shown == symbol
 
 
-def test_a_symbol_is_pinned_once():
+def test_pinning_refuses_a_symbol_that_is_pinned_elsewhere():
     with pytest.raises(PinTaken) as refusal:
-        placed(TWO, 1, E, KEYS)
+        placed(TWO_PINS, 1, E, KEYS)
     assert (refusal.value.symbol, refusal.value.position) == (E, 5)
 
 
@@ -125,7 +125,7 @@ _SLOTS = st.permutations(KEYS.chars).flatmap(
 
 
 @given(pins=_SLOTS, symbols=st.lists(st.sampled_from((*KEYS.chars, "🚀")), max_size=8))
-def test_whatever_is_sent_becomes_a_guess_that_holds_every_pin_or_is_refused(pins, symbols):
+def test_merge_returns_a_valid_guess_with_every_pin_or_raises_a_refusal(pins, symbols):
     try:
         six = merge(symbols, pins, KEYS)
     except GuessRefused:

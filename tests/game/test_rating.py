@@ -21,37 +21,37 @@ def puzzle(level=Level.EASY, mode=Mode.PEGS):
     return Puzzle(level.places, level.size, level.guesses, mode)
 
 
-def after(played, who, games, rating=START, before=0, seed=1):
+def simulate_rating(played, skill, games, rating=START, before=0, seed=1):
     """Return a simulated player's rating after ``games`` games."""
-    dice = random.Random(seed)
-    shares = MEASURED[played.places, played.symbols, played.mode][who]
+    rng = random.Random(seed)
+    shares = MEASURED[played.places, played.symbols, played.mode][skill]
     for number in range(before, before + games):
-        used = dice.choices(range(len(shares) + 1), [*shares, OF - sum(shares)])[0] + 1
-        found = used <= played.guesses
-        rating += change(rating, number, played, Attempt(min(used, played.guesses), found))
+        used = rng.choices(range(len(shares) + 1), [*shares, OF - sum(shares)])[0] + 1
+        cracked = used <= played.guesses
+        rating += change(rating, number, played, Attempt(min(used, played.guesses), cracked))
     return rating
 
 
 @pytest.mark.parametrize(("level", "mode"), _LEVELS)
-def test_a_careful_player_keeps_the_first_rating_on_every_level(level, mode):
-    mean = sum(after(puzzle(level, mode), CAREFUL, 300, seed=seed) for seed in range(10)) / 10
+def test_a_careful_player_stays_near_the_initial_rating_on_every_level(level, mode):
+    mean = sum(simulate_rating(puzzle(level, mode), CAREFUL, 300, seed=seed) for seed in range(10)) / 10
     assert START - 40 < mean < START + 40
 
 
-def test_a_thousand_easy_wins_lead_nowhere_near_the_top():
+def test_many_easy_wins_earn_far_less_rating_than_a_hundred_hard_ones():
     """Perfect play on the first level, however often, stays far below a hundred hard games."""
-    easy = [after(puzzle(Level.FIRST), PERFECT, games) for games in (100, 1_000, 5_000)]
-    hard = after(puzzle(Level.HARD), PERFECT, 100)
+    easy = [simulate_rating(puzzle(Level.FIRST), PERFECT, games) for games in (100, 1_000, 5_000)]
+    hard = simulate_rating(puzzle(Level.HARD), PERFECT, 100)
     assert max(easy) < START + 100
     assert hard > max(easy) + 150
 
 
-def test_who_is_at_the_top_loses_nothing_by_an_easy_game():
-    top = after(puzzle(Level.HARD), PERFECT, 200)
-    assert after(puzzle(Level.FIRST), CAREFUL, 200, top, before=200) == top
+def test_easy_games_do_not_lower_a_rating_above_their_cap():
+    top = simulate_rating(puzzle(Level.HARD), PERFECT, 200)
+    assert simulate_rating(puzzle(Level.FIRST), CAREFUL, 200, top, before=200) == top
 
 
-def test_fewer_guesses_are_worth_more_and_a_hint_is_a_guess():
+def test_fewer_guesses_earn_more_rating():
     moved = [change(START, 20, puzzle(), Attempt(used, cracked=True)) for used in range(1, 11)]
     assert moved == sorted(moved, reverse=True)
     assert moved[0] > 0 > moved[-1] >= change(START, 20, puzzle(), Attempt(10, cracked=False))
@@ -67,11 +67,11 @@ def test_a_game_with_more_guesses_than_were_measured_is_rated_like_the_longest()
     assert change(START, 20, long, Attempt(60, cracked=False, stopped=True)) < 0
 
 
-def test_who_gives_up_alone_has_lost():
+def test_giving_up_a_solo_game_loses_rating():
     assert change(START, 20, puzzle(), Attempt(1, cracked=False)) < 0
 
 
-def test_a_game_that_others_stop_costs_only_what_was_lost_by_then():
+def test_a_game_stopped_by_others_is_rated_only_if_a_loss_was_certain():
     """Otherwise players in a room would avoid making an uncertain last guess."""
     stopped = [
         change(START, 20, puzzle(), Attempt(used, cracked=False, stopped=True)) for used in range(1, 11)
@@ -82,12 +82,12 @@ def test_a_game_that_others_stop_costs_only_what_was_lost_by_then():
         assert moved == (None if best >= 0 else best)
 
 
-def test_the_first_games_move_most():
+def test_early_games_change_the_rating_most():
     moved = [
         change(START, games, puzzle(), Attempt(3, cracked=True)) for games in (0, PROVISIONAL, 100, 1_000)
     ]
     assert moved[0] > 2 * moved[1] > 2 * moved[2] == 2 * moved[3] > 0
 
 
-def test_what_is_pure_luck_does_not_count():
+def test_blind_games_are_unrated():
     assert change(START, 0, puzzle(mode=Mode.BLIND), Attempt(1, cracked=True)) is None

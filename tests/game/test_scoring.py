@@ -25,7 +25,7 @@ PAIRS = st.sampled_from(Level).flatmap(lambda level: st.tuples(_codes(level), _c
 
 
 @pytest.mark.parametrize("row", VECTORS["rows"], ids=lambda row: f"{row['total']}")
-def test_a_vector_scores_as_recorded(row):
+def test_score_matches_the_recorded_vectors(row):
     off = distances(VECTORS["secret"], row["guess"])
     result = score(VECTORS["secret"], row["guess"])
 
@@ -45,7 +45,7 @@ def test_a_total_is_a_multiple_of_20_up_to_600_and_never_540_or_580(secret, gues
 
 
 @given(PAIRS)
-def test_only_the_secret_itself_cracks_at_every_level(pair):
+def test_only_the_secret_earns_the_maximum_score_at_every_level(pair):
     secret, guess = pair
     earned = score(secret, guess)
     assert (earned.total == crack(len(secret))) == (earned.percent == 100) == (secret == guess)
@@ -53,12 +53,12 @@ def test_only_the_secret_itself_cracks_at_every_level(pair):
 
 
 @given(PAIRS)
-def test_a_guess_scores_the_same_the_other_way_round(pair):
+def test_score_is_symmetric_in_secret_and_guess(pair):
     secret, guess = pair
     assert score(secret, guess) == score(guess, secret)
 
 
-def test_percent_never_meets_a_half():
+def test_percent_never_has_to_round_a_tie():
     assert all(200 * total % (2 * crack(n)) != crack(n) for n in LENGTHS for total in range(0, crack(n), 20))
     assert [percent(total, 6) for total in (0, 20, 240, 400, 500, 560, 600)] == [0, 3, 40, 67, 83, 93, 100]
     assert [percent(total, 4) for total in (0, 20, 200, 400)] == [0, 5, 50, 100]
@@ -68,5 +68,5 @@ def test_percent_never_meets_a_half():
     ("best", "hints", "worth"),
     [(480, 0, 480), (480, 1, 420), (600, 2, 480), (100, 2, 0), (60, 1, 0), (0, 2, 0), (None, 1, 0)],
 )
-def test_a_hint_costs_sixty_of_the_best_and_nobody_falls_below_nothing(best, hints, worth):
+def test_each_hint_costs_sixty_points_down_to_zero(best, hints, worth):
     assert net(best, hints) == worth

@@ -37,17 +37,17 @@ def test_one_missed_day_in_seven_does_not_break_a_streak(pattern, streaks):
     assert lengths(pattern) == streaks
 
 
-def test_a_second_one_costs_what_came_before_the_first():
+def test_a_second_missed_day_in_a_week_drops_the_days_before_the_first():
     assert lengths("xxx-xx-x") == [1, 2, 3, 4, 5, 3]
 
 
-def test_a_streak_goes_on_while_today_can_make_it_longer():
+def test_as_of_keeps_a_streak_while_finishing_today_would_extend_it():
     *_, run = runs(played("xxx"))
     assert [run.as_of(run.day + timedelta(days=n)) for n in (-1, 0, 1, 2, 3)] == [3, 3, 3, 3, 0]
 
 
 @given(st.text("x-", max_size=60))
-def test_no_seven_days_of_a_streak_have_two_that_were_missed(pattern):
+def test_no_week_of_a_streak_has_two_missed_days(pattern):
     for run in runs(played(pattern)):
         if run.length > 7:
             week = [run.day - timedelta(days=n) for n in range(7)]
@@ -55,7 +55,7 @@ def test_no_seven_days_of_a_streak_have_two_that_were_missed(pattern):
 
 
 @given(st.text("x-", min_size=1, max_size=40), st.data())
-def test_one_more_finished_day_makes_no_later_streak_shorter(pattern, data):
+def test_finishing_an_extra_day_never_shortens_a_streak(pattern, data):
     at = data.draw(st.integers(0, len(pattern) - 1))
     before = {run.day: run.length for run in runs(played(pattern))}
     after = {run.day: run.length for run in runs(played(pattern[:at] + "x" + pattern[at + 1 :]))}

@@ -36,7 +36,7 @@ def answer(secret: Sequence[str], guess: str) -> ScoredGuess:
         (["🍎🍌🍒🍍"] * (MAX_TIPS + 1), None),
     ],
 )
-def test_tip_for_the_last_guess(guesses: list[str], tip: Advice | None) -> None:
+def test_advice_returns_the_tip_for_the_last_guess(guesses: list[str], tip: Advice | None) -> None:
     assert advice(KEYS, [answer("🍎🍌🍇🍓", guess) for guess in guesses]) == tip
 
 
@@ -62,7 +62,7 @@ def holds(tip: Advice, guess: str, code: Sequence[str]) -> bool:
 
 
 def test_every_tip_holds_for_every_code_that_fits_the_results() -> None:
-    dice, lessons = random.Random(6), set()
+    rng, lessons = random.Random(6), set()
     for chars, places, games in (
         (KEYS, 4, 150),
         (keyboard("fruit", Level.EASY).chars, 5, 8),
@@ -70,8 +70,8 @@ def test_every_tip_holds_for_every_code_that_fits_the_results() -> None:
     ):
         codes = list(permutations(chars, places))
         for _ in range(games):
-            secret, possible, answers = dice.choice(codes), codes, []
-            for guess in map("".join, dice.sample([code for code in codes if code != secret], MAX_TIPS)):
+            secret, possible, answers = rng.choice(codes), codes, []
+            for guess in map("".join, rng.sample([code for code in codes if code != secret], MAX_TIPS)):
                 answers.append(answer(secret, guess))
                 possible = [code for code in possible if answer(code, guess) == answers[-1]]
 

@@ -12,12 +12,12 @@ from codemojex.game.words import Reading, Sense, read, symbol
 from codemojex.texts.symbols import vocabulary
 
 FRUIT = keyboard().chars[:6]
-WORDS = vocabulary()
+VOCABULARY = vocabulary()
 
 
-def hear(text: str, places: int = 4, free: int | None = None, chars: tuple[str, ...] = FRUIT) -> Reading:
+def read_text(text: str, places: int = 4, free: int | None = None, chars: tuple[str, ...] = FRUIT) -> Reading:
     """Read ``text`` for a game with ``places`` positions, of which ``free`` are unpinned."""
-    return read(text, chars, {places, places if free is None else free}, WORDS)
+    return read(text, chars, {places, places if free is None else free}, VOCABULARY)
 
 
 @pytest.mark.parametrize(
@@ -63,8 +63,8 @@ def hear(text: str, places: int = 4, free: int | None = None, chars: tuple[str, 
         "попытка 2: яблоко 🍎 банан 🍌 виноград 🍇 клубника 🍓",
     ],
 )
-def test_a_guess_may_be_said_in_many_ways(text: str) -> None:
-    assert hear(text) == Reading(Sense.GUESS, ("🍎", "🍌", "🍇", "🍓"))
+def test_read_accepts_emojis_names_prefixes_letters_and_numbers(text: str) -> None:
+    assert read_text(text) == Reading(Sense.GUESS, ("🍎", "🍌", "🍇", "🍓"))
 
 
 @pytest.mark.parametrize(
@@ -81,14 +81,16 @@ def test_a_guess_may_be_said_in_many_ways(text: str) -> None:
         "2. 🍎🍌🍇🍓 🟢2 🔶1",
     ],
 )
-def test_a_whole_guess_among_other_words_is_asked_about(text: str) -> None:
-    said = hear(text)
-    assert (said.sense, said.symbols) == (Sense.PERHAPS, ("🍎", "🍌", "🍇", "🍓"))
+def test_a_full_guess_among_other_words_needs_confirmation(text: str) -> None:
+    reading = read_text(text)
+    assert (reading.sense, reading.symbols) == (Sense.PERHAPS, ("🍎", "🍌", "🍇", "🍓"))
 
 
 @pytest.mark.parametrize(("word", "places", "level"), [("face", 4, Level.EASY), ("friend", 6, Level.EXPERT)])
-def test_a_word_of_the_keyboards_letters_is_asked_about(word: str, places: int, level: Level) -> None:
-    assert hear(word, places, chars=keyboard("fruit", level).chars).sense is Sense.PERHAPS
+def test_an_ordinary_word_made_of_key_letters_needs_confirmation(
+    word: str, places: int, level: Level
+) -> None:
+    assert read_text(word, places, chars=keyboard("fruit", level).chars).sense is Sense.PERHAPS
 
 
 @pytest.mark.parametrize(
@@ -126,8 +128,8 @@ def test_a_word_of_the_keyboards_letters_is_asked_about(word: str, places: int, 
     ],
 )
 @pytest.mark.parametrize(("places", "level"), [(4, Level.EASY), (6, Level.EXPERT)])
-def test_talk_is_no_guess(text: str, places: int, level: Level) -> None:
-    assert hear(text, places, chars=keyboard("fruit", level).chars).sense is Sense.CONVERSATION
+def test_conversation_is_not_a_guess(text: str, places: int, level: Level) -> None:
+    assert read_text(text, places, chars=keyboard("fruit", level).chars).sense is Sense.CONVERSATION
 
 
 @pytest.mark.parametrize(
@@ -144,15 +146,13 @@ def test_talk_is_no_guess(text: str, places: int, level: Level) -> None:
         ("яблоко банан апельсин виноград", "🍎🍌🍇", ("апельсин",)),
     ],
 )
-def test_a_guess_that_cannot_count_is_still_one_and_can_be_explained(
-    text: str, symbols: str, strange: tuple[str, ...]
-) -> None:
-    assert hear(text) == Reading(Sense.GUESS, tuple(symbols), strange)
+def test_an_invalid_guess_is_still_read_as_a_guess(text: str, symbols: str, strange: tuple[str, ...]) -> None:
+    assert read_text(text) == Reading(Sense.GUESS, tuple(symbols), strange)
 
 
 @pytest.mark.parametrize("text", ["c d", "grapes strawberry", "34", "🍇🍓", "my guess: grapes strawberry"])
-def test_with_pins_the_rest_is_enough(text: str) -> None:
-    assert hear(text, free=2) == Reading(Sense.GUESS, ("🍇", "🍓"))
+def test_with_pins_a_guess_may_name_only_the_unpinned_positions(text: str) -> None:
+    assert read_text(text, free=2) == Reading(Sense.GUESS, ("🍇", "🍓"))
 
 
 @pytest.mark.parametrize(
@@ -166,15 +166,15 @@ def test_with_pins_the_rest_is_enough(text: str) -> None:
     ],
 )
 def test_typos_are_corrected_only_as_a_suggestion(text: str, theme: str, meant: str) -> None:
-    said = hear(text, chars=keyboard(theme, Level.EXPERT).chars)
-    assert (said.sense, "".join(said.suggestion)) == (Sense.GUESS, meant)
-    assert said.strange
+    reading = read_text(text, chars=keyboard(theme, Level.EXPERT).chars)
+    assert (reading.sense, "".join(reading.suggestion)) == (Sense.GUESS, meant)
+    assert reading.strange
 
 
-def test_a_beginning_that_fits_two_names_is_none() -> None:
+def test_an_ambiguous_prefix_is_an_unknown_word() -> None:
     chars = keyboard("fruit", Level.EXPERT).chars  # with a watermelon and a melon
-    assert hear("wat mel app ban", chars=chars).symbols == ("🍉", "🍈", "🍎", "🍌")
-    assert hear("pea pin app ban", chars=chars).strange == ("pea",)  # a peach or a pear
+    assert read_text("wat mel app ban", chars=chars).symbols == ("🍉", "🍈", "🍎", "🍌")
+    assert read_text("pea pin app ban", chars=chars).strange == ("pea",)  # a peach or a pear
 
 
 @pytest.mark.parametrize(
@@ -189,12 +189,12 @@ def test_a_beginning_that_fits_two_names_is_none() -> None:
         ("hello", "hello"),
     ],
 )
-def test_one_symbol_is_named_the_same_way(text: str, named: str) -> None:
-    assert symbol(text, FRUIT, WORDS) == named
+def test_symbol_accepts_a_name_typo_letter_number_or_emoji(text: str, named: str) -> None:
+    assert symbol(text, FRUIT, VOCABULARY) == named
 
 
-def test_of_two_with_one_name_the_one_on_the_keyboard_is_meant() -> None:
-    assert [symbol("melon", chars, WORDS) for chars in (("🍎", "🍉"), ("🍈", "🍉"))] == ["🍉", "🍈"]
+def test_a_shared_name_resolves_to_the_emoji_on_the_keyboard() -> None:
+    assert [symbol("melon", chars, VOCABULARY) for chars in (("🍎", "🍉"), ("🍈", "🍉"))] == ["🍉", "🍈"]
 
 
 @given(
@@ -202,12 +202,12 @@ def test_of_two_with_one_name_the_one_on_the_keyboard_is_meant() -> None:
         "".join
     )
 )
-def test_emojis_alone_are_a_guess_here_as_on_the_fast_way(text: str) -> None:
+def test_text_that_looks_like_a_guess_is_never_read_as_conversation(text: str) -> None:
     if looks_like_guess(text) and len(text) > 3:
-        assert hear(text).sense is not Sense.CONVERSATION
+        assert read_text(text).sense is not Sense.CONVERSATION
 
 
 @given(st.text(max_size=300))
-def test_whatever_is_said_is_read(text: str) -> None:
-    said = hear(text)
-    assert said.sense in Sense
+def test_read_classifies_any_text_without_raising(text: str) -> None:
+    reading = read_text(text)
+    assert reading.sense in Sense

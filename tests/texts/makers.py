@@ -56,15 +56,21 @@ def row(name: str, player_id: int = 5, **changes: Any) -> BoardRow:
 
 def line(name: str, ordinal: int = 1, player_id: int = 5, **changes: Any) -> FeedLine:
     """Return one guess in the feed of a classic game."""
-    told = {"symbols": "".join(NEAR), "total": 420, "exact": None, "misplaced": None, "late": False} | changes
-    return FeedLine(name=name, player_id=player_id, ordinal=ordinal, **told)
+    fields = {
+        "symbols": "".join(NEAR),
+        "total": 420,
+        "exact": None,
+        "misplaced": None,
+        "late": False,
+    } | changes
+    return FeedLine(name=name, player_id=player_id, ordinal=ordinal, **fields)
 
 
-def card(game: GameView, *told: FeedLine, player_id: int | None = 5, **changes: Any) -> CardView:
+def card(game: GameView, *guesses: FeedLine, player_id: int | None = 5, **changes: Any) -> CardView:
     """Return a player's private card, or a group's card if ``player_id`` is None."""
     kind = RoomKind.GROUP if player_id is None else RoomKind.PRIVATE
-    about = {"guesses": told, "used": len(told), "playing": game.open} | changes
-    return CardView(game, kind, player_id, **about)
+    fields = {"guesses": guesses, "used": len(guesses), "playing": game.open} | changes
+    return CardView(game, kind, player_id, **fields)
 
 
 def board(game: GameView, *rows: BoardRow, mine: Standing | None = None) -> BoardView:
@@ -91,8 +97,8 @@ def result(**changes: Any) -> dict[str, Any]:
 
 
 def pegs(**changes: Any) -> dict[str, Any]:
-    kept_back = dict.fromkeys(("total", "percent", "best", "new_best", "rank", "of"))
-    return result(mode="pegs", exact=4, misplaced=1, **kept_back) | changes
+    hidden = dict.fromkeys(("total", "percent", "best", "new_best", "rank", "of"))
+    return result(mode="pegs", exact=4, misplaced=1, **hidden) | changes
 
 
 def blind(**changes: Any) -> dict[str, Any]:

@@ -11,11 +11,11 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.members import Member
 from codemojex.texts import texts_in
 from tests.texts import makers
-from tests.texts.said import everything
+from tests.texts.said import all_samples
 from tests.texts.said.rooms import ROOM
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
-ADVERTS = [
+SPAM_NAMES = [
     "Free TON t.me/scamchan",
     "https://scam.example",
     "tg://resolve?domain=scamchan",
@@ -40,28 +40,30 @@ def links(text: str) -> set[str]:
     return {command.decode("utf-16-le") for command in commands} | set(_LINKS.findall(text))
 
 
-@pytest.mark.parametrize("name", ADVERTS)
-def test_nothing_in_a_name_can_be_tapped_in_any_sentence(name: str) -> None:
+@pytest.mark.parametrize("name", SPAM_NAMES)
+def test_a_name_never_becomes_a_link_or_command_in_any_message(name: str) -> None:
     assert links(name)
     for code in LANGUAGES:
-        for message in everything(texts_in(code), name):
-            assert not links(name) & links(seen(message)), message
+        for message in all_samples(texts_in(code), name):
+            assert not links(name) & links(visible_text(message)), message
 
 
-def test_a_name_has_no_line_of_its_own_in_any_sentence() -> None:
+def test_a_name_cannot_start_a_new_line_in_any_message() -> None:
     for code in LANGUAGES:
-        for message in everything(texts_in(code), "Bo\n🏆 Bo won\u2028🏆 Bo won"):
-            assert not any(line.startswith("🏆 Bo won") for line in seen(message).splitlines()), message
+        for message in all_samples(texts_in(code), "Bo\n🏆 Bo won\u2028🏆 Bo won"):
+            assert not any(line.startswith("🏆 Bo won") for line in visible_text(message).splitlines()), (
+                message
+            )
 
 
 @pytest.mark.parametrize("blank", ["", "\u3164", "\u2800"])
-def test_who_has_a_blank_name_is_told_by_number_wherever_others_have_names(blank: str) -> None:
+def test_a_blank_name_is_shown_as_a_player_number_in_rooms_and_endings(blank: str) -> None:
     texts = texts_in("en")
-    told = [
+    messages = [
         texts.joined(ROOM, [Member(5_000_001_234, blank)]),
         texts.notice("joined", {"name": blank, "id": 5_000_001_234}),
         texts.notice(
             "ended", makers.ended(you_won=False, winner=blank, winner_id=5_000_001_234, room="group")
         ),
     ]
-    assert [message for message in told if "Player 1234" not in message] == []
+    assert [message for message in messages if "Player 1234" not in message] == []

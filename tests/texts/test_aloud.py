@@ -8,14 +8,14 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.texts import texts_in
 from codemojex.texts.language import language
 from codemojex.texts.screen_reader import screen_reader_for
-from tests.texts.said import everything
-from tests.texts.test_sentences import seen
+from tests.texts.said import all_samples
+from tests.texts.test_sentences import visible_text
 
 ENGLISH, RUSSIAN = screen_reader_for(language("en")), screen_reader_for(language("ru"))
 
 
 @pytest.mark.parametrize(
-    ("shown", "said"),
+    ("text", "expected"),
     [
         ("🍎🍌🍇🍓 🟢2 🔶1", "2 in the right spot, 1 in the wrong spot: apple, banana, grapes, strawberry"),
         ("🍎🍌  420/600 · 70%\n▰▰▰▱▱\n10 left", "apple, banana  420/600 · 70%\n10 left"),
@@ -29,17 +29,17 @@ ENGLISH, RUSSIAN = screen_reader_for(language("en")), screen_reader_for(language
         ("nothing to change", "nothing to change"),
     ],
 )
-def test_pictures_become_words(shown: str, said: str) -> None:
-    assert ENGLISH.text(shown) == said
+def test_text_converts_emojis_marks_and_bars_to_words(text: str, expected: str) -> None:
+    assert ENGLISH.text(text) == expected
 
 
-def test_every_language_has_its_names() -> None:
+def test_text_uses_the_emoji_names_of_its_language() -> None:
     assert (
         RUSSIAN.text("🍎🍌🍇🍓 🟢2 🔶1") == "2 на месте, 1 на другом месте: яблоко, банан, виноград, клубника"
     )
 
 
-def test_buttons_have_names() -> None:
+def test_buttons_replaces_emoji_labels_with_names() -> None:
     keys = [[{"text": label, "callback_data": "x"} for label in ("🍎", "⌫", "▶️ Play")]]
     named = ENGLISH.buttons({"inline_keyboard": keys})
     assert named is not None
@@ -48,8 +48,8 @@ def test_buttons_have_names() -> None:
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
-def test_whatever_is_said_can_be_said_in_words(code: str) -> None:
-    for message in everything(texts_in(code), "<3</a>"):
-        said = screen_reader_for(language(code)).text(message)
-        assert seen(said).strip()
-        assert not set(said) & set("▰▱⬜") or said == message
+def test_every_message_can_be_converted_to_words(code: str) -> None:
+    for message in all_samples(texts_in(code), "<3</a>"):
+        converted = screen_reader_for(language(code)).text(message)
+        assert visible_text(converted).strip()
+        assert not set(converted) & set("▰▱⬜") or converted == message

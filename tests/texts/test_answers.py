@@ -15,7 +15,7 @@ from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import fits
 from tests.texts import makers
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 TEXTS = Texts()
 
@@ -29,22 +29,22 @@ def test_verify_adds_the_full_commitment_of_the_open_game() -> None:
     assert "/new" in TEXTS.verify(None)
 
 
-def test_a_board_of_thousands_is_a_few_messages_that_end_with_ones_own_place() -> None:
+def test_a_board_of_thousands_fits_three_messages_and_ends_with_the_readers_rank() -> None:
     # A daily puzzle in progress.
     crowd = [makers.row(f"Player {n} & Co", n, rank=n) for n in range(1, 5_001)]
     mine = Standing(480, 4_321, 5_000, 1)
 
-    said = TEXTS.board(makers.board(makers.game(), *crowd, mine=mine), makers.NOON)
+    messages = TEXTS.board(makers.board(makers.game(), *crowd, mine=mine), makers.NOON)
 
-    assert len(said) <= 3
-    assert all(fits(message) for message in said)
-    assert "100. Player 100" in said[-1]
-    assert "…and 4900 more players" in said[-1]
-    assert "4321st of 5000" in said[-1]
+    assert len(messages) <= 3
+    assert all(fits(message) for message in messages)
+    assert "100. Player 100" in messages[-1]
+    assert "…and 4900 more players" in messages[-1]
+    assert "4321st of 5000" in messages[-1]
 
 
 @pytest.mark.parametrize(
-    ("seconds", "said"),
+    ("seconds", "expected"),
     [
         (0, "⏳ 15 minutes left."),
         (1, "⏳ 15 minutes left."),
@@ -55,15 +55,15 @@ def test_a_board_of_thousands_is_a_few_messages_that_end_with_ones_own_place() -
         (16 * 60, "⏰ Time's up!"),
     ],
 )
-def test_the_board_of_a_game_with_a_clock_says_what_is_left_of_it(seconds: float, said: str) -> None:
+def test_the_board_of_a_timed_game_shows_the_time_left(seconds: float, expected: str) -> None:
     [board] = TEXTS.board(
         makers.board(makers.game(minutes=15), makers.row("Ada")), makers.NOON + timedelta(seconds=seconds)
     )
 
-    assert said in seen(board)
+    assert expected in visible_text(board)
 
 
-def test_a_board_speaks_of_no_clock_where_none_runs() -> None:
+def test_the_board_of_an_untimed_or_closed_game_shows_no_time() -> None:
     closed = dataclasses.replace(makers.game(closed=True), closes_at=makers.NOON + timedelta(minutes=5))
     for game in (makers.game(), closed):
         [board] = TEXTS.board(makers.board(game, makers.row("Ada")), makers.NOON)
@@ -72,7 +72,7 @@ def test_a_board_speaks_of_no_clock_where_none_runs() -> None:
 
 
 @pytest.mark.parametrize(
-    ("secret", "said"),
+    ("secret", "expected"),
     [
         ("🍎🍌🍇", "the code must have 6 different emojis at this level, but it has 3."),
         ("abcdef<", "the code must have 6 different emojis at this level, but it has 7."),
@@ -86,27 +86,27 @@ def test_a_board_speaks_of_no_clock_where_none_runs() -> None:
         ("🐶🍌🍇🍓🍒&", "🐶 (spot 1), & (spot 6) are not in the fruit theme at level normal; choose from"),
     ],
 )
-def test_a_secret_that_cannot_be_one_is_refused_in_one_plain_sentence(secret: str, said: str) -> None:
+def test_bad_secret_explains_each_invalid_secret_in_plain_text(secret: str, expected: str) -> None:
     board = keyboard("fruit", Level.NORMAL)
 
     with pytest.raises(GuessRefused) as refusal:
         parse_guess(secret, board)
 
-    assert TEXTS.bad_secret(refusal.value, board).startswith(said)
+    assert TEXTS.bad_secret(refusal.value, board).startswith(expected)
 
 
-def test_help_names_every_theme_and_the_minutes_a_game_may_take() -> None:
-    said = seen(TEXTS.help(HelpTab.LEVELS))
+def test_help_lists_every_theme_and_the_range_of_time_limits() -> None:
+    text = visible_text(TEXTS.help(HelpTab.LEVELS))
 
-    assert f"Themes: {', '.join(THEMES)}\n" in said
-    assert "Time limit: 1 to 1440 minutes" in said
+    assert f"Themes: {', '.join(THEMES)}\n" in text
+    assert "Time limit: 1 to 1440 minutes" in text
 
 
 @pytest.mark.parametrize(
-    ("minutes", "said"),
+    ("minutes", "expected"),
     [(1, "⏳ 1 min"), (2, "⏳ 2 min"), (1_440, "⏳ 1440 min")],
 )
-def test_a_new_game_with_a_clock_names_its_end(minutes: int, said: str) -> None:
+def test_the_card_of_a_timed_game_shows_the_time_left(minutes: int, expected: str) -> None:
     timed, endless = (makers.card(makers.game(minutes=each)) for each in (minutes, None))
-    assert said in seen(TEXTS.card(timed, makers.NOON).text)
-    assert "⏳" not in seen(TEXTS.card(endless, makers.NOON).text)
+    assert expected in visible_text(TEXTS.card(timed, makers.NOON).text)
+    assert "⏳" not in visible_text(TEXTS.card(endless, makers.NOON).text)

@@ -19,16 +19,18 @@ from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED
 from codemojex.texts.markup import count_entities, fits, short
 from tests.texts import makers
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 TEXTS = Texts()
 GUESS = "".join(makers.NEAR)
 
 
-def shown(card: CardView, minutes: int = 0, **how: Any) -> str:
+def card_text(card: CardView, minutes: int = 0, **options: Any) -> str:
     """Return a card's visible text, without its collapsed quotes."""
-    text = TEXTS.card(card, makers.NOON + timedelta(minutes=minutes), **how).text
-    return re.sub(r"\n{3,}", "\n\n", seen(re.sub("<blockquote.*?</blockquote>", "", text, flags=re.DOTALL)))
+    text = TEXTS.card(card, makers.NOON + timedelta(minutes=minutes), **options).text
+    return re.sub(
+        r"\n{3,}", "\n\n", visible_text(re.sub("<blockquote.*?</blockquote>", "", text, flags=re.DOTALL))
+    )
 
 
 def labels(card: CardView) -> list[str]:
@@ -37,12 +39,12 @@ def labels(card: CardView) -> list[str]:
     return [] if keys is None else [" ".join(each["text"] for each in row) for row in keys["inline_keyboard"]]
 
 
-def test_alone_the_card_has_a_line_of_what_is_left_and_a_row_for_each_guess() -> None:
-    told = [makers.line("Ada", n, total=total) for n, total in enumerate((420, 560, 80), 1)]
+def test_a_solo_card_has_a_status_line_and_a_row_for_each_guess() -> None:
+    guesses = [makers.line("Ada", n, total=total) for n, total in enumerate((420, 560, 80), 1)]
 
-    said = shown(makers.card(makers.game(minutes=15), *told, draft=("🍎",)), minutes=3)
+    text = card_text(makers.card(makers.game(minutes=15), *guesses, draft=("🍎",)), minutes=3)
 
-    assert said == (
+    assert text == (
         "🔐 Hard level · 9 guesses left · ⏳ 12 min\n"
         "\n"
         f"{GUESS} ▰▰▰▱▱ 420\n"
@@ -54,11 +56,11 @@ def test_alone_the_card_has_a_line_of_what_is_left_and_a_row_for_each_guess() ->
     )
 
 
-def test_in_a_group_it_names_leaders_guesses_clock_and_how_to_guess() -> None:
+def test_a_group_card_shows_the_time_standings_guesses_and_instructions() -> None:
     players = (makers.row("Ada", hints=1), makers.row("Bob", 6, rank=2))
     card = makers.card(makers.game(minutes=15), makers.line("Bob"), player_id=None, players=players)
 
-    assert shown(card, minutes=3) == (
+    assert card_text(card, minutes=3) == (
         "🔐 Hard level · ⏳ 12 min\n"
         f"{TEXTS.say('card-legend-classic')}\n"
         "\n"
@@ -71,36 +73,36 @@ def test_in_a_group_it_names_leaders_guesses_clock_and_how_to_guess() -> None:
     )
 
 
-def test_friends_in_a_room_see_how_the_others_stand() -> None:
+def test_a_room_card_shows_the_standings_of_all_members() -> None:
     players = [
         makers.row("Ada", exact=2, misplaced=1, hints=1),
         makers.row("Bob", 6, rank=2, exact=0, misplaced=3),
     ]
-    said = shown(makers.card(makers.game(Mode.PEGS), code="K7QP3M", players=players, used=1))
-    assert "1. Ada · 🟢2 🔶1 · 💡×1 · 3 guesses\n2. Bob · 🟢0 🔶3 · 3 guesses" in said
+    text = card_text(makers.card(makers.game(Mode.PEGS), code="K7QP3M", players=players, used=1))
+    assert "1. Ada · 🟢2 🔶1 · 💡×1 · 3 guesses\n2. Bob · 🟢0 🔶3 · 3 guesses" in text
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
-def test_where_six_emojis_are_enough_the_card_names_no_command(code: str) -> None:
+def test_a_group_card_mentions_the_guess_command_only_in_privacy_mode(code: str) -> None:
     card = makers.card(makers.game(), player_id=None)
-    said = [texts_in(code).card(card, makers.NOON, sees_all=sees).text for sees in (True, False)]
-    assert ["/guess" in each for each in said] == [False, True]
+    texts = [texts_in(code).card(card, makers.NOON, sees_all=sees).text for sees in (True, False)]
+    assert ["/guess" in each for each in texts] == [False, True]
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
 @pytest.mark.parametrize("player_id", [5, None])
-def test_a_card_that_is_over_still_shows_the_fingerprint(code: str, player_id: int | None) -> None:
+def test_the_card_of_a_finished_game_still_shows_the_fingerprint(code: str, player_id: int | None) -> None:
     """The card predates the ending, so its fingerprint is the evidence that the code never changed."""
     card = makers.card(makers.game(closed=True), player_id=player_id)
-    face = texts_in(code).card(card, makers.NOON)
-    said = seen(face.text)
-    assert "".join(makers.SECRET) not in said  # the ending message shows it
-    assert f" {makers.COMMITMENT[:16]}" in said[said.index("🔒") :]
-    assert face.keys is None
+    rendered = texts_in(code).card(card, makers.NOON)
+    text = visible_text(rendered.text)
+    assert "".join(makers.SECRET) not in text  # the ending message shows it
+    assert f" {makers.COMMITMENT[:16]}" in text[text.index("🔒") :]
+    assert rendered.keys is None
 
 
 @pytest.mark.parametrize(
-    ("mode", "told", "marks", "words"),
+    ("mode", "fields", "marks", "words"),
     [
         (Mode.CLASSIC, {"total": 420}, " ▰▰▰▱▱ 420", "420/600 · 70%"),
         (Mode.CLASSIC, {"total": 600}, " 🎉", "That's the code!"),
@@ -110,29 +112,31 @@ def test_a_card_that_is_over_still_shows_the_fingerprint(code: str, player_id: i
         (Mode.BLIND, {"total": None}, "", "saved"),
     ],
 )
-def test_a_guess_says_what_the_mode_shows(mode: Mode, told: dict[str, Any], marks: str, words: str) -> None:
-    guess = makers.line("Ada", **told)
+def test_a_guess_row_shows_the_feedback_that_the_mode_reveals(
+    mode: Mode, fields: dict[str, Any], marks: str, words: str
+) -> None:
+    guess = makers.line("Ada", **fields)
 
-    assert f"\n{GUESS}{marks} – Ada\n" in shown(makers.card(makers.game(mode), guess, player_id=None))
-    alone = shown(makers.card(makers.game(mode), guess, learning=True))
+    assert f"\n{GUESS}{marks} – Ada\n" in card_text(makers.card(makers.game(mode), guess, player_id=None))
+    alone = card_text(makers.card(makers.game(mode), guess, learning=True))
     assert f"\n{GUESS}{marks}\n" in alone
     assert words in alone
 
 
-def test_a_crack_is_celebrated_below_the_card_unless_it_came_too_late() -> None:
+def test_a_correct_guess_is_celebrated_unless_it_was_late() -> None:
     over = makers.game(Mode.PEGS, closed=True)
     code = {"total": None, "exact": 6, "misplaced": 0}
-    assert shown(makers.card(over, makers.line("Ada", **code))).rstrip().endswith(f"{GUESS} 🎉")
-    assert "already cracked" in shown(makers.card(over, makers.line("Ada", late=True, **code)))
+    assert card_text(makers.card(over, makers.line("Ada", **code))).rstrip().endswith(f"{GUESS} 🎉")
+    assert "already cracked" in card_text(makers.card(over, makers.line("Ada", late=True, **code)))
 
 
-def test_marks_are_as_many_as_the_code_has_places() -> None:
+def test_a_guess_of_four_symbols_shows_its_marks_as_counts() -> None:
     game = makers.game(Mode.PEGS)
     four = makers.line("Ada", total=None, exact=1, misplaced=2, symbols="🍎🍌🍇🍓")
-    assert "\n🍎🍌🍇🍓  🟢1 🔶2\n" in shown(makers.card(game, four))
+    assert "\n🍎🍌🍇🍓  🟢1 🔶2\n" in card_text(makers.card(game, four))
 
 
-def test_a_group_turns_to_earlier_guesses_and_back() -> None:
+def test_a_group_card_has_buttons_for_earlier_and_later_pages() -> None:
     assert labels(makers.card(makers.game(), player_id=None))[-1] == "⌫ 🗑 ✅"
     pages = [makers.card(makers.game(), player_id=None, page=page, pages=3) for page in (1, 2, 3)]
     assert [labels(card)[-1] for card in pages] == ["◀ Earlier", "◀ Earlier Later ▶", "Later ▶"]
@@ -140,31 +144,31 @@ def test_a_group_turns_to_earlier_guesses_and_back() -> None:
     assert labels(over) == ["◀ Earlier"]
 
 
-def test_who_has_no_guess_left_has_no_keys() -> None:
+def test_a_card_has_no_keys_once_the_player_is_out_of_guesses() -> None:
     card = makers.card(makers.game(), makers.line("Ada"), used=12, playing=False)
     assert labels(card) == []
-    assert "no guesses left" in shown(card)
-    assert "Your guess" not in shown(card)
+    assert "no guesses left" in card_text(card)
+    assert "Your guess" not in card_text(card)
 
 
-def test_a_wish_to_give_up_is_shown_with_what_it_takes() -> None:
+def test_a_group_card_shows_the_votes_to_give_up() -> None:
     card = makers.card(makers.game(), player_id=None, vote=Vote(2, 3))
-    assert "2 of 3 votes to give up" in shown(card)
-    assert "give up" not in shown(makers.card(makers.game(), player_id=None))
+    assert "2 of 3 votes to give up" in card_text(card)
+    assert "give up" not in card_text(makers.card(makers.game(), player_id=None))
 
 
 def test_players_who_do_not_fit_are_counted() -> None:
     crowd = [makers.row(f"P{n}", n, rank=n) for n in range(1, 101)]
 
-    said = shown(makers.card(makers.game(), player_id=None, players=crowd))
+    text = card_text(makers.card(makers.game(), player_id=None, players=crowd))
 
-    assert len(re.findall(r"^\d+\. P\d+ ·", said, re.MULTILINE)) == 30
-    assert "…and 70 more players" in said
+    assert len(re.findall(r"^\d+\. P\d+ ·", text, re.MULTILINE)) == 30
+    assert "…and 70 more players" in text
 
 
 @given(name=st.text(min_size=1, max_size=80), code=st.sampled_from(LANGUAGES), mode=st.sampled_from(Mode))
 @settings(deadline=None)
-def test_fifty_guesses_are_all_told_whatever_the_players_are_called(name: str, code: str, mode: Mode) -> None:
+def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str, mode: Mode) -> None:
     feed = [makers.line(name, n, exact=1, misplaced=2) for n in range(MAX_FEED)]
     crowd = [makers.row(name, n, rank=n + 1, exact=1, misplaced=2) for n in range(40)]
 
@@ -174,23 +178,23 @@ def test_fifty_guesses_are_all_told_whatever_the_players_are_called(name: str, c
     text = texts_in(code).card(card, makers.NOON).text
 
     assert fits(text)
-    assert seen(text).count(GUESS) == MAX_FEED
+    assert visible_text(text).count(GUESS) == MAX_FEED
 
 
 @given(st.text(max_size=200))
-def test_a_short_name_holds_no_link_and_turns_nothing(name: str) -> None:
-    said, found = parse_html(short(name), lambda _: None)
+def test_a_short_name_has_no_entities_and_no_unbalanced_bidi_controls(name: str) -> None:
+    text, found = parse_html(short(name), lambda _: None)
 
     assert found == []
     assert count_entities(short(name)) == 0
     assert len(short(name)) <= 36
-    assert "\u202e" not in said
-    assert said.count("\u2068") == said.count("\u2069") <= 1
+    assert "\u202e" not in text
+    assert text.count("\u2068") == text.count("\u2069") <= 1
 
 
 @pytest.mark.parametrize(
-    ("name", "said"),
+    ("name", "expected"),
     [("Ada Lovelace", "Ada Lovelace"), ("Ada Lovelace of Ockham", "Ada Lovelace…"), ("&<>", "&<>")],
 )
-def test_a_short_name_is_the_name_as_far_as_it_goes(name: str, said: str) -> None:
-    assert seen(short(name)) == said
+def test_a_short_name_is_truncated_to_twelve_characters(name: str, expected: str) -> None:
+    assert visible_text(short(name)) == expected

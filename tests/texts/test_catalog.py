@@ -72,7 +72,9 @@ CATALOG = Catalog("en", {"main.ftl": ENGLISH})
         ("braces", {"user-name": "Ada"}, "{Ada}"),
     ],
 )
-def test_fluent_features(key: str, values: dict[str, object], text: str) -> None:
+def test_format_supports_terms_attributes_selectors_and_functions(
+    key: str, values: dict[str, object], text: str
+) -> None:
     assert CATALOG.format(key, values) == text
 
 

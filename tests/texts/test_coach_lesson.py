@@ -35,20 +35,20 @@ def result(guess: tuple[int, ...], code: tuple[int, ...]) -> Pegs:
 
 
 def test_every_lesson_is_true() -> None:
-    dice, covered = random.Random(7), set()
+    rng, covered = random.Random(7), set()
     for game in range(60):
-        secret, care = dice.choice(CODES), dice.choice([0.3, 1])
+        secret, care = rng.choice(CODES), rng.choice([0.3, 1])
         possible, guesses = [CODES], []
         while secret not in guesses and len(guesses) < 1 + game % 7:
-            guess = dice.choice(possible[-1] if dice.random() < care else CODES) if game else secret
+            guess = rng.choice(possible[-1] if rng.random() < care else CODES) if game else secret
             guesses.append(guess)
             possible.append([code for code in possible[-1] if result(guess, code) == result(guess, secret)])
-        data = _review(SYMBOLS, [Turn(guess, result(guess, secret)) for guess in guesses], dice)
-        spoken = Recorder()
+        data = _review(SYMBOLS, [Turn(guess, result(guess, secret)) for guess in guesses], rng)
+        lang = Recorder()
 
-        text = coach.review(spoken, data)
+        text = coach.review(lang, data)
 
-        [(lesson, values)] = spoken.lessons
+        [(lesson, values)] = lang.lessons
         assert text.startswith(language("en").say(f"coach-lesson-{lesson}", **values))
         at = int(str(values.get("number", 1))) - 1
         assert {

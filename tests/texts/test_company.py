@@ -14,45 +14,45 @@ from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views.scorecards import of_daily
 from codemojex.texts import Texts, texts_in
 from tests.texts import makers
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 TEXTS, RUSSIAN = Texts(), texts_in("ru")
 ROOM = Room(1, RoomKind.LINK, None, 0, "K7QP3M", code="K7QP3M")
 
 
-def end(**changes: Any) -> str:
-    return seen(TEXTS.notice("ended", makers.ended(**{"you_won": False, "best": None} | changes)))
+def ending_text(**changes: Any) -> str:
+    return visible_text(TEXTS.notice("ended", makers.ended(**{"you_won": False, "best": None} | changes)))
 
 
-def test_an_invitation_holds_code_and_link() -> None:
-    said = seen(TEXTS.invite("K7QP3M", "https://t.me/bot?start=r_K7QP3M"))
+def test_an_invitation_contains_the_join_code_and_the_link() -> None:
+    text = visible_text(TEXTS.invite("K7QP3M", "https://t.me/bot?start=r_K7QP3M"))
 
-    assert "/join K7QP3M" in said
-    assert "https://t.me/bot?start=r_K7QP3M" in said
+    assert "/join K7QP3M" in text
+    assert "https://t.me/bot?start=r_K7QP3M" in text
 
 
-def test_who_joins_is_told_who_is_there_and_what_is_on() -> None:
+def test_joined_lists_the_other_members_and_mentions_an_open_game() -> None:
     assert "the only one here" in TEXTS.joined(ROOM, [])
     assert "Also here: Ada, &lt;Bob&gt;" in TEXTS.joined(ROOM, [Member(1, "Ada"), Member(2, "<Bob>")])
     assert "and 3 more" in TEXTS.joined(ROOM, [Member(1, "Ada")] * 13)
     assert "The race is on" in TEXTS.joined(ROOM, [], playing=True)
 
 
-def test_a_group_is_told_how_to_guess_in_privacy_mode() -> None:
+def test_the_group_greeting_explains_how_to_guess_in_privacy_mode() -> None:
     assert "admin" in TEXTS.greet_group("bot", sees_all=False)
     assert "/guess" in TEXTS.greet_group("bot", sees_all=False)
     assert "admin" not in TEXTS.greet_group("bot", sees_all=True)
 
 
-def test_a_vote_names_who_wants_to_give_up_and_what_it_takes() -> None:
-    said = seen(TEXTS.notice("vote", {"votes": 2, "needed": 3, "name": "<Ada>", "player_id": 5}))
+def test_a_vote_notice_names_the_voter_and_the_votes_needed() -> None:
+    text = visible_text(TEXTS.notice("vote", {"votes": 2, "needed": 3, "name": "<Ada>", "player_id": 5}))
 
-    assert said == "🏳️ <Ada> wants to give up.\n2 of 3 votes to give up."
+    assert text == "🏳️ <Ada> wants to give up.\n2 of 3 votes to give up."
 
 
-def test_a_hint_names_its_symbol_and_its_price() -> None:
-    said = seen(TEXTS.hint("🍌", 1))
-    assert said == "💡 🍌 (banana) is in the code.\nThis hint costs 60 points. You have one more hint."
+def test_a_hint_names_its_symbol_and_its_cost() -> None:
+    text = visible_text(TEXTS.hint("🍌", 1))
+    assert text == "💡 🍌 (banana) is in the code.\nThis hint costs 60 points. You have one more hint."
     assert "last hint" in TEXTS.hint("🍌", 0)
     assert "(банан)" in RUSSIAN.hint("🍌", 1)
     assert "one guess toward your rating" in TEXTS.hint("🍌", 1, Mode.PEGS)
@@ -60,28 +60,28 @@ def test_a_hint_names_its_symbol_and_its_price() -> None:
 
 
 @pytest.mark.parametrize("kind", [RoomKind.GROUP, RoomKind.TOPIC, RoomKind.LINK])
-def test_several_players_are_not_told_that_one_of_them_gave_up(kind: RoomKind) -> None:
-    assert "You gave up" in end(reason="gave_up")
-    assert "You gave up" not in end(reason="gave_up", room=kind)
-    assert "Out of guesses" not in end(reason="out_of_guesses", room=kind)
+def test_a_multiplayer_ending_does_not_use_the_solo_headline(kind: RoomKind) -> None:
+    assert "You gave up" in ending_text(reason="gave_up")
+    assert "You gave up" not in ending_text(reason="gave_up", room=kind)
+    assert "Out of guesses" not in ending_text(reason="out_of_guesses", room=kind)
 
 
-def test_who_did_not_win_is_told_their_place() -> None:
-    assert "Your best: 480/600. You finished 2nd of 5." in end(best=480, rank=2, of=5, room="link")
-    assert "You finished" not in end(best=480, rank=1, of=1)
+def test_an_ending_shows_the_rank_of_a_player_who_did_not_win() -> None:
+    assert "Your best: 480/600. You finished 2nd of 5." in ending_text(best=480, rank=2, of=5, room="link")
+    assert "You finished" not in ending_text(best=480, rank=1, of=1)
 
 
-def test_the_end_of_a_day_names_it_and_who_cracked_it_first() -> None:
+def test_a_daily_ending_names_the_date_and_the_first_winner() -> None:
     day = {"reason": "day_over", "room": "daily", "day": "2026-11-29"}
 
-    assert "The daily puzzle for November 29 has ended. Ada cracked it first." in end(**day)
-    assert "You were the first to crack it!" in end(**day, you_won=True)
-    assert end(**day, winner=None, winner_id=None).startswith(
+    assert "The daily puzzle for November 29 has ended. Ada cracked it first." in ending_text(**day)
+    assert "You were the first to crack it!" in ending_text(**day, you_won=True)
+    assert ending_text(**day, winner=None, winner_id=None).startswith(
         "📅 The daily puzzle for November 29 has ended.\n"
     )
 
 
-def test_a_shared_day_shows_counts_and_no_symbol() -> None:
+def test_a_shared_daily_shows_counts_but_no_symbols() -> None:
     cracked = of_daily(SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 7))
     missed = of_daily(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
 
@@ -90,10 +90,12 @@ def test_a_shared_day_shows_counts_and_no_symbol() -> None:
     assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🟢0 🔶5"] * 8]
 
 
-def test_who_finishes_a_day_hears_of_their_streak() -> None:
-    cracked = seen(TEXTS.notice("daily_done", makers.finished()))
-    missed = seen(TEXTS.notice("daily_done", makers.finished(cracked=False, best_streak=3, next_at=None)))
-    before = seen(TEXTS.notice("daily_done", {"number": 5, "streak": 3, "best_streak": 7}))
+def test_the_daily_result_shows_the_rank_streak_and_calendar() -> None:
+    cracked = visible_text(TEXTS.notice("daily_done", makers.finished()))
+    missed = visible_text(
+        TEXTS.notice("daily_done", makers.finished(cracked=False, best_streak=3, next_at=None))
+    )
+    before = visible_text(TEXTS.notice("daily_done", {"number": 5, "streak": 3, "best_streak": 7}))
 
     assert (
         cracked
@@ -113,7 +115,7 @@ def test_who_finishes_a_day_hears_of_their_streak() -> None:
     assert before == "🏆 Cracked in 5 guesses!\n🔥 3-day streak! Your best is 7 days."
 
 
-def test_a_daily_result_written_by_release_2272a5b_is_rendered() -> None:
+def test_a_daily_result_written_by_release_0_1_0_is_rendered() -> None:
     new = ("hints", "players", "ahead", "reminded", "days")
     data = {key: value for key, value in makers.finished().items() if key not in new}
     data |= {"better_than": 73, "calendar": "x-xx*x"}
@@ -128,29 +130,31 @@ def test_a_daily_result_written_by_release_2272a5b_is_rendered() -> None:
         (RUSSIAN, ["⬜⬜⬜⬜✅✅✅", "🧊✅✅✅⬜⬜✅", "🔲⬜⬜⬜⬜⬜⬜"]),
     ],
 )
-def test_weeks_begin_as_they_do_where_the_language_is_spoken(texts, rows) -> None:
+def test_calendar_weeks_start_on_the_first_weekday_of_the_language(texts, rows) -> None:
     # The calendar ends on Monday, November 30.
     marks = {"days": "xxx*xxx--xo", "today": "2026-11-30"}
 
-    assert "\n".join(rows) in seen(texts.notice("daily_done", makers.finished(**marks)))
+    assert "\n".join(rows) in visible_text(texts.notice("daily_done", makers.finished(**marks)))
 
 
 def test_a_calendar_has_five_weeks() -> None:
     for day in range(1, 8):
-        said = seen(TEXTS.notice("daily_done", makers.finished(days="x" * 35, today=f"2026-12-0{day}")))
-        weeks = [row for row in said.split("\n") if set(row) <= {"✅", "⬜"} and row]
+        text = visible_text(
+            TEXTS.notice("daily_done", makers.finished(days="x" * 35, today=f"2026-12-0{day}"))
+        )
+        weeks = [row for row in text.split("\n") if set(row) <= {"✅", "⬜"} and row]
         assert [len(row) for row in weeks] == [7] * 5
 
 
-def test_the_puzzle_of_a_day_is_introduced_as_one() -> None:
-    said = seen(TEXTS.card(makers.card(makers.game(Mode.PEGS), day="2026-11-27"), makers.NOON).text)
+def test_a_daily_card_shows_the_date_and_how_to_leave() -> None:
+    text = visible_text(TEXTS.card(makers.card(makers.game(Mode.PEGS), day="2026-11-27"), makers.NOON).text)
 
-    assert said.startswith("📅 November 27 · hard")
-    assert "/leave" in said
-    assert "🎯 Your guess: ⬜" in said
+    assert text.startswith("📅 November 27 · hard")
+    assert "/leave" in text
+    assert "🎯 Your guess: ⬜" in text
 
 
-def test_a_setting_is_said_by_its_name_and_by_what_it_is() -> None:
+def test_setting_labels_show_the_name_and_the_value() -> None:
     assert TEXTS.setting_button("language", "auto") == "Language: same as Telegram"
     assert TEXTS.setting_button("clock", "45") == "Time limit: 45 min"
     assert TEXTS.setting_word("theme", "food", chosen=True) == "✓ food"
@@ -166,7 +170,7 @@ def test_every_setting_fits_on_its_button(texts) -> None:
             assert len(texts.setting_button(name, word)) <= 30, (name, word)
 
 
-def test_the_rules_name_the_emojis_of_the_game_or_of_every_theme() -> None:
+def test_rules_name_the_emojis_of_the_game_or_of_a_theme() -> None:
     assert "🍎 apple · 🍌 banana" in TEXTS.rules(makers.game().keyboard)
     assert "🐶" not in TEXTS.rules(makers.game().keyboard)
     assert "🐶 dog" in TEXTS.rules(theme="animals")
@@ -174,7 +178,7 @@ def test_the_rules_name_the_emojis_of_the_game_or_of_every_theme() -> None:
     assert "<code>/new animals</code>" in RUSSIAN.rules(theme="animals")
 
 
-def test_a_puzzle_that_takes_no_more_guesses_asks_for_none() -> None:
+def test_a_daily_card_mentions_leave_only_while_the_player_can_guess() -> None:
     puzzle = makers.game()
 
     for playing in (True, False):

@@ -16,9 +16,9 @@ from codemojex.texts.markup import fits, plain
 from tests.texts import makers
 from tests.texts.catalogs import inspected, variables
 from tests.texts.refused import REFUSED
-from tests.texts.said import everything
+from tests.texts.said import all_samples
 from tests.texts.said.games import PINS
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 MARK = "\ue005"
 HOSTILE = {
@@ -41,70 +41,78 @@ def texts(request: pytest.FixtureRequest) -> Texts:
 
 
 @pytest.mark.parametrize("name", HOSTILE.values(), ids=HOSTILE)
-def test_every_message_is_markup_telegram_takes_and_within_its_limits(texts: Texts, name: str) -> None:
-    for message in everything(texts, name):
+def test_every_message_is_valid_html_within_telegrams_limits(texts: Texts, name: str) -> None:
+    for message in all_samples(texts, name):
         assert fits(message), message
-        assert seen(message).strip() == seen(message)
+        assert visible_text(message).strip() == visible_text(message)
 
 
 @given(name=st.text(max_size=200))
 @settings(max_examples=10, suppress_health_check=[HealthCheck.too_slow], deadline=None)
 def test_no_name_breaks_a_message(name: str) -> None:
     for code in LANGUAGES:
-        for message in everything(texts_in(code), name):
-            seen(message)
+        for message in all_samples(texts_in(code), name):
+            visible_text(message)
             assert fits(message)
 
 
 @given(value=st.text(min_size=1, max_size=300), n=st.integers(0, 10**6))
 @settings(max_examples=50, deadline=None)
-def test_a_value_stands_in_every_sentence_literally(value: str, n: int) -> None:
+def test_every_catalog_message_shows_its_values_literally(value: str, n: int) -> None:
     for code in LANGUAGES:
-        spoken = language(code)
+        lang = language(code)
         for key, names in variables(code).items():
             numbers = dict.fromkeys(names & inspected(code), n)
             if not (others := names - numbers.keys()):
                 continue
-            places = spoken.say(key, **numbers, **dict.fromkeys(others, MARK)).count(MARK)
+            places = lang.say(key, **numbers, **dict.fromkeys(others, MARK)).count(MARK)
 
-            said = seen(spoken.say(key, **numbers, **dict.fromkeys(others, value)))
+            text = visible_text(lang.say(key, **numbers, **dict.fromkeys(others, value)))
 
-            assert said.count(value) >= places, key
+            assert text.count(value) >= places, key
 
 
-def test_no_brace_is_left_over() -> None:
+def test_no_message_has_an_unfilled_placeholder() -> None:
     for code in LANGUAGES:
-        for message in everything(texts_in(code), "Ada"):
+        for message in all_samples(texts_in(code), "Ada"):
             assert "{" not in message
             assert "\ue000" not in message
 
 
 # The refusals that a tap can cause. They are shown as toasts, which Telegram limits to 200 characters.
-TAPPED = ("no_game", "game_over", "out_of_guesses", "too_fast", "repeated", "already_solved", "day_over")
-TAPPED += ("not_six", "not_filling", "not_on_keyboard", "stale_draft", "admins_only", "not_a_setting")
-TAPPED += ("no_such_game", "not_your_game")
+TAP_REFUSALS = (
+    "no_game",
+    "game_over",
+    "out_of_guesses",
+    "too_fast",
+    "repeated",
+    "already_solved",
+    "day_over",
+)
+TAP_REFUSALS += ("not_six", "not_filling", "not_on_keyboard", "stale_draft", "admins_only", "not_a_setting")
+TAP_REFUSALS += ("no_such_game", "not_your_game")
 
 
-def test_answers_to_taps_are_short_enough_to_be_shown_whole(texts: Texts) -> None:
-    refused = [texts.refused(refusal) for refusal in REFUSED if refusal.reason in TAPPED]
+def test_toasts_fit_telegrams_limit_of_200_characters(texts: Texts) -> None:
+    refused = [texts.refused(refusal) for refusal in REFUSED if refusal.reason in TAP_REFUSALS]
     settings = [texts.setting_changed(name, word) for name, each in SHARED.items() for word in each.words]
     others = [texts.privacy_kept(), texts.forgotten()]
 
-    said = [plain(answer) for answer in [*refused, *settings, *others] if answer is not None]
-    said += [texts.toast("🍇🍓", PINS), texts.guess_accepted(makers.SECRET)]
+    toasts = [plain(answer) for answer in [*refused, *settings, *others] if answer is not None]
+    toasts += [texts.toast("🍇🍓", PINS), texts.guess_accepted(makers.SECRET)]
 
-    assert len(said) >= len(TAPPED)
-    assert [answer for answer in said if not 0 < len(answer) <= 200] == []
+    assert len(toasts) >= len(TAP_REFUSALS)
+    assert [answer for answer in toasts if not 0 < len(answer) <= 200] == []
 
 
-def test_the_menu_of_commands_is_the_same_in_each_language_and_within_telegrams_limits() -> None:
+def test_the_command_menu_is_the_same_in_each_language_and_within_telegrams_limits() -> None:
     names = command_table().listed()
     menus = {code: texts_in(code).commands(names) for code in LANGUAGES}
     assert len({tuple(name for name, _ in menu) for menu in menus.values()}) == 1
     for code, menu in menus.items():
-        for name, what in menu:
+        for name, description in menu:
             assert name.isascii()
             assert name.isalpha()
             assert name.islower()
-            assert 1 <= len(what) <= 256
-            assert f"/{name} – {what}" in seen(texts_in(code).help(HelpTab.COMMANDS, names))
+            assert 1 <= len(description) <= 256
+            assert f"/{name} – {description}" in visible_text(texts_in(code).help(HelpTab.COMMANDS, names))

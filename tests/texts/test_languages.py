@@ -36,14 +36,14 @@ NUMBERS = [*range(30), 101, 111, 112, 121, 1_000, 1_440, 10**6]
 SETTINGS = [*PERSONAL.items(), *SHARED.items()]
 
 
-def words_of(name: str, setting: Setting) -> list[str]:
+def value_keys(name: str, setting: Setting) -> list[str]:
     """Return the catalog keys for a setting's values. A value without a key is shown as is."""
     keys = [key for word in setting.words for key in (f"setting-{name}-{word}", f"{name}-{word}")]
     return [key for key in (*keys, f"setting-{name}-n") if ENGLISH.has_message(key)]
 
 
 # Keys that the code builds at run time from a mode, an end reason, a command and so on.
-MADE = {
+COMPUTED_KEYS = {
     *(f"new-{mode}" for mode in Mode),
     *(f"card-legend-{mode}" for mode in Mode),
     *(
@@ -63,7 +63,7 @@ MADE = {
     *(f"mode-{mode}{part}" for mode in Mode for part in ("", ".about")),
     *(f"setting-{name}" for name, _ in SETTINGS),
     *(f"setting-{name}-about" for name, _ in SETTINGS),
-    *(key for name, setting in SETTINGS for key in words_of(name, setting)),
+    *(key for name, setting in SETTINGS for key in value_keys(name, setting)),
     *(f"top-{period}" for period in Period),
     *(f"option-{value}" for values in OPTIONS.values() for value in values),
     *(f"daily-word-{word}" for word in KEYWORDS),
@@ -82,7 +82,7 @@ MADE = {
 }
 
 
-class Asked(ast.NodeVisitor):
+class KeyCollector(ast.NodeVisitor):
     """Collects all string literals in the code, and the subset that is passed directly as a catalog key."""
 
     def __init__(self) -> None:
@@ -102,8 +102,8 @@ class Asked(ast.NodeVisitor):
         self.generic_visit(node)
 
 
-def asked() -> Asked:
-    found = Asked()
+def collect_keys() -> KeyCollector:
+    found = KeyCollector()
     for path in (
         *HERE.glob("*.py"),
         *HERE.parent.glob("bot/handlers/*.py"),
@@ -114,14 +114,14 @@ def asked() -> Asked:
 
 
 def test_every_key_in_the_code_has_an_english_message() -> None:
-    keys = asked().keys | MADE
+    keys = collect_keys().keys | COMPUTED_KEYS
     assert len(keys) > 200
     assert keys - set(variables("en")) == set()
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_every_message_is_used(code: str) -> None:
-    assert set(variables(code)) - asked().words - MADE - referenced(code) == set()
+    assert set(variables(code)) - collect_keys().words - COMPUTED_KEYS - referenced(code) == set()
 
 
 def test_russian_is_complete() -> None:
@@ -137,11 +137,11 @@ def test_a_translation_uses_only_the_variables_of_the_english_message(code: str)
 
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_every_message_can_be_formatted_with_every_number(code: str) -> None:
-    spoken = language(code)
+    lang = language(code)
     for key, names in variables(code).items():
-        selects = any(nodes(spoken.catalog.entries[key.partition(".")[0]], ftl.SelectExpression))
+        selects = any(nodes(lang.catalog.entries[key.partition(".")[0]], ftl.SelectExpression))
         for n in NUMBERS if selects else [1]:
-            assert spoken.say(key, **dict.fromkeys(names, n)).strip(), key
+            assert lang.say(key, **dict.fromkeys(names, n)).strip(), key
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
@@ -158,7 +158,7 @@ def test_plural_forms_are_those_of_the_language(code: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("n", "said"),
+    ("n", "expected"),
     [
         (0, "0 guesses left"),
         (1, "1 guess left"),
@@ -169,12 +169,12 @@ def test_plural_forms_are_those_of_the_language(code: str) -> None:
         (1_440, "1440 guesses left"),
     ],
 )
-def test_guesses_are_counted_as_english_counts(n: int, said: str) -> None:
-    assert ENGLISH.say("result-left", n) == said
+def test_guesses_left_use_english_plurals(n: int, expected: str) -> None:
+    assert ENGLISH.say("result-left", n) == expected
 
 
 @pytest.mark.parametrize(
-    ("n", "said"),
+    ("n", "expected"),
     [
         (0, "осталось 0 попыток"),
         (1, "осталась 1 попытка"),
@@ -193,8 +193,8 @@ def test_guesses_are_counted_as_english_counts(n: int, said: str) -> None:
         (1_440, "осталось 1440 попыток"),
     ],
 )
-def test_guesses_are_counted_as_russian_counts(n: int, said: str) -> None:
-    assert RUSSIAN.say("result-left", n) == said
+def test_guesses_left_use_russian_plurals(n: int, expected: str) -> None:
+    assert RUSSIAN.say("result-left", n) == expected
 
 
 @pytest.mark.parametrize(
@@ -212,7 +212,7 @@ def test_guesses_are_counted_as_russian_counts(n: int, said: str) -> None:
         ("hint-left", "подсказка.", "подсказки.", "подсказок."),
     ],
 )
-def test_russian_things_agree_with_their_number(key: str, one: str, few: str, many: str) -> None:
+def test_russian_nouns_agree_with_their_number(key: str, one: str, few: str, many: str) -> None:
     for n in (21, 31, 101, 121, 1_001):
         assert RUSSIAN.say(key, n).endswith(f"{n} {one}")
     for n in (2, 3, 4, 22, 34, 102):
@@ -236,7 +236,7 @@ def test_russian_things_agree_with_their_number(key: str, one: str, few: str, ma
         (112, "112th of 200", "112-е место из 200"),
     ],
 )
-def test_ranks_are_said_as_each_language_says_them(n: int, english: str, russian: str) -> None:
+def test_ranks_use_the_ordinals_of_each_language(n: int, english: str, russian: str) -> None:
     assert ENGLISH.say("rank", n, of=200) == english
     assert RUSSIAN.say("rank", n, of=200) == russian
 
@@ -249,7 +249,7 @@ def test_every_emoji_of_every_theme_has_a_name_of_its_own_in_each_language() -> 
 
 
 @pytest.mark.parametrize(
-    ("code", "spoken"),
+    ("code", "expected"),
     [
         ("ru", "ru"),
         ("ru-RU", "ru"),
@@ -262,19 +262,19 @@ def test_every_emoji_of_every_theme_has_a_name_of_its_own_in_each_language() -> 
         ("../ru", "en"),
     ],
 )
-def test_a_language_is_found_by_what_telegram_calls_it(code: str | None, spoken: str) -> None:
-    assert texts_in(code).code == spoken
-    assert texts_in(code) is texts_in(spoken)
+def test_texts_in_resolves_a_language_tag_and_falls_back_to_english(code: str | None, expected: str) -> None:
+    assert texts_in(code).code == expected
+    assert texts_in(code) is texts_in(expected)
 
 
-def test_the_texts_speak_english_unless_told_otherwise() -> None:
+def test_texts_defaults_to_english() -> None:
     assert Texts().code == "en"
 
 
-def test_no_two_topics_of_the_texts_share_a_name() -> None:
+def test_no_two_mixins_of_texts_define_the_same_name() -> None:
     """A mixin would silently shadow another mixin's method of the same name."""
-    seen: set[str] = set()
+    defined: set[str] = set()
     for topic in Texts.__bases__:
         own = {name for name in vars(topic) if not name.startswith("__")}
-        assert own & seen == set()
-        seen |= own
+        assert own & defined == set()
+        defined |= own

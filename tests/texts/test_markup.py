@@ -25,13 +25,13 @@ from codemojex.texts.markup import (
 INVISIBLE = ["", " ", "\u200b", "\u3164", "\u2800", "\u200d\ufe0f", "\u202e", "\u0301", "\n\t", "\ue000"]
 
 
-def seen(markup: str) -> str:
+def visible_text(markup: str) -> str:
     """Return the text that Telegram displays for ``markup``. Raises if Telegram would reject it."""
     return parse_html(markup, lambda _: None)[0]
 
 
 def shown(name: str | None, player_id: int = 5_000_001_234) -> str:
-    return seen(language("en").name(name, player_id))
+    return visible_text(language("en").name(name, player_id))
 
 
 @pytest.mark.parametrize(
@@ -46,25 +46,25 @@ def test_a_name_that_looks_blank_becomes_player_and_four_digits(name: str | None
     assert shown(name) == "Player 1234"
 
 
-def test_a_long_name_is_cut_before_it_is_escaped() -> None:
+def test_a_long_name_is_truncated_before_it_is_escaped() -> None:
     name = "&" * 100
 
     markup = language("en").name(name, 1)
 
-    assert seen(markup) == "&" * 32 + "…"
+    assert visible_text(markup) == "&" * 32 + "…"
 
 
-def test_a_cut_never_splits_an_emoji() -> None:
+def test_truncate_never_splits_an_emoji() -> None:
     family = "👨\u200d👩\u200d👧\u200d👦"
 
     assert truncate(family * 40).removesuffix("…") == family * 9
 
 
-def test_a_tower_of_marks_is_cut_and_not_left_out() -> None:
+def test_a_name_with_many_combining_marks_is_truncated_rather_than_dropped() -> None:
     tower = "Z" + "\u0308" * 300
     assert shown(tower).startswith("Z\u0308")
     assert len(shown(tower)) <= 65
-    assert seen(short(tower)).startswith("Z\u0308")
+    assert visible_text(short(tower)).startswith("Z\u0308")
     assert len(short(tower)) <= 33
 
 
@@ -73,15 +73,15 @@ def test_a_name_is_kept_on_one_line() -> None:
 
 
 @pytest.mark.parametrize("name", ["\u202eevil", "\u2066Ada", "Ada\u2069\u2069", "ليلى", "\u2067\u2067x"])
-def test_a_name_cannot_turn_the_text_around_it(name: str) -> None:
-    said = shown(name)
+def test_a_name_cannot_change_the_direction_of_the_surrounding_text(name: str) -> None:
+    text = shown(name)
 
     # One isolate encloses the whole name, and stays open until the last character.
     depths, depth = [], 0
-    for c in said:
+    for c in text:
         depth += (c in "\u2066\u2067\u2068") - (c == "\u2069")
         depths.append(depth)
-    assert said[0] == "\u2068"
+    assert text[0] == "\u2068"
     assert depths[-1] == 0
     assert all(d > 0 for d in depths[:-1])
 
@@ -90,18 +90,18 @@ def test_a_name_cannot_turn_the_text_around_it(name: str) -> None:
 def test_no_name_breaks_the_markup_around_it(name: str) -> None:
     markup = f"<b>{language('en').name(name, 77)}</b> · 1"
 
-    said = seen(markup)
-    assert said.endswith(" · 1")
-    assert len(said) < 80
-    assert not any(unicodedata.category(c) in ("Zl", "Zp") or c in "\n\r" for c in said)
+    text = visible_text(markup)
+    assert text.endswith(" · 1")
+    assert len(text) < 80
+    assert not any(unicodedata.category(c) in ("Zl", "Zp") or c in "\n\r" for c in text)
 
 
 @given(st.text(max_size=100))
-def test_plain_text_is_what_the_markup_shows(text: str) -> None:
+def test_plain_returns_the_visible_text_of_markup(text: str) -> None:
     assert plain(Html(f"<b>{as_html(text)}</b><code>x</code>")) == f"{text}x"
 
 
-def test_messages_are_cut_between_rows_and_lose_none() -> None:
+def test_split_messages_splits_between_rows_and_keeps_them_all() -> None:
     rows = [f"{n}. <b>{'x' * 40}</b>" for n in range(300)]
 
     parts = split_messages(rows)
@@ -111,7 +111,7 @@ def test_messages_are_cut_between_rows_and_lose_none() -> None:
     assert "\n".join(parts).split("\n") == rows
 
 
-def test_rows_full_of_entities_are_cut_before_there_are_too_many() -> None:
+def test_split_messages_respects_the_entity_limit() -> None:
     rows = ["<b>a</b> @bob /cmd #tag t.me/x"] * 60
 
     assert all(count_entities(part) <= 100 for part in split_messages(rows))

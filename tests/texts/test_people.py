@@ -18,7 +18,7 @@ from tests.texts import makers
 TEXTS, RUSSIAN = texts_in("en"), texts_in("ru")
 
 
-def seen(markup: str) -> str:
+def visible_text(markup: str) -> str:
     """Return a message's visible text, without the word joiners that prevent links."""
     return plain(markup).replace("\u2060", "")
 
@@ -36,9 +36,9 @@ VIEW = StatsView(
 )
 
 
-def test_a_players_numbers_stand_above_a_bar_for_each_number_of_guesses() -> None:
-    headline, chart, totals = seen(TEXTS.stats(VIEW)).split("\n\n")
-    streak = seen(daily.streak(language("en"), 2, 11))
+def test_stats_show_the_headline_numbers_a_guess_chart_and_the_totals() -> None:
+    headline, chart, totals = visible_text(TEXTS.stats(VIEW)).split("\n\n")
+    streak = visible_text(daily.streak(language("en"), 2, 11))
     assert headline.splitlines() == [
         "📊 Your stats",
         "⭐ Rating 1642 · 📈 +23 in your last ten games",
@@ -62,14 +62,14 @@ def test_a_players_numbers_stand_above_a_bar_for_each_number_of_guesses() -> Non
     ]
 
 
-def test_a_screen_reader_gets_words_for_bars() -> None:
-    said = seen(TEXTS.stats(VIEW, bars=False))
-    assert "█" not in said
-    assert "Games won in 4 guesses: 12\nGames won in 6 guesses: 1\nGames lost: 3" in said
+def test_stats_use_words_instead_of_bars_for_a_screen_reader() -> None:
+    text = visible_text(TEXTS.stats(VIEW, bars=False))
+    assert "█" not in text
+    assert "Games won in 4 guesses: 12\nGames won in 6 guesses: 1\nGames lost: 3" in text
 
 
-def test_another_level_is_shown_when_it_was_played() -> None:
-    assert "first: pick 4 out of 6 emojis" in seen(TEXTS.stats(VIEW, Level.FIRST))
+def test_stats_chart_a_requested_level_only_if_it_was_played() -> None:
+    assert "first: pick 4 out of 6 emojis" in visible_text(TEXTS.stats(VIEW, Level.FIRST))
     assert TEXTS.stats(VIEW, Level.EXPERT) == TEXTS.stats(VIEW)
     [levels, _] = TEXTS.stats_buttons(VIEW, Level.FIRST)["inline_keyboard"]
     assert [(button["text"], button["callback_data"]) for button in levels] == [
@@ -80,43 +80,43 @@ def test_another_level_is_shown_when_it_was_played() -> None:
 
 def test_a_rating_is_provisional_until_ten_games_have_counted() -> None:
     young = StatsView(1_512, 12, (LevelStats(Level.FIRST, {2: 9}, 0),))
-    assert "1512 · play 1 more game to get ranked" in seen(TEXTS.stats(young))
-    assert "ещё 1 игра" in seen(RUSSIAN.stats(young))
+    assert "1512 · play 1 more game to get ranked" in visible_text(TEXTS.stats(young))
+    assert "ещё 1 игра" in visible_text(RUSSIAN.stats(young))
 
 
-def test_who_has_nothing_that_counts_is_told_so_beside_their_streak() -> None:
+def test_stats_without_finished_games_still_show_the_streak() -> None:
     """A player can have a streak while their statistics contain no game."""
-    said = TEXTS.stats(StatsView(streak=Streak(1, 1)))
-    assert "No finished games yet" in said
-    assert "🔥 Day 1 of your streak" in said
+    text = TEXTS.stats(StatsView(streak=Streak(1, 1)))
+    assert "No finished games yet" in text
+    assert "🔥 Day 1 of your streak" in text
 
 
-def test_the_last_games_say_how_each_ended_and_what_it_was_worth() -> None:
+def test_the_history_shows_each_games_result_and_rating_change() -> None:
     game = PlayedGame(7, Level.EASY, Mode.PEGS, 5, 10, True, True, -4, makers.NOON, None)
     lost = replace(game, cracked=False, moved=None)
-    assert seen(TEXTS.played([game, lost])).splitlines()[1:] == [
+    assert visible_text(TEXTS.played([game, lost])).splitlines()[1:] == [
         "1. ✅ 5 guesses · easy · November 29 · −4",
         "2. ❌ Not cracked · easy · November 29",
     ]
 
 
-def test_a_board_lists_the_best_and_who_asks() -> None:
+def test_top_lists_the_leaders_and_the_readers_own_rank() -> None:
     board = LeaderBoard(
         (Leader(1, 5, "<Ada>", 1_642), Leader(2, 6, None, 1_600)), Leader(31, 7, "Bob", 1_400)
     )
 
-    assert seen(TEXTS.top(board, None, Period.MONTH)) == (
+    assert visible_text(TEXTS.top(board, None, Period.MONTH)) == (
         "🏆 Leaderboard · this month\n\n⭐ Rating\n1. <Ada> · 1642\n2. 🎭 Anonymous · 1600\n\nYou: 31. Bob · 1400"
     )
     far = LeaderBoard(board.rows, replace(board.rows[0], rank=RANKED + 1))
-    assert f"You: {RANKED}+. " in seen(TEXTS.top(far, None, Period.LAST))
+    assert f"You: {RANKED}+. " in visible_text(TEXTS.top(far, None, Period.LAST))
     assert "No one has a rating yet" in TEXTS.top(LeaderBoard(()), None, Period.ALL)
 
 
-def test_a_group_reads_who_was_first_there_and_what_the_numbers_are() -> None:
+def test_a_group_leaderboard_shows_wins_and_marks_provisional_ratings() -> None:
     board = LeaderBoard((Leader(1, 5, "Ada", 1_540, provisional=True), Leader(2, 6, "Bo", None, wins=3)))
-    said = seen(TEXTS.top(board, "<Gang>", Period.ALL))
-    assert said.startswith("🏆 <Gang> · all time\n\n⭐ Rating\n1. Ada · 1540?\n2. Bo · 3 wins\nA “?” marks")
+    text = visible_text(TEXTS.top(board, "<Gang>", Period.ALL))
+    assert text.startswith("🏆 <Gang> · all time\n\n⭐ Rating\n1. Ada · 1540?\n2. Bo · 3 wins\nA “?” marks")
     buttons = TEXTS.top_buttons(Period.ALL, grouped=True, here=True)["inline_keyboard"]
     assert [[button["callback_data"] for button in row] for row in buttons] == [
         ["/top today", "/top week"],

@@ -9,7 +9,7 @@ from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.texts import Texts
 from codemojex.texts.refusals import REFUSALS
 from tests.texts.refused import REFUSED
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 TEXTS = Texts()
 
@@ -18,7 +18,7 @@ def _kinds(parent: type[Exception]) -> set[type[Exception]]:
     return {kind for child in parent.__subclasses__() for kind in {child, *_kinds(child)}}
 
 
-def test_every_refusal_of_the_game_has_its_sentence_in_the_table() -> None:
+def test_every_refusal_has_a_message_in_the_table() -> None:
     kinds = {
         kind
         for kind in _kinds(GuessRefused) | _kinds(GameRefused)
@@ -29,12 +29,12 @@ def test_every_refusal_of_the_game_has_its_sentence_in_the_table() -> None:
     assert {refusal.reason for refusal in REFUSED} == set(REFUSALS)
 
 
-def test_no_two_refusals_say_the_same() -> None:
-    said = [TEXTS.refused(refusal) for refusal in REFUSED]
-    assert len(set(said)) == len(said)
+def test_no_two_refusals_have_the_same_message() -> None:
+    messages = [TEXTS.refused(refusal) for refusal in REFUSED]
+    assert len(set(messages)) == len(messages)
 
 
-def test_a_refusal_nobody_has_a_sentence_for_is_answered_all_the_same() -> None:
+def test_an_unknown_refusal_gets_a_generic_message() -> None:
     class Novel(GameRefused):
         reason = "novel"
 
@@ -42,7 +42,7 @@ def test_a_refusal_nobody_has_a_sentence_for_is_answered_all_the_same() -> None:
 
 
 @pytest.mark.parametrize(
-    ("refusal", "said"),
+    ("refusal", "expected"),
     [
         (refusals.NotSix(7, 6), "you sent 7"),
         (refusals.Repeated(4, 1, "🍎"), "🍎 is in spots 1 and 4."),
@@ -64,11 +64,11 @@ def test_a_refusal_nobody_has_a_sentence_for_is_answered_all_the_same() -> None:
         (refusals.BadMinutes("0", 1, 1_440), "“0” isn't a valid time limit. Choose 1 to 1440 minutes"),
     ],
 )
-def test_a_refusal_names_what_was_wrong(refusal: GuessRefused | GameRefused, said: str) -> None:
-    assert said in seen(TEXTS.refused(refusal) or "")
+def test_a_refusal_names_what_was_wrong(refusal: GuessRefused | GameRefused, expected: str) -> None:
+    assert expected in visible_text(TEXTS.refused(refusal) or "")
 
 
-def test_a_flood_is_told_once() -> None:
+def test_a_rate_limit_refusal_has_no_message_after_the_first_warning() -> None:
     assert TEXTS.refused(refusals.TooFast(1.0, tell=True)) is not None
     assert TEXTS.refused(refusals.TooFast(1.0, tell=False)) is None
     assert TEXTS.refused(refusals.TooMuch(tell=False)) is None

@@ -9,25 +9,25 @@ import pytest
 from codemojex.play.rooms.games import NEXT
 from codemojex.texts import Texts
 from tests.texts import makers
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 TEXTS = Texts()
 
 
-def test_a_tie_with_the_best_recalls_it_and_celebrates_nothing() -> None:
-    said = seen(TEXTS.notice("result", makers.result(number=2)))
+def test_a_result_that_ties_the_best_score_is_not_called_a_new_best() -> None:
+    text = visible_text(TEXTS.notice("result", makers.result(number=2)))
 
-    assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93% · best 560\n▰▰▰▰▰▰▰▰▰▱\n10 guesses left"
+    assert text == "🍌🍎🍇🍓🍒🍍  560/600 · 93% · best 560\n▰▰▰▰▰▰▰▰▰▱\n10 guesses left"
 
 
-def test_notices_of_an_earlier_version_are_told_all_the_same() -> None:
+def test_notices_written_by_an_earlier_release_are_rendered() -> None:
     """A notice may still be in the outbox during an upgrade."""
     old, end = makers.result(number=2), makers.ended()
     del old["new_best"]
     del end["level"]
 
-    assert "93% · best 560\n" in seen(TEXTS.notice("result", old))
-    assert seen(TEXTS.notice("ended", end)).startswith("🏆")
+    assert "93% · best 560\n" in visible_text(TEXTS.notice("result", old))
+    assert visible_text(TEXTS.notice("ended", end)).startswith("🏆")
 
 
 @pytest.mark.parametrize(
@@ -50,4 +50,8 @@ def test_an_ending_offers_other_levels_and_only_buttons_that_work(changes: Any, 
 
 @pytest.mark.parametrize(("moved", "shown"), [(12, "1512 (+12)"), (-8, "1512 (−8)"), (0, "1512 (no change)")])
 def test_an_ending_shows_the_rating_change(moved: int, shown: str) -> None:
-    assert seen(TEXTS.notice("ended", makers.ended(rating=1512, moved=moved))).splitlines()[2].endswith(shown)
+    assert (
+        visible_text(TEXTS.notice("ended", makers.ended(rating=1512, moved=moved)))
+        .splitlines()[2]
+        .endswith(shown)
+    )

@@ -23,55 +23,56 @@ from tests.texts import makers
 
 TEXTS = Texts()
 # The ways in which a solo game can end.
-ALONE = [cause for cause in EndReason if cause is not EndReason.DAY_OVER]
+SOLO_END_REASONS = [cause for cause in EndReason if cause is not EndReason.DAY_OVER]
 
 
-def seen(markup: str) -> str:
+def visible_text(markup: str) -> str:
     """Return the text that Telegram displays for ``markup``. Raises if Telegram would reject it."""
     return parse_html(markup, lambda _: None)[0]
 
 
-def test_a_classic_result_names_points_percent_best_and_rank_beside_a_bar() -> None:
+def test_a_classic_result_shows_points_percent_best_rank_and_a_bar() -> None:
     data = makers.result(total=420, percent=70, best=480, rank=2, of=5, number=4, limit=30)
 
     assert (
-        seen(TEXTS.notice("result", data)) == "🍌🍎🍇🍓🍒🍍  420/600 · 70% · best 480 · 2nd of 5\n▰▰▰▰▰▰▰▱▱▱"
+        visible_text(TEXTS.notice("result", data))
+        == "🍌🍎🍇🍓🍒🍍  420/600 · 70% · best 480 · 2nd of 5\n▰▰▰▰▰▰▰▱▱▱"
     )
 
 
-def test_a_first_guess_alone_says_its_points_and_what_is_left() -> None:
-    said = seen(TEXTS.notice("result", makers.result()))
+def test_a_first_solo_result_shows_its_points_and_the_guesses_left() -> None:
+    text = visible_text(TEXTS.notice("result", makers.result()))
 
-    assert said == "🍌🍎🍇🍓🍒🍍  560/600 · 93%\n▰▰▰▰▰▰▰▰▰▱\n11 guesses left"
+    assert text == "🍌🍎🍇🍓🍒🍍  560/600 · 93%\n▰▰▰▰▰▰▰▰▰▱\n11 guesses left"
 
 
-def test_a_better_guess_than_before_is_celebrated_and_a_worse_one_recalls_the_best() -> None:
+def test_a_result_announces_a_new_best_or_shows_the_previous_one() -> None:
     assert "✨ best so far" in TEXTS.notice("result", makers.result(number=2, new_best=True))
     assert "best 560" in TEXTS.notice("result", makers.result(number=3, total=400, percent=67))
 
 
 @pytest.mark.parametrize(
-    ("number", "said"), [(11, "1 guess left"), (12, "no guesses left"), (7, "5 guesses left")]
+    ("number", "expected"), [(11, "1 guess left"), (12, "no guesses left"), (7, "5 guesses left")]
 )
-def test_the_last_guesses_are_counted_down(number: int, said: str) -> None:
-    assert said in TEXTS.notice("result", makers.result(number=number))
+def test_the_last_guesses_are_counted_down(number: int, expected: str) -> None:
+    assert expected in TEXTS.notice("result", makers.result(number=number))
 
 
-def test_in_company_only_the_last_few_guesses_are_counted() -> None:
+def test_a_multiplayer_result_shows_the_guesses_left_only_when_few_remain() -> None:
     assert "left" not in TEXTS.notice("result", makers.result(of=3, number=24, limit=30))
     assert "5 guesses left" in TEXTS.notice("result", makers.result(of=3, number=25, limit=30))
 
 
 def test_a_guess_without_points_has_no_rank() -> None:
-    said = TEXTS.notice("result", makers.result(total=0, percent=0, best=0, rank=None, of=4, number=3))
+    text = TEXTS.notice("result", makers.result(total=0, percent=0, best=0, rank=None, of=4, number=3))
 
-    assert seen(said).startswith("🍌🍎🍇🍓🍒🍍  0/600 · 0%\n▱▱▱▱▱▱▱▱▱▱")
+    assert visible_text(text).startswith("🍌🍎🍇🍓🍒🍍  0/600 · 0%\n▱▱▱▱▱▱▱▱▱▱")
 
 
-def test_a_crack_is_told_proudly() -> None:
-    said = seen(TEXTS.notice("result", makers.result(total=600, percent=100, best=600, number=2)))
+def test_a_correct_guess_gets_a_full_bar_and_congratulations() -> None:
+    text = visible_text(TEXTS.notice("result", makers.result(total=600, percent=100, best=600, number=2)))
 
-    assert said == "🍌🍎🍇🍓🍒🍍  600/600 · 100%\n▰▰▰▰▰▰▰▰▰▰\n🎉 That's the code!"
+    assert text == "🍌🍎🍇🍓🍒🍍  600/600 · 100%\n▰▰▰▰▰▰▰▰▰▰\n🎉 That's the code!"
 
 
 def test_the_bar_is_full_for_a_crack_only() -> None:
@@ -79,82 +80,87 @@ def test_the_bar_is_full_for_a_crack_only() -> None:
     assert [bar(total, 4).count("▰") for total in (200, 380, 400)] == [5, 9, 10]
 
 
-def test_pegs_say_how_many_are_in_place_and_never_which() -> None:
-    assert seen(TEXTS.notice("result", makers.pegs())) == "🍌🍎🍇🍓🍒🍍 🟢4 🔶1\n11 guesses left"
+def test_a_pegs_result_shows_counts_but_not_positions() -> None:
+    assert visible_text(TEXTS.notice("result", makers.pegs())) == "🍌🍎🍇🍓🍒🍍 🟢4 🔶1\n11 guesses left"
 
 
-def test_a_blind_result_tells_nothing_even_of_data_that_holds_points() -> None:
-    said = seen(TEXTS.notice("result", makers.blind(total=560, percent=93, exact=4, misplaced=2, best=560)))
+def test_a_blind_result_hides_scores_even_if_the_notice_contains_them() -> None:
+    text = visible_text(
+        TEXTS.notice("result", makers.blind(total=560, percent=93, exact=4, misplaced=2, best=560))
+    )
 
-    assert said == "🍌🍎🍇🍓🍒🍍  guess saved · 11 guesses left"
+    assert text == "🍌🍎🍇🍓🍒🍍  guess saved · 11 guesses left"
 
 
-def test_a_late_guess_is_told_that_it_does_not_count() -> None:
+def test_a_late_guess_is_reported_as_too_late() -> None:
     assert "too late" in TEXTS.notice("late", makers.result(late=True))
 
 
-@pytest.mark.parametrize(("guesses", "said"), [(1, "your first guess"), (2, "in 2 guesses")])
-def test_the_winner_is_told_how_many_guesses_it_took(guesses: int, said: str) -> None:
-    assert said in TEXTS.notice("ended", makers.ended(guesses=guesses))
+@pytest.mark.parametrize(("guesses", "expected"), [(1, "your first guess"), (2, "in 2 guesses")])
+def test_the_winners_ending_shows_the_number_of_guesses(guesses: int, expected: str) -> None:
+    assert expected in TEXTS.notice("ended", makers.ended(guesses=guesses))
 
 
-@pytest.mark.parametrize(("name", "said"), [("<3</a>", "<3</a> cracked"), ("\u3164", "Player 5 cracked")])
-def test_everybody_else_is_told_who_won(name: str, said: str) -> None:
-    told = seen(TEXTS.notice("ended", makers.ended(you_won=False, winner=name, best=480)))
+@pytest.mark.parametrize(("name", "expected"), [("<3</a>", "<3</a> cracked"), ("\u3164", "Player 5 cracked")])
+def test_the_ending_for_other_players_names_the_winner(name: str, expected: str) -> None:
+    text = visible_text(TEXTS.notice("ended", makers.ended(you_won=False, winner=name, best=480)))
 
-    assert said in told
-    assert "Your best: 480/600" in told
-
-
-@pytest.mark.parametrize("cause", ALONE)
-def test_the_end_shows_the_code_but_no_nonce_whatever_the_cause(cause: EndReason) -> None:
-    told = seen(TEXTS.notice("ended", makers.ended(reason=str(cause), you_won=False, best=None)))
-
-    assert "".join(makers.SECRET) in told
-    assert makers.NONCE not in told
+    assert expected in text
+    assert "Your best: 480/600" in text
 
 
-def test_each_cause_of_an_end_has_a_sentence_of_its_own() -> None:
-    heads = {TEXTS.notice("ended", makers.ended(reason=str(c), you_won=False)).split("\n")[0] for c in ALONE}
-    assert len(heads) == len(ALONE)
+@pytest.mark.parametrize("cause", SOLO_END_REASONS)
+def test_every_ending_shows_the_code_but_not_the_nonce(cause: EndReason) -> None:
+    text = visible_text(TEXTS.notice("ended", makers.ended(reason=str(cause), you_won=False, best=None)))
+
+    assert "".join(makers.SECRET) in text
+    assert makers.NONCE not in text
 
 
-def test_an_unknown_kind_of_notice_has_no_sentence() -> None:
+def test_each_end_reason_has_its_own_headline() -> None:
+    heads = {
+        TEXTS.notice("ended", makers.ended(reason=str(c), you_won=False)).split("\n")[0]
+        for c in SOLO_END_REASONS
+    }
+    assert len(heads) == len(SOLO_END_REASONS)
+
+
+def test_notice_raises_key_error_for_an_unknown_kind() -> None:
     with pytest.raises(KeyError):
         TEXTS.notice("riddle", {})
 
 
 @pytest.mark.parametrize("learning", [True, False])
 def test_a_new_game_shows_its_fingerprint_and_names_the_emojis_only_to_a_new_player(learning: bool) -> None:
-    said = seen(TEXTS.card(makers.card(makers.game(minutes=15), learning=learning), makers.NOON).text)
+    text = visible_text(TEXTS.card(makers.card(makers.game(minutes=15), learning=learning), makers.NOON).text)
 
-    assert said.startswith("🔐 Hard level · 12 guesses left · ⏳ 15 min\n")
-    assert ("🍎 apple · 🍌 banana · 🍇 grapes" in said) == learning
-    assert makers.COMMITMENT[:16] in said
-    assert makers.COMMITMENT not in said
+    assert text.startswith("🔐 Hard level · 12 guesses left · ⏳ 15 min\n")
+    assert ("🍎 apple · 🍌 banana · 🍇 grapes" in text) == learning
+    assert makers.COMMITMENT[:16] in text
+    assert makers.COMMITMENT not in text
 
 
 @pytest.mark.parametrize("mode", Mode)
 @pytest.mark.parametrize("level", Level)
-def test_nothing_said_of_an_open_game_spells_its_secret(mode: Mode, level: Level) -> None:
+def test_no_message_about_an_open_game_contains_its_secret(mode: Mode, level: Level) -> None:
     game = makers.game(mode, level)
     board = makers.board(game, makers.row("Ada"), mine=Standing(480, 1, 1, 3))
 
     cards = [TEXTS.card(makers.card(game, player_id=player), makers.NOON).text for player in (5, None)]
-    said = [*cards, TEXTS.not_a_guess(game), *TEXTS.board(board, makers.NOON), *map(TEXTS.help, HelpTab)]
+    messages = [*cards, TEXTS.not_a_guess(game), *TEXTS.board(board, makers.NOON), *map(TEXTS.help, HelpTab)]
 
-    told = re.sub(r"[\s·]", "", seen("\n".join(said)))
-    assert "".join(makers.SECRET) not in told
-    assert makers.NONCE not in told
+    text = re.sub(r"[\s·]", "", visible_text("\n".join(messages)))
+    assert "".join(makers.SECRET) not in text
+    assert makers.NONCE not in text
 
 
-def test_an_open_game_is_not_verified() -> None:
+def test_verify_raises_for_an_open_game() -> None:
     with pytest.raises(ValueError, match="open game"):
         TEXTS.verify(makers.game())
 
 
 @pytest.mark.usefixtures("starts_processes")
-async def test_the_line_to_verify_by_hand_prints_the_commitment_in_a_shell() -> None:
+async def test_the_verify_command_prints_the_commitment_in_bash_and_sh() -> None:
     for shell in ("bash", "sh"):
         line = verify_command(makers.SECRET, makers.NONCE)
 
@@ -166,30 +172,30 @@ async def test_the_line_to_verify_by_hand_prints_the_commitment_in_a_shell() -> 
         assert out.decode().split() == [makers.COMMITMENT, "-"], err
 
 
-def test_verify_shows_the_line_as_it_has_to_be_typed() -> None:
-    said = seen(TEXTS.verify(makers.game(closed=True)))
+def test_verify_shows_the_shell_command_verbatim() -> None:
+    text = visible_text(TEXTS.verify(makers.game(closed=True)))
 
-    assert verify_command(makers.SECRET, makers.NONCE) in said
-    assert makers.COMMITMENT in said
-    assert "✅" in said
+    assert verify_command(makers.SECRET, makers.NONCE) in text
+    assert makers.COMMITMENT in text
+    assert "✅" in text
 
 
-def test_verify_says_so_when_the_commitment_was_not_kept() -> None:
+def test_verify_reports_a_commitment_that_does_not_match() -> None:
     forged = dataclasses.replace(makers.game(closed=True), commitment="0" * 64)
 
     assert "❌" in TEXTS.verify(forged)
 
 
-def test_the_board_lists_players_and_what_is_left_to_the_reader() -> None:
+def test_the_board_lists_the_players_and_the_readers_remaining_guesses() -> None:
     rows = [
         makers.row("Ada"),
         makers.row("<3</a>", 6, rank=2, best=420, guesses=4),
         makers.row("\u3164", 5_000_001_234, rank=None, best=None, guesses=1),
     ]
 
-    [said] = TEXTS.board(makers.board(makers.game(), *rows, mine=Standing(420, 2, 2, 4)), makers.NOON)
+    [text] = TEXTS.board(makers.board(makers.game(), *rows, mine=Standing(420, 2, 2, 4)), makers.NOON)
 
-    assert seen(said) == (
+    assert visible_text(text) == (
         "📋 Standings\n"
         "1. Ada · 480/600 · 3 guesses\n"
         "2. <3</a> · 420/600 · 4 guesses\n"
@@ -199,48 +205,48 @@ def test_the_board_lists_players_and_what_is_left_to_the_reader() -> None:
     )
 
 
-def test_a_board_of_many_is_cut_between_its_rows() -> None:
+def test_a_long_board_is_split_between_rows_and_stops_at_100() -> None:
     rows = [makers.row(f"Player number {n}", n, rank=n) for n in range(1, 301)]
 
     parts = TEXTS.board(makers.board(makers.game(), *rows), makers.NOON)
 
-    told = "\n".join(seen(part) for part in parts)
+    text = "\n".join(visible_text(part) for part in parts)
     assert len(parts) > 1
     # The standings stop at 100 rows; the reader's own rank is shown below them.
-    assert all(f"\n{n}. Player number {n} · 480/600 · 3 guesses" in told for n in range(1, 101))
-    assert "Player number 101" not in told
-    assert "200 more" in told
+    assert all(f"\n{n}. Player number {n} · 480/600 · 3 guesses" in text for n in range(1, 101))
+    assert "Player number 101" not in text
+    assert "200 more" in text
 
 
-def test_the_board_of_a_pegs_game_shows_pegs_and_of_a_blind_one_nothing() -> None:
+def test_the_board_shows_marks_in_pegs_mode_and_no_scores_in_blind_mode() -> None:
     pegs_row = makers.row("Ada", best=None, exact=3, misplaced=2)
     blind_row = makers.row("Ada", rank=None, best=None)
 
     [pegs_board] = TEXTS.board(makers.board(makers.game(Mode.PEGS), pegs_row), makers.NOON)
     [blind_board] = TEXTS.board(makers.board(makers.game(Mode.BLIND), blind_row), makers.NOON)
 
-    assert "1. Ada · 3 in the right spot, 2 in the wrong spot · 3 guesses" in seen(pegs_board)
-    assert "– Ada · 3 guesses" in seen(blind_board)
+    assert "1. Ada · 3 in the right spot, 2 in the wrong spot · 3 guesses" in visible_text(pegs_board)
+    assert "– Ada · 3 guesses" in visible_text(blind_board)
     assert "revealed at the end" in blind_board
 
 
 def test_the_board_of_a_closed_game_names_winner_and_code() -> None:
     game = makers.game(closed=True, winner_id=5)
-    [said] = TEXTS.board(makers.board(game, makers.row("Ada", best=600)), makers.NOON)
+    [text] = TEXTS.board(makers.board(game, makers.row("Ada", best=600)), makers.NOON)
 
-    assert "🏆 Ada · 600/600" in seen(said)
-    assert "The code was 🍎🍌🍇🍓🍒🍍." in seen(said)
+    assert "🏆 Ada · 600/600" in visible_text(text)
+    assert "The code was 🍎🍌🍇🍓🍒🍍." in visible_text(text)
 
 
-def test_the_menu_of_commands_is_plain_words_within_telegrams_limits() -> None:
+def test_the_command_menu_is_plain_text_within_telegrams_limits() -> None:
     names = command_table().listed()
-    for name, what in TEXTS.commands(names):
+    for name, description in TEXTS.commands(names):
         assert re.fullmatch(r"[a-z]{1,32}", name)
-        assert 1 <= len(what) <= 256
-        assert f"/{name} – {what}" in seen(TEXTS.help(HelpTab.COMMANDS, names))
+        assert 1 <= len(description) <= 256
+        assert f"/{name} – {description}" in visible_text(TEXTS.help(HelpTab.COMMANDS, names))
 
 
-def test_a_result_and_the_end_merge_into_one_message() -> None:
+def test_a_result_and_an_ending_fit_in_one_message() -> None:
     parts = split_messages(
         [TEXTS.notice("result", makers.result()), "", TEXTS.notice("ended", makers.ended())]
     )

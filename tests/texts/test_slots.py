@@ -12,7 +12,7 @@ from codemojex.game.refusals import GuessRefused
 from codemojex.texts import Texts
 from codemojex.texts.symbols import slots
 from tests.texts import makers
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 TEXTS = Texts()
 BOARD = keyboard(level=Level.HARD)
@@ -21,7 +21,7 @@ PINS = (None, None, "🍌", None, None, None)
 
 
 @pytest.mark.parametrize(
-    ("draft", "pins", "said"),
+    ("draft", "pins", "expected"),
     [
         ("", NO_PINS, "⬜⬜⬜⬜⬜⬜"),
         ("", no_pins(4), "⬜⬜⬜⬜"),
@@ -31,13 +31,13 @@ PINS = (None, None, "🍌", None, None, None)
         ("🍎🍇🍓🍒🍍🍋", PINS, "🍎🍇🍌🍒🍍🍋"),
     ],
 )
-def test_the_slots_show_pins_and_draft(draft: str, pins: tuple[str | None, ...], said: str) -> None:
-    assert slots(draft, pins) == said
-    assert TEXTS.toast(draft, pins) == said
+def test_the_slots_show_pins_and_draft(draft: str, pins: tuple[str | None, ...], expected: str) -> None:
+    assert slots(draft, pins) == expected
+    assert TEXTS.toast(draft, pins) == expected
 
 
 @given(st.permutations(BOARD.chars), st.sets(st.integers(0, 5), max_size=5), st.booleans())
-def test_a_full_draft_is_shown_as_the_guess_it_makes(chars: list[str], pinned: set[int], six: bool) -> None:
+def test_a_full_draft_is_shown_as_the_merged_guess(chars: list[str], pinned: set[int], six: bool) -> None:
     pins = tuple(chars[i] if i in pinned else None for i in range(6))
     draft = chars[6:12] if six else chars[6 : 12 - len(pinned)]
 
@@ -50,17 +50,17 @@ def test_a_full_draft_is_shown_as_the_guess_it_makes(chars: list[str], pinned: s
     assert slots(draft, pins) == "".join(guess)
 
 
-def test_the_line_of_a_composer_names_the_pins() -> None:
-    said = seen(TEXTS.composer_line("🍎🍇", PINS, BOARD))
-    assert said == "🎯 Your guess: 🍎🍇🍌⬜⬜⬜\n📌 🍌 in spot 3"
+def test_composer_line_lists_the_pins() -> None:
+    text = visible_text(TEXTS.composer_line("🍎🍇", PINS, BOARD))
+    assert text == "🎯 Your guess: 🍎🍇🍌⬜⬜⬜\n📌 🍌 in spot 3"
     assert "📌" not in TEXTS.composer_line("🍎🍇", NO_PINS, BOARD)
 
 
-def test_a_draft_shows_nothing_that_is_not_on_the_keyboard() -> None:
+def test_composer_line_omits_symbols_that_are_not_on_the_keyboard() -> None:
     assert "🐶" not in TEXTS.composer_line("🐶🍇", PINS, BOARD)
 
 
-def test_pins_say_what_is_left_to_send() -> None:
+def test_pinned_and_unpinned_say_how_many_emojis_a_guess_still_needs() -> None:
     assert "Send just the 5 missing emojis" in TEXTS.pinned(PINS)
     assert "Every spot is pinned" in TEXTS.pinned(makers.SECRET)
     assert "Nothing is pinned" in TEXTS.unpinned(NO_PINS)

@@ -10,7 +10,7 @@ from codemojex.bot.handlers import command_table
 from codemojex.game.refusals import BadOption, GameRefused, NoGame, NotASetting, UnknownArgument
 from codemojex.texts import Texts
 from codemojex.texts.suggestions import Suggestion
-from tests.texts.test_sentences import seen
+from tests.texts.test_sentences import visible_text
 
 TEXTS = Texts()
 COMMANDS = command_table().listed()
@@ -44,7 +44,7 @@ def button(suggestion: Suggestion | None) -> str | None:
         ("help me move the sofa", None),
     ],
 )
-def test_suggest_command(text: str, command: str | None) -> None:
+def test_suggest_command_corrects_typos_and_synonyms(text: str, command: str | None) -> None:
     assert button(TEXTS.suggest_command(text, COMMANDS)) == command
 
 
@@ -66,7 +66,9 @@ def test_suggest_command(text: str, command: str | None) -> None:
         (NoGame(), "/hint", None),
     ],
 )
-def test_suggest_fix(refusal: GameRefused, text: str, command: str | None) -> None:
+def test_suggest_fix_corrects_a_misspelled_argument(
+    refusal: GameRefused, text: str, command: str | None
+) -> None:
     assert button(TEXTS.suggest_fix(refusal, text)) == command
 
 
@@ -75,5 +77,5 @@ def test_any_arguments_give_valid_markup_and_a_button_that_fits(arguments: str) 
     suggestion = TEXTS.suggest_command(f"/nwe {arguments}", COMMANDS)
     assert suggestion is not None
     assert (command := button(suggestion))
-    assert command in seen(suggestion[0])
+    assert command in visible_text(suggestion[0])
     assert len(command.encode()) <= 64

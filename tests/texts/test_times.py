@@ -30,7 +30,7 @@ WINTER, SUMMER = datetime(2026, 1, 15, 12, tzinfo=UTC), datetime(2026, 7, 15, 12
         ("19:00", "in the evening|вечером"),
     ],
 )
-def test_times_are_read_however_they_are_written(expected, typed):
+def test_read_time_accepts_common_formats_in_each_language(expected, typed):
     for each in typed.split("|"):
         minute, rest = times.read_time(times.keywords(each.split()))
         assert (clock(minute), rest) == (expected, []), each
@@ -60,10 +60,10 @@ def test_zones_are_found_by_name_city_country_or_offset(expected, typed):
 
 @pytest.mark.parametrize("code", languages())
 def test_every_offered_zone_exists_and_is_found_by_its_label(code):
-    spoken = language(code)
-    listed = [line.partition(":")[0] for line in plain(spoken.say("zone-places")).splitlines()]
+    lang = language(code)
+    listed = [line.partition(":")[0] for line in plain(lang.say("zone-places")).splitlines()]
     assert {*listed, *rules.POPULAR} <= rules.names()
-    assert [zones.find(zones.name(spoken, zone)) for zone in rules.POPULAR] == list(rules.POPULAR)
+    assert [zones.find(zones.name(lang, zone)) for zone in rules.POPULAR] == list(rules.POPULAR)
 
 
 @pytest.mark.parametrize(

@@ -14,6 +14,6 @@ from codemojex.texts.markup import Html
 _MODULES = [import_module(f"{__name__}.{module.name}") for module in iter_modules(__path__)]
 
 
-def everything(texts: Texts, name: str) -> list[Html]:
+def all_samples(texts: Texts, name: str) -> list[Html]:
     """Return every sample message, with ``name`` as the name of every player and chat."""
     return [message for module in _MODULES for message in module.samples(texts, name)]

@@ -14,5 +14,9 @@ def samples(texts: Texts, name: str) -> list[Html]:
     games = [makers.game(mode, minutes=90) for mode in Mode] + [makers.game(closed=True, winner_id=5)]
     mine = Standing(1, 150, 200, 12)
     return [
-        *(said for game in games for said in texts.board(makers.board(game, *crowd, mine=mine), makers.NOON)),
+        *(
+            message
+            for game in games
+            for message in texts.board(makers.board(game, *crowd, mine=mine), makers.NOON)
+        ),
     ]

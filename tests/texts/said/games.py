@@ -58,15 +58,15 @@ def samples(texts: Texts, name: str) -> list[Html]:
 
 def _cards(game: GameView, name: str) -> list[CardView]:
     crowd = [makers.row(name, n, rank=n + 1, exact=1, misplaced=2) for n in range(30)]
-    told = [makers.line(name, n, exact=1, misplaced=2) for n in range(1, 51)]
+    guesses = [makers.line(name, n, exact=1, misplaced=2) for n in range(1, 51)]
     return [
         makers.card(game, pins=PINS, draft="🍇🍓", code="K7QP3M"),
         makers.card(game, day="2026-11-29"),
-        *(makers.card(game, *told[:n], learning=True, challenge=True) for n in range(3)),
+        *(makers.card(game, *guesses[:n], learning=True, challenge=True) for n in range(3)),
         *(
-            makers.card(game, *told[:n], players=crowd, day=day)
+            makers.card(game, *guesses[:n], players=crowd, day=day)
             for n in (1, 12)
             for day in (None, "2026-11-29")
         ),
-        makers.card(game, *told, code="K7QP3M", players=crowd, used=game.guess_limit, playing=False),
+        makers.card(game, *guesses, code="K7QP3M", players=crowd, used=game.guess_limit, playing=False),
     ]

@@ -23,7 +23,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.news("There is a new level. Try it!"),
         texts.unknown_command("/" + name),
         texts.only_text(),
-        *(said[0] for said in [texts.suggest_command(f"/nwe {name}", ["new"])] if said),
+        *(message[0] for message in [texts.suggest_command(f"/nwe {name}", ["new"])] if message),
         *(texts.only_in_private(bot) for bot in ("codemojex_bot", None)),
         *(texts.not_a_guess(game) for game in (None, makers.game(level=Level.HARD))),
         texts.not_a_guess(makers.game(), "🐱"),

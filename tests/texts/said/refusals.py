@@ -8,4 +8,4 @@ from tests.texts.refused import REFUSED
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    return [said for said in map(texts.refused, REFUSED) if said is not None]
+    return [message for message in map(texts.refused, REFUSED) if message is not None]
