@@ -128,7 +128,7 @@ async def test_a_coach_request_lost_by_the_queue_is_answered_once_when_repeated(
     await ada.guesses(FAR, ada.chat.secret)
     queue = game.app.queue.queue(game.app.settings.coach_queue)
 
-    async def lacks_the_question() -> str | None:
+    async def request_is_missing() -> str | None:
         return None if (await queue.admin.counts()).waiting else "the coach request is not in the queue"
 
     await queue.admin.pause()

@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import pytest
 
-from tests.flows.test_links import create_room
+from tests.flows.test_friend_rooms import create_room
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FLOOD = "Wait a moment"

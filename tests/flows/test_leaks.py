@@ -12,7 +12,7 @@ import emq
 from codemojex.game.modes import Mode
 from codemojex.testing.leaks import LeakScan
 from codemojex.texts import language, symbols, texts_in
-from tests.flows.roaming import RandomPlayers
+from tests.flows.random_play import RandomPlayers
 
 STEPS = 120
 

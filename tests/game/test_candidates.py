@@ -6,7 +6,7 @@ import random
 from itertools import permutations
 
 import pytest
-from hypothesis import settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from codemojex.game.candidates import Code, Pegs, Total, everything
@@ -32,9 +32,9 @@ def random_games(draw: st.DrawFn):
 
 
 @settings(max_examples=150, deadline=None)
-@game(random_games())
-def test_candidates_match_a_brute_force_search(game):
-    symbols, places, secret, guesses, kind = game
+@given(random_games())
+def test_candidates_match_a_brute_force_search(case):
+    symbols, places, secret, guesses, kind = case
     left = everything(symbols, places)
     codes = list(permutations(range(symbols), places))
 

@@ -6,7 +6,7 @@ import random
 from itertools import permutations
 
 import pytest
-from hypothesis import settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from codemojex.game.candidates import Pegs, Total, everything
@@ -22,9 +22,9 @@ def holds(fact, code) -> bool:
 
 
 @settings(max_examples=150, deadline=None)
-@game(random_games(), st.integers(0, 99))
-def test_a_deduction_holds_for_every_possible_code(game, seed):
-    symbols, places, secret, guesses, kind = game
+@given(random_games(), st.integers(0, 99))
+def test_a_deduction_holds_for_every_possible_code(case, seed):
+    symbols, places, secret, guesses, kind = case
     turns = [Turn(guess, answer(secret, guess, kind)) for guess in guesses]
     possible = [
         code

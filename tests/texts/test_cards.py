@@ -19,7 +19,7 @@ from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED
 from codemojex.texts.markup import count_entities, fits, short
 from tests.texts import makers
-from tests.texts.test_sentences import visible_text
+from tests.texts.test_messages import visible_text
 
 TEXTS = Texts()
 GUESS = "".join(makers.NEAR)

@@ -9,7 +9,7 @@ from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.texts import Texts
 from codemojex.texts.refusals import REFUSALS
 from tests.texts.refused import REFUSED
-from tests.texts.test_sentences import visible_text
+from tests.texts.test_messages import visible_text
 
 TEXTS = Texts()
 

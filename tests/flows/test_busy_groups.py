@@ -1,4 +1,4 @@
-"""A lively group under production rate limits, on a clock that moves only when the test says so."""
+"""A busy group under production rate limits, on a clock that moves only when the test says so."""
 
 from __future__ import annotations
 

@@ -16,9 +16,9 @@ from codemojex.texts.markup import fits, plain
 from tests.texts import makers
 from tests.texts.catalogs import inspected, variables
 from tests.texts.refused import REFUSED
-from tests.texts.said import all_samples
-from tests.texts.said.games import PINS
-from tests.texts.test_sentences import visible_text
+from tests.texts.samples import all_samples
+from tests.texts.samples.games import PINS
+from tests.texts.test_messages import visible_text
 
 MARK = "\ue005"
 HOSTILE = {

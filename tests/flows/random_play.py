@@ -59,9 +59,10 @@ class RandomPlayers:
 
     def _pick_action(self) -> Any:
         weights = {
-            self.guesses: 12, self.composes: 2, self.sends_message: 5, self.starts_game: 4, self.starts_daily: 2, self.pins: 1,
-            self.hints: 1, self.gives_up: 1, self.cracks: 2, self.lets_time_pass: 1, self.sends_invalid_guess: 2,
-            self.challenges: 2, self.asks_inline: 1,
+            self.guesses: 12, self.composes: 2, self.sends_message: 5, self.starts_game: 4,
+            self.starts_daily: 2, self.pins: 1, self.hints: 1, self.gives_up: 1,
+            self.cracks: 2, self.lets_time_pass: 1, self.sends_invalid_guess: 2, self.challenges: 2,
+            self.asks_inline: 1,
         }  # fmt: skip
         return self.rng.choices(list(weights), weights=list(weights.values()))[0]
 
